@@ -9,7 +9,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use janua_base::ids::TenantNumber;
-use janua_state::effect::Effect;
+use janua_state::frame::effect::Effect;
 
 const SLOTS: usize = 1 << 14;
 

@@ -1,6 +1,6 @@
 //! Changes of the cluster by an operator. Each is proposed with its principal, for the audit log.
 
-use janua_state::capability::cluster::{Drain, Maintenance, RecordMaintenance, SetPlacement};
+use janua_state::identity::cluster::{Drain, Maintenance, RecordMaintenance, SetPlacement};
 
 use crate::context::Context;
 use crate::error::RequestError;

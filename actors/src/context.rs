@@ -4,8 +4,8 @@ use std::net::IpAddr;
 
 use janua_base::ids::{OrganizationId, RequestId, SessionId, UserId};
 use janua_base::secret::{Secret, SecretHash};
-use janua_state::authorization::{Authorization, Principal};
-use janua_state::event::Origin;
+use janua_state::frame::authorization::{Authorization, Principal};
+use janua_state::frame::event::Origin;
 use sha2::{Digest, Sha256};
 
 use crate::mail::PostLoginRedirect;

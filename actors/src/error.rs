@@ -10,7 +10,7 @@ use janua_services::dns::DnsError;
 use janua_services::fair::PoolError;
 use janua_services::hashing::HashingError;
 use janua_services::upstream::UpstreamError;
-use janua_state::command::{ApplyError, Rejection};
+use janua_state::frame::command::{ApplyError, Rejection};
 use serde::Serialize;
 
 use crate::tokens::VerifiedToken;

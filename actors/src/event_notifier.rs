@@ -6,8 +6,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use dashmap::DashMap;
 use futures::future::select_all;
 use janua_base::ids::{OrganizationId, TenantNumber, UserId};
-use janua_state::effect::{Effect, Topic};
-use tokio::sync::watch::{self, error::RecvError};
+use janua_state::frame::effect::{Effect, Topic};
+use tokio::sync::watch::error::RecvError;
+use tokio::sync::watch::{self};
 
 /// A change that subscribers wait for.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]

@@ -7,8 +7,8 @@ use std::any::Any;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use janua_state::effect::Effect;
-use janua_state::view::View;
+use janua_state::frame::effect::Effect;
+use janua_state::frame::view::View;
 use ractor::{ActorCell, SpawnErr};
 
 use crate::error::RequestError;

@@ -1,7 +1,7 @@
 //! Warnings and metrics about the work of the actors.
 
 use janua_base::ids::ShardId;
-use janua_state::effect::Effect;
+use janua_state::frame::effect::Effect;
 
 use crate::runtime::{LocalNode, Runtime};
 

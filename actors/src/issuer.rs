@@ -2,10 +2,10 @@
 
 use janua_base::refresh_token::RefreshToken;
 use janua_base::secret::{Purpose, Secret};
-use janua_state::command::{ApplyError, Rejection};
-use janua_state::idempotency::RecordedOutcome;
-use janua_state::one_time_token::OneTimeToken;
-use janua_state::view::View;
+use janua_state::frame::command::{ApplyError, Rejection};
+use janua_state::frame::idempotency::RecordedOutcome;
+use janua_state::frame::one_time_token::OneTimeToken;
+use janua_state::frame::view::View;
 
 use crate::context::ClientIdempotencyKey;
 use crate::error::RequestError;

@@ -6,7 +6,7 @@
 use janua_base::ids::{OrganizationId, TenantNumber, UserId};
 use janua_services::fair::{Network, Party};
 use janua_services::trace::{self, TraceContext};
-use janua_state::view::View;
+use janua_state::frame::view::View;
 use tokio::task::JoinHandle;
 
 use crate::runtime::LocalNode;

@@ -8,11 +8,12 @@ use janua_base::encryption::Key;
 use janua_base::ids::{SessionId, TenantNumber, UserId};
 use janua_base::secret::Secret;
 use janua_services::fair::Party;
-use janua_state::authorization::Principal;
-use janua_state::command::{Command, EncodedCommand, Outcome, Proposal, Reply};
-use janua_state::idempotency::{self, IdempotencyKey, Retention};
-use janua_state::priority::Priority;
-use janua_state::state_machine;
+use janua_state::composition::state_machine;
+use janua_state::frame::authorization::Principal;
+use janua_state::frame::command::{Command, EncodedCommand, Outcome, Proposal, Reply};
+use janua_state::frame::idempotency;
+use janua_state::frame::idempotency::{IdempotencyKey, Retention};
+use janua_state::frame::priority::Priority;
 
 use crate::admission::Ticket;
 use crate::context::Context;

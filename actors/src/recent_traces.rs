@@ -8,8 +8,8 @@ use std::collections::VecDeque;
 use janua_base::ids::{MessageId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use janua_services::trace::TraceContext;
-use janua_state::capability::audit;
-use janua_state::event::Event;
+use janua_state::frame::event::Event;
+use janua_state::identity::audit;
 use parking_lot::Mutex;
 
 /// Maximum number of writes that are kept.

@@ -9,7 +9,7 @@ use janua_base::timestamp::Timestamp;
 use janua_engine::backup::LocalPart;
 use janua_engine::backup::archive::Position;
 use janua_engine::{Cause, Leadership, Shard, Shards, SpaceLevel, Unavailable, View};
-use janua_state::command::{Outcome, Proposal};
+use janua_state::frame::command::{Outcome, Proposal};
 use janua_storage::replication;
 use tokio::sync::watch;
 

@@ -5,9 +5,9 @@ use std::net::IpAddr;
 use http::{HeaderMap, HeaderName};
 use janua_actors::capability::administrators::AdministratorCaller;
 use janua_base::ids::OrganizationId;
-use janua_state::capability::administrators::Role;
-use janua_state::command::Rejection;
-use janua_state::permission::Permission;
+use janua_state::features::administrators::Role;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::permission::Permission;
 
 use crate::caller::{Caller, Credential};
 use crate::endpoint::{Access, Endpoint};

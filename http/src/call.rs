@@ -15,8 +15,8 @@ use janua_actors::runtime::SessionCaller;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{OrganizationId, TenantId};
 use janua_base::secret::{Purpose, Secret};
-use janua_state::authorization::{Authorization, Principal};
-use janua_state::command::Rejection;
+use janua_state::frame::authorization::{Authorization, Principal};
+use janua_state::frame::command::Rejection;
 use parking_lot::Mutex;
 
 use crate::app::App;

@@ -14,8 +14,8 @@ use http::header::CONTENT_TYPE;
 use http::{Extensions, HeaderName, HeaderValue};
 use janua_actors::capability::audit::{EventStream, StreamRequest};
 use janua_actors::error::RequestError;
-use janua_state::capability::audit;
-use janua_state::event::{Event, EventType};
+use janua_state::frame::event::{Event, EventType};
+use janua_state::identity::audit;
 use utoipa::openapi::schema::{SchemaType, Type};
 use utoipa::openapi::{Object, ObjectBuilder};
 

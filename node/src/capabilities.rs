@@ -15,7 +15,7 @@ pub struct ExtensionOptions {
 /// Adds the commands, records, events, permissions and hooks of the extensions to the state machine. It must run before
 /// anything reads them. Further calls have no effect.
 pub fn register_extensions() {
-    janua_state::capability::register(&[
+    janua_state::frame::capability::register(&[
         &janua_webhooks_state::CAPABILITY,
         &janua_openid_state::CAPABILITY,
     ]);

@@ -11,12 +11,14 @@ use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 use janua_engine::{Change, Logic, Payload, ReadRecord, Shard, SpaceLevel, Timeline, Unavailable};
-use janua_state::capability::cluster::{self, Node, ShardMap};
-use janua_state::command::{Outcome, Proposal, Rejection};
-use janua_state::effect::Effect;
-use janua_state::state_machine::{self, ShardTime};
-use janua_state::view::View;
-use janua_state::{idempotency, record};
+use janua_state::composition::state_machine;
+use janua_state::composition::state_machine::ShardTime;
+use janua_state::frame::command::{Outcome, Proposal, Rejection};
+use janua_state::frame::effect::Effect;
+use janua_state::frame::view::View;
+use janua_state::frame::{idempotency, record};
+use janua_state::identity::cluster;
+use janua_state::identity::cluster::{Node, ShardMap};
 use tokio::time::Instant;
 
 /// The state machine, as the logic of the engine.
@@ -37,7 +39,7 @@ impl Logic for StateMachine {
     }
 
     fn next_expiry(&self, records: &dyn Records) -> Result<Option<Timestamp>, StorageError> {
-        janua_state::expiry::earliest(records)
+        janua_state::frame::expiry::earliest(records)
     }
 
     fn node_keys(&self, records: &dyn Records) -> Result<Vec<Vec<u8>>, StorageError> {

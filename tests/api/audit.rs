@@ -6,7 +6,7 @@ use std::process::{Command, Output};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ct_merkle::{ConsistencyProof, InclusionProof, RootHash};
-use janua_state::capability::audit::SignedHead;
+use janua_state::identity::audit::SignedHead;
 use janua_tests::node::answer;
 use janua_tests::program::janua;
 use janua_tests::response::has_exactly;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use janua_http::endpoint::{Access, Endpoint};
-use janua_state::permission::Permission;
+use janua_state::frame::permission::Permission;
 use janua_tests::administrators::Administrator;
 use janua_tests::node::answer;
 use janua_tests::{Node, Response, endpoints};

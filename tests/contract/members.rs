@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use janua_http::endpoint::{Access, Endpoint};
-use janua_state::capability::roles::SystemRole;
-use janua_state::permission::Permission;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::roles::SystemRole;
 use janua_tests::node::answer;
 use janua_tests::{Node, Response, User, endpoints};
 use reqwest::{Method, RequestBuilder};

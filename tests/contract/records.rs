@@ -1,7 +1,7 @@
 //! The bounds of all types of records. A type without one does not compile.
 
-use janua_state::capability::registry;
-use janua_state::record::Bound;
+use janua_state::frame::capability::registry;
+use janua_state::frame::record::Bound;
 
 /// True if the example configuration has this setting.
 fn is_setting(section: &str, key: &str) -> bool {

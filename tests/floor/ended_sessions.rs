@@ -3,9 +3,9 @@
 use http::Request;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_state::authorization::Principal;
-use janua_state::command::Rejection;
-use janua_state::pagination::PageRequest;
+use janua_state::frame::authorization::Principal;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::pagination::PageRequest;
 
 use crate::support::send;
 use crate::test_server::{TestServer, bearing, token};

@@ -12,11 +12,11 @@ use janua_base::timestamp::Timestamp;
 use janua_http::app::Listener;
 use janua_http::pipeline;
 use janua_http::stream::Body;
-use janua_state::authorization::Principal;
-use janua_state::capability::organizations::{Create, Organization, Settings};
-use janua_state::command::{EncodedCommand, Proposal};
-use janua_state::event::Origin;
-use janua_state::outbox::Channel;
+use janua_state::frame::authorization::Principal;
+use janua_state::frame::command::{EncodedCommand, Proposal};
+use janua_state::frame::event::Origin;
+use janua_state::frame::outbox::Channel;
+use janua_state::identity::organizations::{Create, Organization, Settings};
 use janua_storage::replication;
 use serde_json::{Value, json};
 

@@ -19,7 +19,7 @@ use janua_http::openapi::ClientScheme;
 use janua_http::output::{self, Raw, Response};
 use janua_http::protocol::Protocol;
 use janua_http::request_head::RequestHead;
-use janua_state::authorization::Principal;
+use janua_state::frame::authorization::Principal;
 use serde_json::json;
 use utoipa::openapi::request_body::RequestBody;
 use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityScheme};

@@ -8,10 +8,10 @@ use janua_base::codec;
 use janua_base::error::StorageError;
 use janua_base::transaction::Transaction;
 use janua_engine::Logic;
-use janua_state::authorization::Principal;
-use janua_state::command::Proposal;
-use janua_state::permission::Permission;
-use janua_state::state_machine;
+use janua_state::composition::state_machine;
+use janua_state::frame::authorization::Principal;
+use janua_state::frame::command::Proposal;
+use janua_state::frame::permission::Permission;
 use regex::Regex;
 
 use crate::support::{TestResponse, send};

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use janua_base::ids::TenantNumber;
 use janua_engine::{Components, Options, Shards};
-use janua_state::capability::audit;
+use janua_state::identity::audit;
 use janua_storage::replication::StateMachine;
 
 /// Returns every event of the default tenant as a line of an export.

@@ -9,7 +9,7 @@ use janua_openid_state::{
     Access, Approval, Client, ClientId, CodeBinding, GrantId, IssueCode, OpenPushed, Push,
     PushedRequest,
 };
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
 
 use crate::token::ID_TOKEN;
 use crate::{OAuthError, Provider};

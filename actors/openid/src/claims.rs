@@ -4,7 +4,7 @@ use janua_actors::tokens::OrganizationClaims;
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
 use janua_openid_state::{Groups, UserClaims, Username, scopes};
-use janua_state::view::View;
+use janua_state::frame::view::View;
 use serde_json::{Map, Value};
 
 /// The `acr` of a login with one factor.

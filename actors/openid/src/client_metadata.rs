@@ -5,8 +5,8 @@ use janua_actors::error::{Detail, RequestError};
 use janua_base::secret::Secret;
 use janua_base::url_source::UrlSource;
 use janua_openid_state::{AuthMethod, Client, ClientSettings, GrantType};
-use janua_state::capability::tenants::Algorithm;
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::tenants::Algorithm;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 

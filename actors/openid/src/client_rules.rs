@@ -6,8 +6,8 @@ use janua_openid_state::{AuthMethod, Client, ClientSettings, GrantType};
 use janua_services::fair::Party;
 use janua_services::outbound::{is_loopback, is_web_url};
 use janua_services::upstream::jws::ProviderKeys;
-use janua_state::capability::tenants::Algorithm;
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::tenants::Algorithm;
 use serde_json::Value;
 use url::Url;
 

@@ -13,9 +13,9 @@ use janua_openid_state::{
     Registration, ResourceServer, RotateSecret, Source, UpdateClient,
 };
 use janua_services::fair::Network;
-use janua_state::command::Rejection;
-use janua_state::pagination::{Page, PageRequest};
-use janua_state::view::View;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::frame::view::View;
 
 use crate::{ErrorCode, OAuthError, Provider};
 

@@ -13,7 +13,7 @@ use janua_openid_state::{
     Access, Approval, Client, DecideDevice, Denial, DeviceAuthorization, DeviceRequest,
     StartDevice, Verdict,
 };
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
 use quick_cache::sync::Cache;
 
 use crate::{Decision, ErrorCode, OAuthError, Provider};

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use janua_actors::error::RequestError;
 use janua_base::error::StorageError;
 use janua_openid_state::Denial;
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
 
 /// Maximum number of characters of a text in an error. It may repeat the input of a stranger.
 const MAX_TEXT_LENGTH: usize = 256;

@@ -4,9 +4,9 @@ use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_base::ids::UserId;
 use janua_openid_state::{ClientId, Grant, GrantId, GrantInfo, RevokeGrant};
-use janua_state::capability::users::User;
-use janua_state::command::Rejection;
-use janua_state::pagination::{Page, PageRequest};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::identity::users::User;
 
 use crate::Provider;
 

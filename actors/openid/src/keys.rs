@@ -11,8 +11,8 @@ use janua_base::caches;
 use janua_base::ids::TenantNumber;
 use janua_openid_state::{AddKeys, Client, IssuerKeys};
 use janua_services::upstream::jws::ProviderKeys;
-use janua_state::capability::tenants::Algorithm;
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::tenants::Algorithm;
 use quick_cache::sync::Cache;
 use serde_json::{Value, json};
 

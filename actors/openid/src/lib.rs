@@ -37,9 +37,9 @@ use janua_base::timestamp::Timestamp;
 use janua_openid_state::{Failure, Logout, ResourceServer, Verdict};
 use janua_services::fair::Party;
 use janua_services::outbound::{DeliveryClient, DeliverySettings};
-use janua_state::effect::Effect;
-use janua_state::record::Record;
-use janua_state::view::View;
+use janua_state::frame::effect::Effect;
+use janua_state::frame::record::Record;
+use janua_state::frame::view::View;
 use parking_lot::RwLock;
 use ractor::{Actor, ActorCell, ActorRef, SpawnErr};
 

@@ -8,8 +8,8 @@ use janua_openid_state::{
     CreateResourceServer, DeleteResourceServer, ResourceServer, ResourceServerId, RightsHistory,
     Scope, UpdateResourceServer, same_identifier, scopes,
 };
-use janua_state::command::Rejection;
-use janua_state::pagination::{Page, PageRequest};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::pagination::{Page, PageRequest};
 
 use crate::Provider;
 use crate::client_rules::absolute_uri;

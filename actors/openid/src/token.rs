@@ -17,8 +17,8 @@ use janua_openid_state::{
     Client, Denial, Epochs, Family, FamilyKey, GrantType, GroupLimits, Groups, Issuance, Lifetimes,
     NewFamily, RedeemCode, RedeemDevice, Refresh, Verdict, scopes,
 };
-use janua_state::capability::tenants::Algorithm;
-use janua_state::command::Command;
+use janua_state::frame::command::Command;
+use janua_state::identity::tenants::Algorithm;
 use serde_json::json;
 
 use crate::claims::Claims;

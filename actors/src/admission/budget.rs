@@ -10,7 +10,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use janua_state::priority::Priority;
+use janua_state::frame::priority::Priority;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::oneshot;
 

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use janua_state::priority::Priority;
+use janua_state::frame::priority::Priority;
 
 use super::Submission;
 

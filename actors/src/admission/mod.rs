@@ -14,9 +14,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use janua_services::fair::Party;
-use janua_state::capability::registry;
-use janua_state::command::{Outcome, Proposal};
-use janua_state::priority::Priority;
+use janua_state::frame::capability::registry;
+use janua_state::frame::command::{Outcome, Proposal};
+use janua_state::frame::priority::Priority;
 use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
 

@@ -6,11 +6,12 @@ use std::time::{Duration, Instant};
 use futures::FutureExt;
 use futures::future::{BoxFuture, join_all};
 use janua_base::ids::{OrganizationId, TenantNumber};
-use janua_state::capability::users::{Import, RecordActivity};
-use janua_state::command::EncodedCommand;
-use janua_state::expiry::RemoveExpired;
-use janua_state::priority::Priority::{self, Bulk, Interactive, Revocation};
-use janua_state::state_machine::ShardTime;
+use janua_state::composition::state_machine::ShardTime;
+use janua_state::frame::command::EncodedCommand;
+use janua_state::frame::expiry::RemoveExpired;
+use janua_state::frame::priority::Priority;
+use janua_state::frame::priority::Priority::{Bulk, Interactive, Revocation};
+use janua_state::identity::users::{Import, RecordActivity};
 
 use super::budget::Window;
 use super::{Grant, Ticket};

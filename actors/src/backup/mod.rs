@@ -3,11 +3,6 @@
 mod running;
 mod schedule;
 
-pub(crate) use running::ActiveBackups;
-pub use running::RunningBackup;
-pub use schedule::Schedule;
-pub(crate) use schedule::run_background_jobs;
-
 use std::sync::Arc;
 
 use janua_base::encryption::Key;
@@ -15,11 +10,15 @@ use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::recovery_key::{Recipient, RecoveryPublicKey};
 use janua_engine::backup::{Archive, BackupOptions};
-use janua_state::capability::backups::{BackupHistory, Scheduled, StartBackup};
-use janua_state::capability::cluster::agreed;
-use janua_state::capability::tenants::{BackupRecipient, Cluster, SetRecoveryKey};
-use janua_state::command::Rejection;
-use janua_state::view::View;
+use janua_state::features::backups::{BackupHistory, Scheduled, StartBackup};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::view::View;
+use janua_state::identity::cluster::agreed;
+use janua_state::identity::tenants::{BackupRecipient, Cluster, SetRecoveryKey};
+pub(crate) use running::ActiveBackups;
+pub use running::RunningBackup;
+pub use schedule::Schedule;
+pub(crate) use schedule::run_background_jobs;
 use zeroize::Zeroizing;
 
 use crate::context::Context;

@@ -6,14 +6,14 @@ use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
 use janua_base::secret::Secret;
 use janua_services::hashing::Plaintext;
-use janua_state::capability::email_verification::{
+use janua_state::frame::command::Rejection;
+use janua_state::frame::limits::{ActionLimit, Bucket};
+use janua_state::frame::one_time_token::OneTimeToken;
+use janua_state::frame::outbox::{MailRequested, OutgoingMessage, TokenMail};
+use janua_state::identity::email_verification::{
     AccountProof, Confirm, Confirmation, Request, RequestChange, Send, Verification,
 };
-use janua_state::capability::limits::{ActionLimit, Bucket};
-use janua_state::capability::users::{Profile, User};
-use janua_state::command::Rejection;
-use janua_state::one_time_token::OneTimeToken;
-use janua_state::outbox::{MailRequested, OutgoingMessage, TokenMail};
+use janua_state::identity::users::{Profile, User};
 
 use crate::context::Context;
 use crate::error::RequestError;

@@ -6,9 +6,9 @@ use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
 use janua_base::pkce::Challenge;
 use janua_base::secret::{Purpose, Secret};
-use janua_state::capability::magic_links::{MagicLink, MagicLinkId, Redeem, Send};
-use janua_state::capability::upstream::{FlowOutcome, NextStep};
-use janua_state::outbox::MailRequested;
+use janua_state::features::magic_links::{MagicLink, MagicLinkId, Redeem, Send};
+use janua_state::features::upstream::{FlowOutcome, NextStep};
+use janua_state::frame::outbox::MailRequested;
 
 use super::mfa::LoginResult;
 use crate::context::{Context, DeviceInfo};

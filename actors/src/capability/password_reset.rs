@@ -8,10 +8,10 @@ use std::time::Duration;
 use janua_base::email::EmailAddress;
 use janua_base::secret::Secret;
 use janua_services::hashing::Plaintext;
-use janua_state::capability::password_reset::{Complete, Request, Reset};
-use janua_state::capability::users::User;
-use janua_state::command::Rejection;
-use janua_state::outbox::MailRequested;
+use janua_state::features::password_reset::{Complete, Request, Reset};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::outbox::MailRequested;
+use janua_state::identity::users::User;
 
 use super::passwords::Rules;
 use crate::context::Context;

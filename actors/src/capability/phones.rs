@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use janua_base::url_source::UrlSource;
 use janua_services::trace;
-use janua_state::capability::phones::{Confirm, SendCode};
-use janua_state::command::Rejection;
-use janua_state::outbox::{Channel, Message};
+use janua_state::features::phones::{Confirm, SendCode};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::outbox::{Channel, Message};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use zeroize::Zeroizing;

@@ -1,6 +1,6 @@
 //! Statistics of a tenant.
 
-use janua_state::capability::statistics::{DayCounts, Totals};
+use janua_state::identity::statistics::{DayCounts, Totals};
 
 use crate::error::RequestError;
 use crate::tenant::TenantRef;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use janua_base::email::EmailAddress;
 use janua_base::pkce::Challenge;
 use janua_base::secret::{Purpose, Secret};
-use janua_state::outbox::{OutgoingMessage, TokenMail};
+use janua_state::frame::outbox::{OutgoingMessage, TokenMail};
 use serde::{Deserialize, Serialize};
 use url::form_urlencoded::byte_serialize;
 

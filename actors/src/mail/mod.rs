@@ -12,6 +12,12 @@ pub(crate) mod status;
 pub(crate) mod stored;
 mod texts;
 
+use janua_base::ids::TenantId;
+use janua_services::smtp::{Relay, is_sender, sender_domain};
+use janua_state::features::administrators::Role;
+use janua_state::frame::authorization::Principal;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::outbox::Channel;
 pub use limits::MailLimits;
 pub use message::PostLoginRedirect;
 pub(crate) use message::{InvitationText, MailContent, MailKind};
@@ -19,13 +25,6 @@ pub(crate) use render::{Rendered, sender_text};
 pub(crate) use status::MailHealth;
 pub use status::{MailFailure, MailStatus};
 pub use stored::StoredMail;
-
-use janua_base::ids::TenantId;
-use janua_services::smtp::{Relay, is_sender, sender_domain};
-use janua_state::authorization::Principal;
-use janua_state::capability::administrators::Role;
-use janua_state::command::Rejection;
-use janua_state::outbox::Channel;
 
 use crate::error::{Detail, RequestError};
 use crate::runtime::LocalNode;

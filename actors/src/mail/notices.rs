@@ -1,6 +1,6 @@
 //! Rendering of the mails that the state machine writes: lists of things that have ended.
 
-use janua_state::notice::{Item, Notice, NoticeKind};
+use janua_state::frame::notice::{Item, Notice, NoticeKind};
 
 use super::message::{MailContent, MailKind};
 use super::render::{Rendered, is_harmless, render_with_list};

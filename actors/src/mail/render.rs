@@ -3,7 +3,7 @@
 //! The templates escape text from users. A name is used only if it cannot be anything but a name.
 
 use askama::Template;
-use janua_state::capability::users::User;
+use janua_state::identity::users::User;
 
 use super::message::MailContent;
 use super::texts::{Language, Texts};

@@ -11,9 +11,9 @@ use futures::future::join_all;
 use janua_base::codec;
 use janua_base::ids::{MessageId, ShardId, TenantId, TenantNumber};
 use janua_base::timestamp::Timestamp;
-use janua_state::outbox::{Channel, Content, Message};
-use janua_state::pagination::{Cursor, Page, PageRequest};
-use janua_state::view::View;
+use janua_state::frame::outbox::{Channel, Content, Message};
+use janua_state::frame::pagination::{Cursor, Page, PageRequest};
+use janua_state::frame::view::View;
 use serde::{Deserialize, Serialize};
 
 use super::message::MailContent;

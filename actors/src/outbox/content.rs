@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use janua_base::encryption::Key;
 use janua_base::ids::MessageId;
-use janua_state::outbox::{Channel, Content, Message, OutgoingMessage};
+use janua_state::frame::outbox::{Channel, Content, Message, OutgoingMessage};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use zeroize::Zeroizing;

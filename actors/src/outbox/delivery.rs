@@ -6,8 +6,8 @@ use std::time::Duration;
 use janua_base::caches;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_services::smtp::{Connections, Mail, SmtpError};
-use janua_state::outbox::{Channel, Message, MessageAddress, Remove};
-use janua_state::view::View;
+use janua_state::frame::outbox::{Channel, Message, MessageAddress, Remove};
+use janua_state::frame::view::View;
 use quick_cache::sync::Cache;
 
 use super::queue::SLOTS;

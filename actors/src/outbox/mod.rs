@@ -1,6 +1,6 @@
 //! Outbox: mails and text messages that are sent after their cause was committed.
 //!
-//! A message is proposed together with its cause, and stored in the outbox (`janua_state::outbox`), encrypted.
+//! A message is proposed together with its cause, and stored in the outbox (`janua_state::frame::outbox`), encrypted.
 //! The node that leads the tenant's shard sends it. No request waits for a mail server or an SMS relay.
 
 mod content;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_services::fair::{FairQueue, Party};
-use janua_state::outbox::{Channel, MessageAddress};
+use janua_state::frame::outbox::{Channel, MessageAddress};
 
 /// Number of slots for deliveries to one receiver. A tenant itself can hold eight, an organization five.
 pub const SLOTS: u32 = 24;
@@ -130,7 +130,7 @@ impl Queue {
 #[cfg(test)]
 mod tests {
     use janua_base::ids::{MessageId, UserId};
-    use janua_state::outbox::{MessagePayer, Urgency};
+    use janua_state::frame::outbox::{MessagePayer, Urgency};
 
     use super::*;
 

@@ -11,7 +11,7 @@ use std::time::Duration;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use janua_services::fair::{Network, Party};
-use janua_state::outbox::{Channel, MessageAddress, MessagePayer, Urgency};
+use janua_state::frame::outbox::{Channel, MessageAddress, MessagePayer, Urgency};
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;

@@ -15,7 +15,7 @@ use bytes::Bytes;
 use janua_base::codec;
 use janua_base::ids::{ApiKeyId, ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::users::Activity;
+use janua_state::identity::users::Activity;
 use metrics::Counter;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};

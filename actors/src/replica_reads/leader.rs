@@ -4,7 +4,7 @@
 use janua_base::codec;
 use janua_base::ids::{ApiKeyId, ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::users::Activity;
+use janua_state::identity::users::Activity;
 use serde::{Deserialize, Serialize};
 
 use crate::runtime::Runtime;

@@ -6,7 +6,7 @@ use janua_base::ids::ShardId;
 use janua_base::timestamp::Timestamp;
 use janua_engine::View;
 use janua_services::clock::{Clock, SharedClock};
-use janua_state::capability::users::Activity;
+use janua_state::identity::users::Activity;
 
 use crate::tenant::TenantRef;
 

@@ -13,10 +13,10 @@ use std::time::Duration;
 
 use janua_base::ids::{OrganizationId, SessionId, UserId};
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::organizations::{Timeouts, access};
-use janua_state::capability::sessions::{Expire, Session};
-use janua_state::capability::users::{Activity, RecordActivity, Status, User};
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::organizations::{Timeouts, access};
+use janua_state::identity::sessions::{Expire, Session};
+use janua_state::identity::users::{Activity, RecordActivity, Status, User};
 
 pub(crate) use self::registry::SessionActors;
 pub(crate) use self::watch::serve_watcher;

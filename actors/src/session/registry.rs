@@ -8,8 +8,8 @@ use std::time::Duration;
 use dashmap::{DashMap, Entry};
 use futures::future::join_all;
 use janua_base::ids::{SessionId, UserId};
-use janua_state::capability::users::Activity;
-use janua_state::effect::Effect;
+use janua_state::frame::effect::Effect;
+use janua_state::identity::users::Activity;
 use ractor::{ActorId, ActorRef, ActorRuntime};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 

@@ -2,7 +2,7 @@
 
 use janua_base::refresh_token::{PresentedToken, RefreshToken};
 use janua_base::secret::{Secret, SecretHash};
-use janua_state::capability::sessions::{Claims, Refresh};
+use janua_state::identity::sessions::{Claims, Refresh};
 
 use super::registry::Demand;
 use crate::capability::sessions::Tokens;

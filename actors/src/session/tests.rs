@@ -7,8 +7,8 @@ use futures::future::join_all;
 use janua_base::ids::TenantNumber;
 use janua_base::refresh_token::{RefreshToken, TokenSecrets};
 use janua_services::hashing::Plaintext;
-use janua_state::capability::sessions::{EndReason, Session};
-use janua_state::capability::users::Activity;
+use janua_state::identity::sessions::{EndReason, Session};
+use janua_state::identity::users::Activity;
 use tokio::time::{sleep, timeout};
 
 use super::registry::Demand;

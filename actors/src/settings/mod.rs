@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use janua_state::capability::audit::DEFAULT_RETENTION_DAYS;
-use janua_state::capability::organizations::Feature;
-use janua_state::capability::organizations::quota::DEFAULT_QUOTA;
-use janua_state::capability::passwords::LockoutPolicy;
-use janua_state::capability::tenants::Algorithm;
+use janua_state::identity::audit::DEFAULT_RETENTION_DAYS;
+use janua_state::identity::organizations::Feature;
+use janua_state::identity::organizations::quota::DEFAULT_QUOTA;
+use janua_state::identity::passwords::LockoutPolicy;
+use janua_state::identity::tenants::Algorithm;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 

@@ -1,6 +1,6 @@
 //! Tests of the tenant settings.
 
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
 use serde_json::json;
 
 use super::*;

@@ -7,10 +7,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::users::Erasure;
-use janua_state::expiry::{self, RemoveExpired};
-use janua_state::idempotency::RecordedOutcome;
-use janua_state::record::{self, Record};
+use janua_state::frame::expiry::RemoveExpired;
+use janua_state::frame::idempotency::RecordedOutcome;
+use janua_state::frame::record::Record;
+use janua_state::frame::{expiry, record};
+use janua_state::identity::users::Erasure;
 
 use crate::capability::single_sign_on::ScheduledRefresh;
 use crate::error::RequestError;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use janua_base::ids::{SessionId, TenantNumber, UserId};
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::users::{Activity, RecordActivity};
+use janua_state::identity::users::{Activity, RecordActivity};
 
 use super::{TenantMessage, TenantRef};
 use crate::runtime::LocalNode;

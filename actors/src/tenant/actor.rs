@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use janua_base::ids::TenantNumber;
-use janua_state::capability::users::Activity;
+use janua_state::identity::users::Activity;
 use ractor::{Actor, ActorProcessingErr, ActorRef, SupervisionEvent};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use janua_base::encryption::{Encrypted, Key};
 use janua_base::ids::TenantNumber;
 use janua_engine::View as ShardView;
-use janua_state::capability::tenants::{SigningKey, Tenant};
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::tenants::{SigningKey, Tenant};
 
 use super::TenantInner;
 use crate::error::RequestError;

@@ -10,20 +10,19 @@ mod reading;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use janua_base::encryption::Key;
-use janua_base::ids::{TenantId, TenantNumber};
-use janua_base::secret::SecretHash;
-use janua_engine::View as ShardView;
-use janua_state::command::Rejection;
-use janua_state::one_time_token::{OneTimeToken, TokenPayload};
-use janua_state::view::View;
-use parking_lot::RwLock;
-
 pub(crate) use actor::{TenantActor, TenantMessage};
 pub use cached::CachedTenant;
 pub(crate) use cached::{TENANT_KEY, decrypt_tenant_key};
 pub(crate) use concurrency::{LimitKey, Permit};
+use janua_base::encryption::Key;
+use janua_base::ids::{TenantId, TenantNumber};
+use janua_base::secret::SecretHash;
+use janua_engine::View as ShardView;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::one_time_token::{OneTimeToken, TokenPayload};
+use janua_state::frame::view::View;
 pub(crate) use mailbox::{Mailbox, Mailboxes};
+use parking_lot::RwLock;
 pub(crate) use reading::Scans;
 
 use crate::error::RequestError;

@@ -1,6 +1,6 @@
 //! Authentication of the holder of an access token.
 
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
 
 use super::{TokenDigest, VerifiedToken, key_of};
 use crate::error::{RequestError, VerifiedCredentials};

@@ -14,8 +14,8 @@ use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_services::clock::Clock;
-use janua_state::capability::sessions::Claims;
-use janua_state::capability::tenants::{Algorithm, SigningKey};
+use janua_state::identity::sessions::Claims;
+use janua_state::identity::tenants::{Algorithm, SigningKey};
 use jsonwebtoken::{DecodingKey, Header};
 use p256::ecdsa::signature::Signer as _;
 use p256::ecdsa::{Signature, SigningKey as RepeatableKey};
@@ -302,7 +302,7 @@ impl Signer {
 mod tests {
     use janua_base::ids::{SessionId, UserId};
     use janua_services::clock::SystemClock;
-    use janua_state::capability::sessions::Method;
+    use janua_state::identity::sessions::Method;
 
     use super::*;
     use crate::tokens::key_of;

@@ -9,15 +9,14 @@ mod signatures;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+pub use cache::{TokenCache, TokenDigest};
 use janua_base::ids::{SessionId, TenantNumber, UserId};
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::sessions::{Claims, Method};
+use janua_state::identity::sessions::{Claims, Method};
 use jsonwebtoken::{Algorithm, Validation};
-use serde::{Deserialize, Serialize};
-
-pub use cache::{TokenCache, TokenDigest};
 pub use keys::{KeyError, Keys, generate, name as algorithm_name};
 pub use organization::OrganizationClaims;
+use serde::{Deserialize, Serialize};
 pub(crate) use signatures::{SignatureJob, SignaturePool};
 
 /// The claims of an access token (RFC 7519 §4.1, OpenID Connect Core §2). The order of the first three

@@ -2,10 +2,10 @@
 
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
-use janua_state::capability::organizations::access;
-use janua_state::capability::roles::{Grants, RoleId};
-use janua_state::capability::sessions::{Claims, Session};
-use janua_state::view::View;
+use janua_state::frame::view::View;
+use janua_state::identity::organizations::access;
+use janua_state::identity::roles::{Grants, RoleId};
+use janua_state::identity::sessions::{Claims, Session};
 
 /// Maximum length of all permissions in a token, in bytes. Proxies reject requests with long headers.
 const MAX_PERMISSIONS_BYTES: usize = 4096;

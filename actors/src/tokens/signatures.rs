@@ -7,7 +7,7 @@ use std::time::Duration;
 use janua_base::caches;
 use janua_base::encryption::Encrypted;
 use janua_services::fair::{Party, Pool, Threads};
-use janua_state::capability::tenants::{Algorithm, SigningKey};
+use janua_state::identity::tenants::{Algorithm, SigningKey};
 use quick_cache::sync::Cache;
 use serde::{Deserialize, Serialize};
 

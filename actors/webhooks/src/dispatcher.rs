@@ -5,7 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
 use janua_actors::error::RequestError;
@@ -13,7 +14,7 @@ use janua_actors::runtime::LocalNode;
 use janua_actors::shard::watch_leadership;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{OrganizationId, ShardId, TenantNumber};
-use janua_state::view::View;
+use janua_state::frame::view::View;
 use janua_webhooks_state::{Webhook, WebhookId};
 use ractor::{Actor, ActorProcessingErr, ActorRef, SupervisionEvent};
 use tokio::sync::{Notify, oneshot};

@@ -4,16 +4,18 @@
 //! off receives nothing more, and a node that has lost the leadership stops sending.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::SeqCst;
 use std::time::{Duration, Instant};
 
+use janua_actors::error::RequestError;
 use janua_base::ids::EventId;
 use janua_base::timestamp::Timestamp;
 use janua_engine::View as ShardView;
 use janua_services::outbound::DeliveryRequest;
 use janua_services::trace;
-use janua_state::capability::audit;
-use janua_state::event::Event;
+use janua_state::frame::event::Event;
+use janua_state::identity::audit;
 use janua_webhooks_state::{
     Attempt, AttemptResult, Delivery, DeliveryId, DeliveryReport, Webhook, WebhookId,
 };
@@ -24,7 +26,6 @@ use crate::Webhooks;
 use crate::dispatcher::{DispatcherMessage, Owner};
 use crate::progress::{Progress, Step, Upcoming};
 use crate::signature::Secrets;
-use janua_actors::error::RequestError;
 
 /// Time without events after which the actor stops.
 const IDLE: Duration = Duration::from_secs(60);

@@ -2,7 +2,7 @@
 
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_state::pagination::Page;
+use janua_state::frame::pagination::Page;
 use janua_webhooks_state::{Health, Webhook};
 
 use crate::Webhooks;

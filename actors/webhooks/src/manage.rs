@@ -2,16 +2,19 @@
 
 use std::time::Duration;
 
+use janua_actors::context::Context;
+use janua_actors::error::{Detail, RequestError};
+use janua_actors::proposal::PreparedCommand;
 use janua_base::ids::EventId;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::audit;
-use janua_state::capability::limits::{Exhausted, Level};
-use janua_state::capability::organizations::Feature;
-use janua_state::command::Rejection;
-use janua_state::event::Event;
-use janua_state::event_type::{EventType, matches};
-use janua_state::pagination::{Page, PageRequest};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::event::Event;
+use janua_state::frame::event_type::{EventType, matches};
+use janua_state::frame::limits::{Exhausted, Level};
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::identity::audit;
+use janua_state::identity::organizations::Feature;
 use janua_webhooks_state::{
     AttemptResult, Changes, Create, Delete, Delivery, DeliveryId, DeliveryReport, DeliveryState,
     Health, Ordering, Redeliver, ReplayEvents, RotateSecret, Update, Webhook, WebhookId,
@@ -21,9 +24,6 @@ use serde_json::{Value, json};
 
 use crate::signature::{self, Secrets};
 use crate::{CustomHeaders, Webhooks};
-use janua_actors::context::Context;
-use janua_actors::error::{Detail, RequestError};
-use janua_actors::proposal::PreparedCommand;
 
 /// Time for which deliveries are also signed with the old secret after a rotation.
 const GRACE: Duration = Duration::from_secs(24 * 3600);

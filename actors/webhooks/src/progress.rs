@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use janua_base::error::StorageError;
 use janua_base::timestamp::Timestamp;
-use janua_state::event::Event;
-use janua_state::event_type::EventType;
-use janua_state::view::View;
+use janua_state::frame::event::Event;
+use janua_state::frame::event_type::EventType;
+use janua_state::frame::view::View;
 use janua_webhooks_state::{
     Attempt, Cursor, Delivery, DeliveryId, DeliveryState, Ordering, Replay, Webhook, WebhookId,
 };
@@ -344,7 +344,7 @@ mod tests {
         for is_replayed in [false, true] {
             let mut progress = progress();
             progress.replay = Some((NOW, Lane::new(0, 4)));
-            let mut event = janua_state::capability::users::CREATED.example();
+            let mut event = janua_state::identity::users::CREATED.example();
             event.time = if is_replayed { Timestamp(0) } else { NOW };
             let mut now = NOW;
             for number in 1..=3 {

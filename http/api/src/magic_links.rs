@@ -25,8 +25,8 @@ use janua_http::limits::counted::Counted;
 use janua_http::output::{Data, Output, Redirect, Response};
 use janua_http::query::Query;
 use janua_http::serialize;
-use janua_state::capability::magic_links::MagicLinkId;
-use janua_state::capability::users::Profile;
+use janua_state::features::magic_links::MagicLinkId;
+use janua_state::identity::users::Profile;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

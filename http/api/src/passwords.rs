@@ -17,7 +17,7 @@ use janua_http::input::Json;
 use janua_http::openapi::Tag;
 use janua_http::output::{CreatedWith, Data};
 use janua_http::{json, serialize};
-use janua_state::capability::users::Profile;
+use janua_state::identity::users::Profile;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

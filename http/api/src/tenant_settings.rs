@@ -6,8 +6,8 @@
 use janua_actors::settings::{MAX_ACCESS_TTL, Settings, UpstreamProvider};
 use janua_http::error::{Detail, Error};
 use janua_http::fields;
-use janua_state::capability::organizations::Feature;
-use janua_state::capability::organizations::quota::MAX_QUOTA;
+use janua_state::identity::organizations::Feature;
+use janua_state::identity::organizations::quota::MAX_QUOTA;
 use serde_json::{Map, Value};
 use utoipa::openapi::schema::{AdditionalProperties, SchemaType, Type};
 use utoipa::openapi::{ArrayBuilder, ObjectBuilder, RefOr, Schema};

@@ -1,7 +1,7 @@
 //! The state of a connection to an identity provider, as the setup page and the settings of an organization show it.
 
-use janua_state::capability::single_sign_on::Connection;
-use janua_state::capability::single_sign_on::saml::{Failure, Warning};
+use janua_state::identity::single_sign_on::Connection;
+use janua_state::identity::single_sign_on::saml::{Failure, Warning};
 
 use crate::page::Page;
 use crate::time::Time;

@@ -9,7 +9,7 @@ use janua_http::error::{Code, Error};
 use janua_http::language::Language;
 use janua_http::output::Response;
 use janua_http::request_head::RequestHead;
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
 
 use super::frame::Frame;
 use super::hosted_flow::parameter;

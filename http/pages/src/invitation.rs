@@ -16,8 +16,8 @@ use janua_http::error::{Code, Error, NEW_PASSWORD};
 use janua_http::fields::{FieldValue, Name, Password};
 use janua_http::input::{self, Empty, Form};
 use janua_http::output::Raw;
-use janua_state::capability::roles::{RoleId, SystemRole};
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::roles::{RoleId, SystemRole};
 use serde::Deserialize;
 use utoipa::ToSchema;
 

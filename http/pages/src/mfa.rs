@@ -15,8 +15,8 @@ use janua_http::fields::{FieldValue, OneTimeCode};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Data, Raw};
 use janua_http::webauthn::RequestOptions;
-use janua_state::capability::mfa::SecondFactor;
-use janua_state::command::Rejection;
+use janua_state::features::mfa::SecondFactor;
+use janua_state::frame::command::Rejection;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

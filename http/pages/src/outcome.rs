@@ -10,7 +10,7 @@ use janua_base::ids::{SessionId, UserId};
 use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::output::{Raw, Response};
-use janua_state::capability::mfa::SecondFactor;
+use janua_state::features::mfa::SecondFactor;
 use url::Url;
 
 use super::cookies::Cookie;

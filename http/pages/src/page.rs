@@ -19,7 +19,7 @@ use janua_http::call::Call;
 use janua_http::error::{Code, Error};
 use janua_http::language::Language;
 use janua_http::output::{Raw, Response};
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
 
 use super::account::navigation;
 use super::cookies::Cookie;

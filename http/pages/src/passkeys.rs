@@ -16,7 +16,7 @@ use janua_http::output::{Data, Raw};
 use janua_http::webauthn::{
     AttestedCredential, CreationOptions, RequestOptions, Selection, SignedCredential,
 };
-use janua_state::capability::passkeys::Passkey;
+use janua_state::features::passkeys::Passkey;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use utoipa::ToSchema;

@@ -1,6 +1,6 @@
 //! A user as the pages show it: picture, name and address.
 
-use janua_state::capability::users::Profile;
+use janua_state::identity::users::Profile;
 
 /// A user on a page.
 #[derive(Debug, Clone)]

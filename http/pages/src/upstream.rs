@@ -24,7 +24,7 @@ use janua_http::error::{Code, Error};
 use janua_http::flow_cookie;
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

@@ -13,9 +13,9 @@ use janua_http::error::{Code, Error};
 use janua_http::fields::FieldValue;
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
-use janua_state::capability::email_verification::Confirmation;
-use janua_state::capability::users::User;
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::email_verification::Confirmation;
+use janua_state::identity::users::User;
 
 use super::cookies::Cookie;
 use super::form_errors::FormErrors;

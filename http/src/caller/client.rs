@@ -9,7 +9,7 @@ use janua_actors::error::VerifiedCredentials;
 use janua_actors::session::Usage;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::OrganizationId;
-use janua_state::authorization::Principal;
+use janua_state::frame::authorization::Principal;
 
 use super::{Caller, Claims, Credential};
 use crate::app::App;

@@ -25,9 +25,9 @@ use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::secret::Secret;
-use janua_state::authorization::{Authorization, Principal};
-use janua_state::capability::administrators::Role;
-use janua_state::permission::Permission;
+use janua_state::features::administrators::Role;
+use janua_state::frame::authorization::{Authorization, Principal};
+use janua_state::frame::permission::Permission;
 
 pub use self::claims::Claims;
 use self::claims::{API_KEY, TENANT_ID};

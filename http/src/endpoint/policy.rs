@@ -1,7 +1,7 @@
 //! Access level and rate limit of an endpoint.
 
-use janua_state::capability::administrators::Role;
-use janua_state::permission::Permission;
+use janua_state::features::administrators::Role;
+use janua_state::frame::permission::Permission;
 
 use crate::limits::Bucket;
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use janua_actors::error::RequestError;
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
 
 use super::catalogue::own_message;
 use super::{Code, Error};

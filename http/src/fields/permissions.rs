@@ -1,7 +1,8 @@
 //! Roles and permissions.
 
-use janua_state::capability::roles::{RoleId, SystemRole};
-use janua_state::permission::{self, Permission};
+use janua_state::frame::permission;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::roles::{RoleId, SystemRole};
 use utoipa::openapi::{ArrayBuilder, Schema};
 
 use super::{Field, Rule, Violation, not_empty, string};

@@ -1,8 +1,8 @@
 //! Rate limits of email addresses. The replicated state counts the mails; this module only reports
 //! the limits.
 
-use janua_state::capability::limits::{Bucket, Exhausted, Level};
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::limits::{Bucket, Exhausted, Level};
 
 use super::RateLimitStatus;
 use crate::error::Error;

@@ -3,8 +3,8 @@
 use janua_actors::capability::users::EventsPage;
 use janua_base::ids::DeviceId;
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::upstream::Identity;
-use janua_state::capability::users::Device;
+use janua_state::features::upstream::Identity;
+use janua_state::identity::users::Device;
 use serde::Serialize;
 use serde_json::Value;
 use utoipa::ToSchema;

@@ -2,7 +2,7 @@
 
 use janua_base::ids::CredentialId;
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::passkeys;
+use janua_state::features::passkeys;
 use serde::Serialize;
 use utoipa::ToSchema;
 

@@ -2,7 +2,7 @@
 
 use janua_actors::capability::mfa::SecondFactors;
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::mfa::SecondFactor;
+use janua_state::features::mfa::SecondFactor;
 use serde::Serialize;
 use utoipa::ToSchema;
 

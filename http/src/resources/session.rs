@@ -3,7 +3,7 @@
 use janua_base::ids::{DeviceId, SessionId};
 use janua_base::timestamp::Timestamp;
 use janua_services::geoip::GeoLocation;
-use janua_state::capability::sessions;
+use janua_state::identity::sessions;
 use serde::Serialize;
 use utoipa::ToSchema;
 

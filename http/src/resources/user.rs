@@ -2,7 +2,7 @@
 
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::users;
+use janua_state::identity::users;
 use serde::{Serialize, Serializer};
 use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};

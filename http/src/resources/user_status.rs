@@ -1,6 +1,6 @@
 //! Status of an account, as administrators see and search it.
 
-use janua_state::capability::users::Status;
+use janua_state::identity::users::Status;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

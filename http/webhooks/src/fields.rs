@@ -5,7 +5,7 @@ use std::fmt;
 
 use janua_base::secret::Secret;
 use janua_http::fields::{Field, Rule, Violation, not_empty, string, string_or_integer};
-use janua_state::event_type::EventType;
+use janua_state::frame::event_type::EventType;
 use janua_webhooks_actors::{CustomHeaders, MAX_HEADERS};
 use serde::Deserializer;
 use serde::de::Visitor;

@@ -16,7 +16,7 @@ use janua_http::openapi::Tag;
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageQuery};
 use janua_http::query::Query;
-use janua_state::permission::Permission;
+use janua_state::frame::permission::Permission;
 use janua_webhooks_actors::{NewWebhook, SignedPayload, TestError, WebhookChanges};
 
 use self::types::{

@@ -21,9 +21,9 @@ use janua_services::hashing::Cost;
 use janua_services::outbound::{OutboundSettings, Proxy};
 use janua_services::smtp::Relay;
 use janua_services::upstream::{DeploymentProvider, TokenPolicy};
-use janua_state::capability::cluster::FOUNDER;
-use janua_state::capability::limits::{ActionLimit, Bucket};
-use janua_state::capability::organizations::InvitationLimits;
+use janua_state::frame::limits::{ActionLimit, Bucket};
+use janua_state::identity::cluster::FOUNDER;
+use janua_state::identity::organizations::InvitationLimits;
 use janua_storage::membership::node_identity::NodeIdentity;
 use janua_webhooks_actors::DeliveryOptions;
 

@@ -2,9 +2,9 @@
 
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
-use janua_state::capability::organizations::Organization;
-use janua_state::command::{ApplyError, Reply};
-use janua_state::view::View;
+use janua_state::frame::command::{ApplyError, Reply};
+use janua_state::frame::view::View;
+use janua_state::identity::organizations::Organization;
 use serde::{Deserialize, Serialize};
 
 use crate::{Client, GrantType, ResourceServer, ResourceServerId, same_identifier};

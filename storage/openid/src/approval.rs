@@ -5,11 +5,12 @@ use std::net::IpAddr;
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, SessionId, UserId};
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::organizations::access::{self, SessionRequest};
-use janua_state::capability::sessions::{Method, Session};
-use janua_state::command::{ApplyError, Rejection};
-use janua_state::state_machine::ApplyContext;
-use janua_state::view::View;
+use janua_state::frame::command::{ApplyError, Rejection};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::view::View;
+use janua_state::identity::organizations::access;
+use janua_state::identity::organizations::access::SessionRequest;
+use janua_state::identity::sessions::{Method, Session};
 use serde::{Deserialize, Serialize};
 
 use crate::{Access, Client, ClientId, Epochs, Grant, GrantId, ResourceServer, Source, scopes};

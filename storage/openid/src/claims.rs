@@ -3,12 +3,12 @@
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, SessionId, UserId};
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::roles::Grants;
-use janua_state::capability::sessions::Method;
-use janua_state::capability::users::{Profile, User};
-use janua_state::record::{Bound, Record};
-use janua_state::state_machine::ApplyContext;
-use janua_state::view::View;
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::view::View;
+use janua_state::identity::roles::Grants;
+use janua_state::identity::sessions::Method;
+use janua_state::identity::users::{Profile, User};
 use serde::{Deserialize, Serialize};
 
 use crate::{Denial, Failure, LiveFamily, scopes};

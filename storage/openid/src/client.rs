@@ -5,11 +5,11 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
-use janua_state::capability::tenants::Algorithm;
-use janua_state::command::{ApplyError, Reply};
-use janua_state::record::{Bound, Record};
-use janua_state::state_machine::ApplyContext;
-use janua_state::view::View;
+use janua_state::frame::command::{ApplyError, Reply};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::view::View;
+use janua_state::identity::tenants::Algorithm;
 use serde::{Deserialize, Serialize};
 
 use crate::{ClientId, ResourceServerId, RightsHistory};

@@ -1,6 +1,6 @@
 //! The impact of the settings of a client.
 
-use janua_state::impact::Impact;
+use janua_state::identity::impact::Impact;
 
 use crate::{ClientSettings, GrantType};
 

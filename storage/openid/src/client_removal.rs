@@ -3,9 +3,9 @@
 //! Invariant: the tokens of the client are invalid before the first step, because each check reads the client.
 
 use janua_base::timestamp::Timestamp;
-use janua_state::command::ApplyError;
-use janua_state::record::{Bound, Record};
-use janua_state::state_machine::ApplyContext;
+use janua_state::frame::command::ApplyError;
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::record::{Bound, Record};
 use serde::{Deserialize, Serialize};
 
 use crate::grant::ClientUser;

@@ -6,10 +6,10 @@ use janua_base::ids::SessionId;
 use janua_base::pkce::{Challenge, Proof};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::sessions::EndReason;
-use janua_state::command::{ApplyError, Charge, Command, Rejection};
-use janua_state::record::{Bound, Record};
-use janua_state::state_machine::ApplyContext;
+use janua_state::frame::command::{ApplyError, Charge, Command, Rejection};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::record::{Bound, Record};
+use janua_state::identity::sessions::EndReason;
 use serde::{Deserialize, Serialize};
 
 use crate::{

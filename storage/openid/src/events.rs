@@ -1,7 +1,7 @@
 //! Types of the events of the OpenID provider.
 
-use janua_state::event_type::details::SESSION_ID;
-use janua_state::event_type::{DetailType, EventType};
+use janua_state::frame::event_type::details::SESSION_ID;
+use janua_state::frame::event_type::{DetailType, EventType};
 
 const CLIENT_ID: DetailType =
     DetailType::text("clientId", "The `client_id` of the client", "cli_01jhmvcca0000000000000000c");

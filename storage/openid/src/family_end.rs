@@ -6,11 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use janua_base::error::StorageError;
 use janua_base::ids::{SessionId, UserId};
-use janua_state::capability::sessions::{EndReason, Expire, Session};
-use janua_state::command::{ApplyError, Command};
-use janua_state::event::PendingEvent;
-use janua_state::priority::Priority;
-use janua_state::state_machine::ApplyContext;
+use janua_state::frame::command::{ApplyError, Command};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::event::PendingEvent;
+use janua_state::frame::priority::Priority;
+use janua_state::identity::sessions::{EndReason, Expire, Session};
 use serde::{Deserialize, Serialize};
 
 use crate::events::TOKENS_REVOKED;

@@ -3,10 +3,10 @@
 //! Decision: each signing key of the tenant has one pair of provider keys with its number, and they are valid as long as
 //! it is. Rotation, revocation and restore therefore apply to both at once. The pair is generated at its first use.
 
-use janua_state::capability::tenants::SigningKey;
-use janua_state::command::{ApplyError, Command, Rejection};
-use janua_state::record::{Bound, Record};
-use janua_state::state_machine::ApplyContext;
+use janua_state::frame::command::{ApplyError, Command, Rejection};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::record::{Bound, Record};
+use janua_state::identity::tenants::SigningKey;
 use serde::{Deserialize, Serialize};
 
 /// The keys that belong to one signing key of the tenant.

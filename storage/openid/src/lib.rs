@@ -27,8 +27,8 @@ mod single_use;
 #[cfg(test)]
 mod tests;
 
-use janua_state::capability::{Capability, CommandType, Hooks, RecordType};
-use janua_state::permission::Permission;
+use janua_state::frame::capability::{Capability, CommandType, Hooks, RecordType};
+use janua_state::frame::permission::Permission;
 
 pub use self::access::{Access, Denial, Failure, Verdict, scopes};
 pub use self::approval::{Approval, Authorization, ClientRef};

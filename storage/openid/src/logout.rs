@@ -5,11 +5,11 @@
 use janua_base::error::StorageError;
 use janua_base::ids::{SessionId, UserId};
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::organizations::Timeouts;
-use janua_state::capability::sessions::{EndReason, Session};
-use janua_state::command::{ApplyError, Command};
-use janua_state::record::{Bound, Record};
-use janua_state::state_machine::ApplyContext;
+use janua_state::frame::command::{ApplyError, Command};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::record::{Bound, Record};
+use janua_state::identity::organizations::Timeouts;
+use janua_state::identity::sessions::{EndReason, Session};
 use serde::{Deserialize, Serialize};
 
 use crate::family_end::expire_session;

@@ -5,10 +5,10 @@ use std::time::Duration;
 use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use janua_state::command::{ApplyError, Charge, Command, Rejection};
-use janua_state::record::{Bound, Record};
-use janua_state::state_machine::ApplyContext;
-use janua_state::view::View;
+use janua_state::frame::command::{ApplyError, Charge, Command, Rejection};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::view::View;
 use serde::{Deserialize, Serialize};
 
 use crate::ClientId;

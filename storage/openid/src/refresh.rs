@@ -3,11 +3,11 @@
 use janua_base::refresh_token::PresentedToken;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::sessions::{EndReason, PREDECESSOR_GRACE, REUSE_DETECTED};
-use janua_state::command::{ApplyError, Command};
-use janua_state::event::PendingEvent;
-use janua_state::state_machine::ApplyContext;
-use janua_state::view::View;
+use janua_state::frame::command::{ApplyError, Command};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::event::PendingEvent;
+use janua_state::frame::view::View;
+use janua_state::identity::sessions::{EndReason, PREDECESSOR_GRACE, REUSE_DETECTED};
 use serde::{Deserialize, Serialize};
 
 use crate::access::{require_same_resource, select};

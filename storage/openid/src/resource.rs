@@ -3,12 +3,12 @@
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::audit::Snapshot;
-use janua_state::command::{ApplyError, Command, Rejection, Reply};
-use janua_state::event::{EventType, PendingEvent};
-use janua_state::record::{Bound, Record};
-use janua_state::state_machine::ApplyContext;
-use janua_state::view::View;
+use janua_state::frame::command::{ApplyError, Command, Rejection, Reply};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::event::{EventType, PendingEvent};
+use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::view::View;
+use janua_state::identity::audit::Snapshot;
 use serde::{Deserialize, Serialize};
 
 use crate::events::{SERVER_CREATED, SERVER_DELETED, SERVER_UPDATED};

@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use janua_base::ids::OrganizationId;
-use janua_state::capability::organizations::Organization;
-use janua_state::view::View;
+use janua_state::frame::view::View;
+use janua_state::identity::organizations::Organization;
 use serde::{Deserialize, Serialize};
 
 use crate::{

@@ -2,9 +2,9 @@
 
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use janua_state::command::{ApplyError, Command};
-use janua_state::record::{Bound, Record};
-use janua_state::state_machine::ApplyContext;
+use janua_state::frame::command::{ApplyError, Command};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::record::{Bound, Record};
 use serde::{Deserialize, Serialize};
 
 /// A spent `jti`, under a digest that also covers the kind of token and its sender.

@@ -30,6 +30,17 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use futures::future::join_all;
+use janua_base::codec;
+use janua_base::encryption::Key;
+use janua_base::error::StorageError;
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::timestamp::Timestamp;
+use janua_engine::link::{Identity, IdentityError, Link, PROTOCOL, Refusal, Secrets};
+use janua_engine::{Members, Shards};
+use janua_state::frame::view::View;
+use janua_state::identity::cluster;
+use janua_state::identity::cluster::{Announce, Node, NodeState, ShardMap, Version};
+use janua_state::identity::tenants::Cluster;
 use parking_lot::Mutex;
 use tokio::runtime::Handle;
 use tokio::sync::{Notify, watch};
@@ -43,16 +54,6 @@ pub use self::propose::ProposalError;
 pub use self::set_time::TimeNotSet;
 use self::status::{Describe, Sample};
 pub use self::version_agreement::{ClusterSettings, StartError};
-use janua_base::codec;
-use janua_base::encryption::Key;
-use janua_base::error::StorageError;
-use janua_base::ids::{ShardId, TenantNumber};
-use janua_base::timestamp::Timestamp;
-use janua_engine::link::{Identity, IdentityError, Link, PROTOCOL, Refusal, Secrets};
-use janua_engine::{Members, Shards};
-use janua_state::capability::cluster::{self, Announce, Node, NodeState, ShardMap, Version};
-use janua_state::capability::tenants::Cluster;
-use janua_state::view::View;
 
 /// Time limit for a connected node to answer a request, in addition to the exchanges with it.
 const CALL_DEADLINE: Duration = Duration::from_secs(4);

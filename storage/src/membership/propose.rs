@@ -10,11 +10,11 @@ use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::rate::Rate;
 use janua_engine::Unavailable;
 use janua_engine::link::Control;
-use janua_state::authorization::Principal;
-use janua_state::capability;
-use janua_state::command::{Command, EncodedCommand, Outcome, Proposal, Rejection};
-use janua_state::event::Origin;
-use janua_state::outbox::Channel;
+use janua_state::frame::authorization::Principal;
+use janua_state::frame::capability;
+use janua_state::frame::command::{Command, EncodedCommand, Outcome, Proposal, Rejection};
+use janua_state::frame::event::Origin;
+use janua_state::frame::outbox::Channel;
 use tokio::time::{Instant, sleep};
 
 use super::Inner;

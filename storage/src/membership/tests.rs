@@ -8,10 +8,10 @@ use janua_base::secret::{Secret, SecretHash};
 use janua_base::version::{NEWEST, OLDEST, TooNew, TooOld};
 use janua_engine::link::ProcessInfo;
 use janua_engine::{ClusterListener, Components, Options};
-use janua_state::capability::cluster::Join;
-use janua_state::command::{ApplyError, Command};
-use janua_state::expiry::RemoveExpired;
-use janua_state::state_machine::ApplyContext;
+use janua_state::frame::command::{ApplyError, Command};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::expiry::RemoveExpired;
+use janua_state::identity::cluster::Join;
 use tempfile::TempDir;
 use tokio::time::{sleep, timeout};
 

@@ -1,16 +1,17 @@
 //! Deliveries: the cursor of a webhook, the records of failed deliveries, and the log of the last ones.
 
+use janua_base::error::StorageError;
+use janua_base::ids::EventId;
+use janua_base::timestamp::Timestamp;
+use janua_state::frame::command::{ApplyError, Command, Rejection};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::record;
+use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::view::View;
 use serde::{Deserialize, Serialize};
 
 use crate::history::require_history;
 use crate::{DeliveryId, Webhook, WebhookId};
-use janua_base::error::StorageError;
-use janua_base::ids::EventId;
-use janua_base::timestamp::Timestamp;
-use janua_state::command::{ApplyError, Command, Rejection};
-use janua_state::record::{self, Bound, Record};
-use janua_state::state_machine::ApplyContext;
-use janua_state::view::View;
 
 /// The number of successful deliveries in the log of a webhook.
 pub const LOGGED: usize = 50;

@@ -2,10 +2,10 @@
 
 use janua_base::error::StorageError;
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::audit::EventFilter;
-use janua_state::event::Event;
-use janua_state::event_type::{EventType, matches};
-use janua_state::view::View;
+use janua_state::frame::event::Event;
+use janua_state::frame::event_type::{EventType, matches};
+use janua_state::frame::view::View;
+use janua_state::identity::audit::EventFilter;
 
 use crate::{Cursor, DeliveryLog, Webhook};
 

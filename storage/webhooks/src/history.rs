@@ -3,12 +3,12 @@
 
 use janua_base::error::StorageError;
 use janua_base::timestamp::Timestamp;
-use janua_state::authorization::Authorization;
-use janua_state::capability::organizations::Member;
-use janua_state::command::{ApplyError, Rejection};
-use janua_state::permission::Permission;
-use janua_state::state_machine::ApplyContext;
-use janua_state::view::View;
+use janua_state::frame::authorization::Authorization;
+use janua_state::frame::command::{ApplyError, Rejection};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::permission::Permission;
+use janua_state::frame::view::View;
+use janua_state::identity::organizations::Member;
 
 /// The permission to read past events.
 const READ_HISTORY: Permission = Permission::new("audit:read");

@@ -17,18 +17,16 @@ pub use delivery::{
     Attempt, AttemptResult, Cursor, Delivery, DeliveryLog, DeliveryState, FailedDelivery, LOGGED,
     Redeliver, Replay, ReplayEvents,
 };
+use endpoint::WebhookOwner;
 pub use endpoint::{Changes, Create, Delete, PreviousSecret, RotateSecret, Update, Webhook};
 pub use health::Health;
 pub use history::may_read_history;
-pub use report::{DeliveryReport, ReportDeliveries};
-
 use janua_base::encryption::Encrypted;
+use janua_state::frame::capability::{Capability, CommandType, Hooks, RecordType};
+use janua_state::frame::event_type::{DetailType, EventType};
+use janua_state::frame::permission::entry;
+pub use report::{DeliveryReport, ReportDeliveries};
 use serde::{Deserialize, Serialize};
-
-use endpoint::WebhookOwner;
-use janua_state::capability::{Capability, CommandType, Hooks, RecordType};
-use janua_state::event_type::{DetailType, EventType};
-use janua_state::permission::entry;
 
 /// Registration of the capability.
 pub static CAPABILITY: Capability = Capability {

@@ -4,8 +4,8 @@ use std::ops::ControlFlow;
 
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
-use janua_state::pagination::{Page, PageRequest};
-use janua_state::view::View;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::frame::view::View;
 
 use crate::endpoint::{WebhookOwner, owner_key};
 use crate::{Webhook, WebhookId};

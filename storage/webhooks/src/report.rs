@@ -3,15 +3,15 @@
 
 use std::time::Duration;
 
+use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
+use janua_state::frame::command::{ApplyError, Command};
+use janua_state::frame::context::ApplyContext;
+use janua_state::identity::budget;
 use serde::{Deserialize, Serialize};
 
 use crate::delivery::{self, Cursor, Delivery, DeliveryLog, FailedDelivery};
 use crate::{DISABLED, Webhook, WebhookId};
-use janua_base::error::StorageError;
-use janua_base::ids::TenantNumber;
-use janua_state::budget;
-use janua_state::command::{ApplyError, Command};
-use janua_state::state_machine::ApplyContext;
 
 /// Time without a successful delivery after which a webhook is switched off.
 const DEAD_AFTER: Duration = Duration::from_secs(5 * 24 * 3600);

@@ -2,12 +2,13 @@
 
 use janua_base::ids::{EventId, OrganizationId, TenantNumber};
 use janua_base::timestamp::Timestamp;
-use janua_state::authorization::{Authorization, Principal};
-use janua_state::capability::organizations::{self, Leave, Organization};
-use janua_state::capability::roles::{RoleId, SystemRole};
-use janua_state::command::{EncodedCommand, Rejection};
-use janua_state::notice::Item;
-use janua_state::record::Record;
+use janua_state::frame::authorization::{Authorization, Principal};
+use janua_state::frame::command::{EncodedCommand, Rejection};
+use janua_state::frame::notice::Item;
+use janua_state::frame::record::Record;
+use janua_state::identity::organizations;
+use janua_state::identity::organizations::{Leave, Organization};
+use janua_state::identity::roles::{RoleId, SystemRole};
 use janua_state::testing::{
     DAY, HOUR, START, TENANT, World, acting, decode_reply, encrypted, golden, new_organization, org,
 };
@@ -298,7 +299,9 @@ fn failed_deliveries_beyond_the_budget_of_an_organization_switch_its_webhook_off
     world.account_changes = "10/day".parse().expect("a rate");
     world.act(acting(1), create(HOOK)).expect("a webhook");
     let day = organizations::quota::DEFAULT_QUOTA as usize;
-    world.change(|context| Ok(janua_state::budget::take_reports(context, org(1), day - 10_000)?));
+    world.change(|context| {
+        Ok(janua_state::identity::budget::take_reports(context, org(1), day - 10_000)?)
+    });
     for number in 0..100 {
         world.report(at(100), vec![delivery(number, START, DeliveryState::Dead)]);
     }

@@ -2,14 +2,13 @@
 
 use janua_base::ids::TenantNumber;
 use janua_engine::{Components, Options, Shards};
-use janua_state::capability::audit;
-use janua_state::capability::users::Erasure;
-use janua_state::event::Event;
-use janua_state::view::View;
+use janua_state::frame::event::Event;
+use janua_state::frame::view::View;
+use janua_state::identity::audit;
+use janua_state::identity::users::Erasure;
 use janua_storage::replication::StateMachine;
-use janua_tests::Node;
 use janua_tests::response::has_exactly;
-use janua_tests::wait;
+use janua_tests::{Node, wait};
 use reqwest::Method;
 use serde_json::json;
 

@@ -14,7 +14,7 @@ use janua_base::pkce::Challenge;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{Access, Client, CodeBinding};
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
 use serde::{Deserialize, Serialize};
 
 pub use self::pending::Pending;

@@ -3,11 +3,11 @@
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
 use janua_openid_state::{Client, scopes};
-use janua_state::capability::organizations::access::{self, SessionRequest};
-use janua_state::capability::organizations::{Admission, Organization, SlugOwner};
-use janua_state::capability::users::User;
-use janua_state::command::{ApplyError, Rejection};
-use janua_state::view::View;
+use janua_state::frame::command::{ApplyError, Rejection};
+use janua_state::frame::view::View;
+use janua_state::identity::organizations::access::SessionRequest;
+use janua_state::identity::organizations::{Admission, Organization, SlugOwner, access};
+use janua_state::identity::users::User;
 
 use super::{AuthorizationRequest, Step};
 use crate::{ErrorCode, OAuthError};

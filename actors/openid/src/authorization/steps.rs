@@ -10,9 +10,9 @@ use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{Client, Grant};
 use janua_services::upstream::LoginDemand;
-use janua_state::capability::organizations::Organization;
-use janua_state::capability::organizations::access::SessionRequest;
-use janua_state::capability::sessions::Session;
+use janua_state::identity::organizations::Organization;
+use janua_state::identity::organizations::access::SessionRequest;
+use janua_state::identity::sessions::Session;
 
 use super::AuthorizationRequest;
 use super::organization::{self, Selection};

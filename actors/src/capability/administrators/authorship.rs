@@ -7,10 +7,10 @@ use std::time::Duration;
 use futures::future::join_all;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::administrators::{
+use janua_state::features::administrators::{
     AdministratorId, CompleteRoleLoss, EndAuthorship, RemainingAccess, Role, RoleLoss,
 };
-use janua_state::view::View;
+use janua_state::frame::view::View;
 
 use super::Console;
 use crate::context::Context;

@@ -11,12 +11,12 @@ use janua_base::ids::{TenantNumber, UserId};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_services::hashing::Plaintext;
-use janua_state::capability::administrators::{
+use janua_state::features::administrators::{
     AdministratorId, IssueFirstLink, IssueLink, Link, LoginMethod, NewLink, Operators, Redeem,
 };
-use janua_state::capability::passkeys::CeremonyPurpose;
-use janua_state::command::Rejection;
-use janua_state::outbox::OutgoingMessage;
+use janua_state::features::passkeys::CeremonyPurpose;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::outbox::OutgoingMessage;
 use serde::{Deserialize, Serialize};
 
 use super::Console;

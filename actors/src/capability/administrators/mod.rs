@@ -11,11 +11,11 @@ use std::time::Duration;
 use janua_base::email::EmailAddress;
 use janua_base::ids::TenantNumber;
 use janua_base::rate::Rate;
-use janua_state::capability::administrators::{
+use janua_state::features::administrators::{
     Account, Administrator, AdministratorId, Invite, InvitedAccount, Manager, RemainingAccess,
     Remove, RequestedGrant, Update,
 };
-use janua_state::pagination::{Page, PageRequest};
+use janua_state::frame::pagination::{Page, PageRequest};
 
 pub(crate) use self::authorship::complete_role_losses;
 pub use self::links::{Applicant, PendingSetup, SetupLink, SetupTarget};

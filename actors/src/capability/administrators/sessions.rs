@@ -11,15 +11,13 @@ use std::sync::Arc;
 use janua_base::ids::{CredentialId, SessionId, TenantNumber, UserId};
 use janua_base::rate::Rate;
 use janua_base::secret::Secret;
-use janua_state::authorization::Principal;
-use janua_state::capability::administrators::{
-    Administrator, AdministratorId, ExpireSession, Role,
-};
-use janua_state::capability::passkeys;
-use janua_state::capability::sessions::{PresentedCookie, Session};
-use janua_state::capability::users::{Activity, RecordActivity};
-use janua_state::command::Rejection;
-use janua_state::pagination::PageRequest;
+use janua_state::features::administrators::{Administrator, AdministratorId, ExpireSession, Role};
+use janua_state::features::passkeys;
+use janua_state::frame::authorization::Principal;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::pagination::PageRequest;
+use janua_state::identity::sessions::{PresentedCookie, Session};
+use janua_state::identity::users::{Activity, RecordActivity};
 
 use super::Console;
 use crate::capability::sessions::parse_cookie;

@@ -6,12 +6,10 @@ use janua_base::ids::ApiKeyId;
 use janua_base::rate::Rate;
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::api_keys::{
-    ApiKey, ApiKeyKind, Create, Revoke, Rotate, Update, Usage,
-};
-use janua_state::command::Rejection;
-use janua_state::pagination::{Page, PageRequest};
-use janua_state::permission::{Permission, Permissions};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::frame::permission::{Permission, Permissions};
+use janua_state::identity::api_keys::{ApiKey, ApiKeyKind, Create, Revoke, Rotate, Update, Usage};
 
 use crate::context::Context;
 use crate::error::RequestError;

@@ -9,9 +9,9 @@ use std::time::Duration;
 use janua_base::ids::{ApiKeyId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::api_keys::{ApiKey, ApiKeyKind, RecordUse};
-use janua_state::capability::tenants::Cluster;
-use janua_state::view::View;
+use janua_state::frame::view::View;
+use janua_state::identity::api_keys::{ApiKey, ApiKeyKind, RecordUse};
+use janua_state::identity::tenants::Cluster;
 use parking_lot::Mutex;
 
 pub use self::manage::{ApiKeyChanges, ApiKeyInfo, CreatedApiKey, NewApiKey};

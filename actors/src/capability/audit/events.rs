@@ -10,12 +10,12 @@ use futures::future::BoxFuture;
 use janua_base::codec;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_engine::View as ShardView;
-use janua_state::authorization::{Authorization, Principal};
-use janua_state::capability::audit::{EventBatch, EventFilter};
-use janua_state::capability::tenants::SigningKey;
-use janua_state::command::Rejection;
-use janua_state::event::{Event, EventType};
-use janua_state::view::View;
+use janua_state::frame::authorization::{Authorization, Principal};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::event::{Event, EventType};
+use janua_state::frame::view::View;
+use janua_state::identity::audit::{EventBatch, EventFilter};
+use janua_state::identity::tenants::SigningKey;
 use serde::{Deserialize, Serialize};
 use tokio::time::{sleep, timeout};
 

@@ -8,12 +8,13 @@ use std::sync::Arc;
 
 use janua_base::ids::EventId;
 use janua_engine::View as ShardView;
-use janua_state::capability::audit::{
-    self, AuditKey, EventFilter, Head, HeadLine, Proof, SignedHead, Verification,
+use janua_state::frame::command::Rejection;
+use janua_state::frame::event::Event;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::identity::audit;
+use janua_state::identity::audit::{
+    AuditKey, EventFilter, Head, HeadLine, Proof, SignedHead, Verification,
 };
-use janua_state::command::Rejection;
-use janua_state::event::Event;
-use janua_state::pagination::{Page, PageRequest};
 
 pub use self::events::{EventStream, StreamRequest};
 pub(crate) use self::open_streams::{OpenStreams, StreamPermit};

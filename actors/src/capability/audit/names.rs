@@ -6,11 +6,11 @@ use std::time::Duration;
 use futures::future::try_join_all;
 use janua_base::error::StorageError;
 use janua_base::ids::{ApiKeyId, OrganizationId, TenantNumber, UserId};
-use janua_state::capability::administrators::AdministratorId;
-use janua_state::capability::organizations::{Member, Organization};
-use janua_state::capability::users::{Profile, User};
-use janua_state::event::{ACTOR, Event};
-use janua_state::view::View;
+use janua_state::features::administrators::AdministratorId;
+use janua_state::frame::event::{ACTOR, Event};
+use janua_state::frame::view::View;
+use janua_state::identity::organizations::{Member, Organization};
+use janua_state::identity::users::{Profile, User};
 use tokio::time::timeout;
 
 use crate::error::RequestError;

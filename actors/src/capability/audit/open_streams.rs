@@ -8,9 +8,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use janua_base::ids::{ApiKeyId, SessionId, TenantNumber, UserId};
-use janua_state::authorization::Principal;
-use janua_state::capability::administrators::AdministratorId;
-use janua_state::command::Rejection;
+use janua_state::features::administrators::AdministratorId;
+use janua_state::frame::authorization::Principal;
+use janua_state::frame::command::Rejection;
 use parking_lot::Mutex;
 
 use crate::error::{Detail, RequestError};

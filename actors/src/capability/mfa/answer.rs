@@ -2,9 +2,9 @@
 
 use janua_base::ids::UserId;
 use janua_base::secret::{Secret, SecretHash};
-use janua_state::capability::mfa::{Disown, Factors, FirstFactor, Proof, VerifySecondFactor};
-use janua_state::capability::passkeys::CeremonyPurpose;
-use janua_state::command::Rejection;
+use janua_state::features::mfa::{Disown, Factors, FirstFactor, Proof, VerifySecondFactor};
+use janua_state::features::passkeys::CeremonyPurpose;
+use janua_state::frame::command::Rejection;
 
 use super::codes::hash_of_backup_code;
 use crate::capability::passkeys::{AssertionResponse, VerifiedAssertion};

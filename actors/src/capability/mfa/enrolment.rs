@@ -8,12 +8,12 @@ use janua_base::ids::UserId;
 use janua_base::secret::{Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
 use janua_services::hashing::Plaintext;
-use janua_state::capability::mfa::{
+use janua_state::features::mfa::{
     Disable, Enable, Enroll, Factors, Proof, RenewBackupCodes, StepUp, VERIFICATION_TTL,
 };
-use janua_state::capability::passkeys::Passkey;
-use janua_state::command::Rejection;
-use janua_state::view::View;
+use janua_state::features::passkeys::Passkey;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::view::View;
 use zeroize::Zeroizing;
 
 use super::codes::{Seed, generate_backup_codes, hash_of_backup_code, letters_of, qr_code};

@@ -7,12 +7,11 @@ mod enrolment;
 pub use answer::Factor;
 pub use codes::{InvalidSeed, Seed};
 pub use enrolment::{Enrolment, SecondFactors};
-
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::mfa::{LoginOutcome, NewLogin, SecondFactor};
-use janua_state::capability::users::Profile;
-use janua_state::command::Rejection;
+use janua_state::features::mfa::{LoginOutcome, NewLogin, SecondFactor};
+use janua_state::frame::command::Rejection;
+use janua_state::identity::users::Profile;
 use zeroize::Zeroizing;
 
 use crate::capability::sessions::LoggedIn;

@@ -1,6 +1,6 @@
 //! Features of organizations, for pages and for checks before outgoing calls. The commands decide again.
 
-use janua_state::capability::organizations::Features;
+use janua_state::identity::organizations::Features;
 
 use crate::context::Context;
 use crate::error::RequestError;

@@ -8,21 +8,21 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_base::secret::{Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
 use janua_services::hashing::Plaintext;
-use janua_state::authorization::Principal;
-use janua_state::capability::limits::Level;
-use janua_state::capability::organizations::{
-    self as storage, AcceptInvitation, AcceptListedInvitation, Invitation, InvitationId,
-    InvitationToken, Invite, ListFilter, Organization, RegisterByInvitation, ResendInvitation,
-    RevokeInvitation,
+use janua_state::frame::authorization::Principal;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::limits::Level;
+use janua_state::frame::one_time_token::OneTimeToken;
+use janua_state::frame::outbox::TokenMail;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::frame::permission::Permissions;
+use janua_state::frame::view::View;
+use janua_state::identity::organizations as storage;
+use janua_state::identity::organizations::{
+    AcceptInvitation, AcceptListedInvitation, Invitation, InvitationId, InvitationToken, Invite,
+    ListFilter, Organization, RegisterByInvitation, ResendInvitation, RevokeInvitation,
 };
-use janua_state::capability::roles::RoleId;
-use janua_state::capability::users::{NewUser, Profile, User};
-use janua_state::command::Rejection;
-use janua_state::one_time_token::OneTimeToken;
-use janua_state::outbox::TokenMail;
-use janua_state::pagination::{Page, PageRequest};
-use janua_state::permission::Permissions;
-use janua_state::view::View;
+use janua_state::identity::roles::RoleId;
+use janua_state::identity::users::{NewUser, Profile, User};
 
 use crate::capability::passwords::Rules;
 use crate::capability::sessions::LoggedIn;

@@ -2,11 +2,11 @@
 
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::organizations::{
+use janua_state::frame::command::Rejection;
+use janua_state::identity::organizations::{
     Changes, Create, Delete, Features, Leave, Organization, Settings, Transfer, Update,
 };
-use janua_state::capability::roles::{RoleId, SystemRole};
-use janua_state::command::Rejection;
+use janua_state::identity::roles::{RoleId, SystemRole};
 use unicode_normalization::UnicodeNormalization;
 
 use super::{MembershipInfo, OrganizationInfo};

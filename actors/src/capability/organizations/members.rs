@@ -1,14 +1,12 @@
 //! Members of organizations.
 
 use janua_base::ids::{OrganizationId, UserId};
-use janua_state::capability::organizations::{
-    AddMember, ListFilter, Member, RemoveMember, SetRole,
-};
-use janua_state::capability::roles::RoleId;
-use janua_state::capability::users::User;
-use janua_state::command::Rejection;
-use janua_state::pagination::{Page, PageRequest};
-use janua_state::permission::{Permission, Permissions};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::frame::permission::{Permission, Permissions};
+use janua_state::identity::organizations::{AddMember, ListFilter, Member, RemoveMember, SetRole};
+use janua_state::identity::roles::RoleId;
+use janua_state::identity::users::User;
 
 use super::MembershipInfo;
 use crate::context::Context;

@@ -7,14 +7,13 @@ mod members;
 mod search;
 mod selection;
 
-use janua_base::error::StorageError;
-use janua_state::capability::organizations::quota::StorageLevel;
-use janua_state::capability::organizations::{Member, Organization};
-use janua_state::capability::roles::RoleId;
-use janua_state::permission::Permission;
-use janua_state::view::View;
-
 pub use invitations::{AcceptedInvitation, NewInvitation, NewMember, ReceivedInvitation};
+use janua_base::error::StorageError;
+use janua_state::frame::permission::Permission;
+use janua_state::frame::view::View;
+use janua_state::identity::organizations::quota::StorageLevel;
+use janua_state::identity::organizations::{Member, Organization};
+use janua_state::identity::roles::RoleId;
 pub use lifecycle::NewOrganization;
 pub use members::MemberInfo;
 pub use search::OrganizationFilter;

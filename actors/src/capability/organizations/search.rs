@@ -3,9 +3,9 @@
 use std::ops::ControlFlow;
 
 use janua_base::ids::{OrganizationId, UserId};
-use janua_state::capability::organizations::{ExternalIdOwner, ListFilter, Member, Organization};
-use janua_state::command::Rejection;
-use janua_state::pagination::{Page, PageRequest};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::identity::organizations::{ExternalIdOwner, ListFilter, Member, Organization};
 
 use super::{MembershipInfo, OrganizationInfo};
 use crate::error::RequestError;

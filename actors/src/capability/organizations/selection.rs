@@ -4,11 +4,11 @@ use std::net::IpAddr;
 
 use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::organizations::Organization;
-use janua_state::capability::organizations::access::{self, SessionRequest};
-use janua_state::capability::sessions::SelectOrganization;
-use janua_state::command::Rejection;
-use janua_state::permission::Permission;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::organizations::access::SessionRequest;
+use janua_state::identity::organizations::{Organization, access};
+use janua_state::identity::sessions::SelectOrganization;
 
 use crate::context::Context;
 use crate::error::RequestError;

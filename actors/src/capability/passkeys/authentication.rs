@@ -2,10 +2,10 @@
 
 use janua_base::email::EmailAddress;
 use janua_base::secret::Secret;
-use janua_state::capability::passkeys::{
+use janua_state::features::passkeys::{
     AllowedUser, Assertion, CeremonyPurpose, LogIn, POSSIBLE_CLONE, Passkey,
 };
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
 use serde::{Deserialize, Serialize};
 
 use super::relying_party::{ClientData, TIMEOUT, VerificationError, decoy_credentials};

@@ -4,22 +4,20 @@ mod authentication;
 mod registration;
 mod relying_party;
 
-use janua_base::ids::{CredentialId, UserId};
-use janua_base::secret::{Secret, SecretHash};
-use janua_state::capability::passkeys::{
-    Begin, Ceremony, CeremonyPurpose, Passkey, RecordInvalidSignature, Remove, Rename,
-};
-use janua_state::command::Rejection;
-use serde::Serialize;
-use serde::de::DeserializeOwned;
-
 pub(crate) use authentication::VerifiedAssertion;
 pub use authentication::{AssertionResponse, LogInOptions, PasskeyOwner};
+use janua_base::ids::{CredentialId, UserId};
+use janua_base::secret::{Secret, SecretHash};
+use janua_services::hashing::Plaintext;
+use janua_state::features::passkeys::{
+    Begin, Ceremony, CeremonyPurpose, Passkey, RecordInvalidSignature, Remove, Rename,
+};
+use janua_state::frame::command::Rejection;
 pub use registration::{AttestationResponse, RegistrationOptions};
 pub(crate) use relying_party::check;
-
-use janua_services::hashing::Plaintext;
 use relying_party::{Challenge, RelyingParty};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 
 use crate::context::Context;
 use crate::error::RequestError;

@@ -3,8 +3,8 @@
 use janua_base::ids::{CredentialId, UserId};
 use janua_base::secret::SecretHash;
 use janua_services::hashing::Plaintext;
-use janua_state::capability::passkeys::{CeremonyPurpose, MAX_PASSKEYS, Passkey, Register};
-use janua_state::command::Rejection;
+use janua_state::features::passkeys::{CeremonyPurpose, MAX_PASSKEYS, Passkey, Register};
+use janua_state::frame::command::Rejection;
 use serde::{Deserialize, Serialize};
 
 use super::options;

@@ -9,7 +9,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_base::encryption::Key;
 use janua_base::ids::UserId;
-use janua_state::capability::passkeys::{POSSIBLE_CLONE, Passkey};
+use janua_state::features::passkeys::{POSSIBLE_CLONE, Passkey};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use url::Url;
@@ -307,8 +307,9 @@ fn internal_error(error: impl std::fmt::Display) -> RequestError {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use std::collections::BTreeSet;
+
+    use super::*;
 
     fn settings(id: &str, origins: &[&str]) -> Webauthn {
         let origins = origins.iter().map(|origin| (*origin).into()).collect();

@@ -8,7 +8,7 @@ use std::time::Duration;
 use janua_base::password::Password;
 use janua_services::fair::Party;
 use janua_services::hashing::Plaintext;
-use janua_state::command::{Command, Rejection};
+use janua_state::frame::command::{Command, Rejection};
 
 use crate::context::Context;
 use crate::error::RequestError;

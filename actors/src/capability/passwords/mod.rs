@@ -3,17 +3,17 @@
 mod attempt;
 mod policy;
 
-use janua_state::capability::passwords::{
-    self, LogIn, RecordFailedLogin, RecordFailedReauthentication, SetPassword,
-};
-use janua_state::capability::users::User;
-use janua_state::command::Rejection;
-pub use policy::MAX_PASSWORD_LENGTH;
-pub(crate) use policy::Rules;
-
 use janua_base::email::EmailAddress;
 use janua_services::fair::Party;
 use janua_services::hashing::Plaintext;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::passwords;
+use janua_state::identity::passwords::{
+    LogIn, RecordFailedLogin, RecordFailedReauthentication, SetPassword,
+};
+use janua_state::identity::users::User;
+pub use policy::MAX_PASSWORD_LENGTH;
+pub(crate) use policy::Rules;
 
 use self::attempt::{PasswordAttempt, VerifiedPassword};
 use super::mfa::LoginResult;

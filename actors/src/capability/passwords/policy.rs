@@ -1,8 +1,8 @@
 //! Policy for new passwords.
 
 use janua_services::hashing::Plaintext;
-use janua_state::capability::users::User;
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::users::User;
 use unicode_normalization::UnicodeNormalization;
 use zxcvbn::Score;
 

@@ -3,12 +3,12 @@
 use std::net::IpAddr;
 
 use janua_base::ids::{OrganizationId, UserId};
-use janua_state::capability::organizations::{Member, Organization, access};
-use janua_state::capability::roles::Source;
-use janua_state::capability::users::{Status, User};
-use janua_state::command::Rejection;
-use janua_state::permission::Permission;
-use janua_state::view::View;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::permission::Permission;
+use janua_state::frame::view::View;
+use janua_state::identity::organizations::{Member, Organization, access};
+use janua_state::identity::roles::Source;
+use janua_state::identity::users::{Status, User};
 
 use crate::capability::organizations::SELECTOR;
 use crate::error::RequestError;

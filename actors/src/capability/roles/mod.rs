@@ -3,18 +3,18 @@
 mod check;
 mod resources;
 
+pub use check::{DenialReason, PermissionCheck, PermissionResult};
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::roles::{
+use janua_state::frame::command::Rejection;
+use janua_state::frame::permission;
+use janua_state::frame::permission::{Permission, Permissions};
+use janua_state::frame::view::View;
+use janua_state::identity::roles::{
     AssignRole, CreateRole, CustomRoleId, DefinePermission, DeletePermission, DeleteRole, Grants,
     PermissionDefinition, Role, RoleId, SystemRole, UnassignRole, UpdatePermission, UpdateRole,
 };
-use janua_state::command::Rejection;
-use janua_state::permission::{self, Permission, Permissions};
-use janua_state::view::View;
-
-pub use check::{DenialReason, PermissionCheck, PermissionResult};
 
 use super::organizations::MemberInfo;
 use crate::context::Context;

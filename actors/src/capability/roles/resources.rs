@@ -1,10 +1,10 @@
 //! Permissions of members for single resources.
 
 use janua_base::ids::{OrganizationId, UserId};
-use janua_state::capability::organizations::Member;
-use janua_state::capability::roles::{GrantResource, ResourceGrant, RevokeResource};
-use janua_state::command::Rejection;
-use janua_state::pagination::{Page, PageRequest};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::identity::organizations::Member;
+use janua_state::identity::roles::{GrantResource, ResourceGrant, RevokeResource};
 
 use crate::context::Context;
 use crate::error::RequestError;

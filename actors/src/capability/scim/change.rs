@@ -6,9 +6,9 @@ use janua_scim::normalize;
 use janua_scim::patch::{self, PatchOperation};
 use janua_scim::path::Attributes;
 use janua_scim::schema::{Mutability, ResourceType};
-use janua_state::capability::scim::{Change, GroupId, ScimAccount, ScimGroup, UserData};
-use janua_state::capability::users::User;
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::scim::{Change, GroupId, ScimAccount, ScimGroup, UserData};
+use janua_state::identity::users::User;
 use serde_json::json;
 
 use super::address;

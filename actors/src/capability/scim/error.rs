@@ -1,7 +1,7 @@
 //! Errors of SCIM as errors of requests.
 
 use janua_scim::error::{ScimError, TOO_MANY};
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
 
 use crate::error::{Detail, Problem, RequestError};
 

@@ -12,9 +12,9 @@ use janua_scim::path::{Attributes, Location};
 use janua_scim::projection::Projection;
 use janua_scim::schema::ResourceType;
 use janua_scim::sort::SortKey;
-use janua_state::capability::organizations::Member;
-use janua_state::capability::scim::{IndexedAttribute, ScimGroup, Scope};
-use janua_state::capability::users::{EmailOwner, User};
+use janua_state::identity::organizations::Member;
+use janua_state::identity::scim::{IndexedAttribute, ScimGroup, Scope};
+use janua_state::identity::users::{EmailOwner, User};
 use scim_v2::filter::{AttrExp, AttrPath, CompValue, CompareOp, Filter, ValFilter};
 use serde_json::Value;
 

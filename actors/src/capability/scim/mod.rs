@@ -18,9 +18,9 @@ use janua_base::records::Records;
 use janua_scim::budget::Budget;
 use janua_scim::projection::Projection;
 use janua_services::fair::Party;
-use janua_state::capability::scim::Scope;
-use janua_state::command::Rejection;
-use janua_state::view::View;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::view::View;
+use janua_state::identity::scim::Scope;
 use serde_json::Value;
 
 use self::resource::{Members, Reader, ResourceId};

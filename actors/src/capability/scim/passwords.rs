@@ -3,7 +3,7 @@
 use janua_scim::path::{self, Attributes};
 use janua_scim::schema::ResourceType;
 use janua_services::hashing::Plaintext;
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
 use serde_json::Value;
 
 use super::ScimService;

@@ -9,12 +9,12 @@ use janua_scim::error::UNIQUENESS;
 use janua_scim::normalize::invalid;
 use janua_scim::path::Attributes;
 use janua_scim::schema::ResourceType;
-use janua_state::capability::scim::{
+use janua_state::frame::command::Rejection;
+use janua_state::frame::view::View;
+use janua_state::identity::scim::{
     GroupData, GroupId, GroupMember, IndexedAttribute, IndexedValues, ScimAccount, ScimGroup,
     Scope, UserData,
 };
-use janua_state::command::Rejection;
-use janua_state::view::View;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 

@@ -5,12 +5,12 @@ use std::time::Duration;
 use janua_base::ids::OrganizationId;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::scim::{
+use janua_state::frame::view::View;
+use janua_state::identity::scim::{
     CurrentScimToken, DirectoryState, IssueToken, IssuedToken, RecordRequest, RevokeToken,
     ScimToken,
 };
-use janua_state::capability::single_sign_on::SetupLink;
-use janua_state::view::View;
+use janua_state::identity::single_sign_on::SetupLink;
 
 use crate::context::Context;
 use crate::error::RequestError;

@@ -17,11 +17,11 @@ use janua_scim::normalize;
 use janua_scim::patch::{self, Operator, PatchOperation};
 use janua_scim::path::{self, Attributes};
 use janua_scim::schema::ResourceType;
-use janua_state::authorization::Authorization;
-use janua_state::capability::organizations::Feature;
-use janua_state::capability::scim::{Change, ContinueGroup, DryRun, GroupId, ResourceIds, Write};
-use janua_state::command::Rejection;
-use janua_state::priority::Priority;
+use janua_state::frame::authorization::Authorization;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::priority::Priority;
+use janua_state::identity::organizations::Feature;
+use janua_state::identity::scim::{Change, ContinueGroup, DryRun, GroupId, ResourceIds, Write};
 use serde_json::Value;
 
 use super::error::is_bound;

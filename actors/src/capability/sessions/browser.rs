@@ -8,10 +8,10 @@ use janua_base::encryption;
 use janua_base::ids::{SessionId, TenantNumber, UserId};
 use janua_base::pkce::Challenge;
 use janua_base::secret::{Purpose, Secret, SecretHash};
-use janua_state::capability::sessions::{
+use janua_state::frame::command::{ApplyError, Rejection};
+use janua_state::identity::sessions::{
     BrowserLogin, NewCookie, PresentedCookie, RecordVisit, Session, Transfer,
 };
-use janua_state::command::{ApplyError, Rejection};
 use zeroize::Zeroizing;
 
 use crate::context::{Context, HostedLogin};

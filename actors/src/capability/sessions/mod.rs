@@ -10,13 +10,13 @@ use janua_base::refresh_token::{RefreshToken, TokenSecrets};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_services::geoip::GeoLocation;
-use janua_state::capability::device_tokens::DeviceTokenHashes;
-use janua_state::capability::sessions::{
+use janua_state::frame::command::{ApplyError, Rejection};
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::identity::device_tokens::DeviceTokenHashes;
+use janua_state::identity::sessions::{
     AccessGrant, Claims, LogOut, NewSession, Revoke, RevokeOthers, Session, StartedSession,
 };
-use janua_state::capability::users::Profile;
-use janua_state::command::{ApplyError, Rejection};
-use janua_state::pagination::{Page, PageRequest};
+use janua_state::identity::users::Profile;
 use sha2::{Digest, Sha256};
 
 pub(crate) use self::browser::parse_cookie;

@@ -4,9 +4,9 @@ use janua_base::encryption::Encrypted;
 use janua_base::ids::ConnectionId;
 use janua_base::secret::Secret;
 use janua_services::upstream::UpstreamError;
-use janua_state::capability::roles::RoleId;
-use janua_state::capability::single_sign_on::saml::AttributeMapping;
-use janua_state::capability::single_sign_on::{Connection, ConnectionChanges};
+use janua_state::identity::roles::RoleId;
+use janua_state::identity::single_sign_on::saml::AttributeMapping;
+use janua_state::identity::single_sign_on::{Connection, ConnectionChanges};
 
 use super::MetadataSource;
 use super::connections::provider_of;

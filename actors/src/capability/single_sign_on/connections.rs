@@ -5,14 +5,14 @@ use std::ops::ControlFlow;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::secret::Secret;
 use janua_services::upstream::{ConnectionOptions, ConnectionSettings, Provider};
-use janua_state::capability::organizations::Feature;
-use janua_state::capability::scim::{ContinueRemapping, Remapping};
-use janua_state::capability::single_sign_on::{
+use janua_state::frame::command::Rejection;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::identity::organizations::Feature;
+use janua_state::identity::scim::{ContinueRemapping, Remapping};
+use janua_state::identity::single_sign_on::{
     Connection, CreateConnection, DeleteConnection, Protocol, SetupChange, UpdateConnection,
     check_authority,
 };
-use janua_state::command::Rejection;
-use janua_state::pagination::{Page, PageRequest};
 
 use super::{ConnectionKind, ConnectionUpdate};
 use crate::capability::upstream::FlowProvider;

@@ -2,7 +2,7 @@
 
 use janua_base::email::EmailAddress;
 use janua_base::ids::ConnectionId;
-use janua_state::capability::organizations::Organization;
+use janua_state::identity::organizations::Organization;
 
 use crate::error::RequestError;
 use crate::runtime::SessionCaller;

@@ -7,12 +7,12 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_base::email::{EmailDomain, ascii_domain};
 use janua_base::ids::OrganizationId;
 use janua_services::dns;
-use janua_state::capability::organizations::Features;
-use janua_state::capability::single_sign_on::{
+use janua_state::frame::command::Rejection;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::identity::organizations::Features;
+use janua_state::identity::single_sign_on::{
     AddDomain, Domain, RemoveDomain, SetupChange, VerifyDomain,
 };
-use janua_state::command::Rejection;
-use janua_state::pagination::{Page, PageRequest};
 
 use crate::context::Context;
 use crate::error::RequestError;

@@ -6,15 +6,15 @@ use janua_base::email::EmailAddress;
 use janua_base::ids::{ConnectionId, OrganizationId};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
-use janua_state::authorization::{Authorization, Principal};
-use janua_state::capability::organizations::{Feature, Features, Organization};
-use janua_state::capability::scim::{ScimClientRequest, ScimClientRequests};
-use janua_state::capability::single_sign_on::{
+use janua_state::features::upstream::Purpose as FlowPurpose;
+use janua_state::frame::authorization::{Authorization, Principal};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::organizations::{Feature, Features, Organization};
+use janua_state::identity::scim::{ScimClientRequest, ScimClientRequests};
+use janua_state::identity::single_sign_on::{
     CompleteSetup, Connection, CreateSetupLink, Domain, RevokeSetupLinks, SetupToken, TestLogin,
 };
-use janua_state::capability::upstream::Purpose as FlowPurpose;
-use janua_state::command::Rejection;
-use janua_state::permission::Permission;
 
 use super::{ConnectionKind, ConnectionUpdate};
 use crate::capability::upstream::{FlowParams, SETUP_PAGE, StartedFlow};

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use janua_base::ids::{ShardId, TenantNumber};
-use janua_state::capability::tenants::{Algorithm, Configure, Rename, Tenant, TenantRegistryEntry};
-use janua_state::command::Rejection;
-use janua_state::growth::TenantStorage;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::growth::TenantStorage;
+use janua_state::identity::tenants::{Algorithm, Configure, Rename, Tenant, TenantRegistryEntry};
 use serde_json::{Map, Value};
 
 use super::{MAX_ATTEMPTS, encrypt_settings};

@@ -7,11 +7,11 @@ use std::sync::Arc;
 use futures::future::try_join_all;
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
-use janua_state::capability::statistics::Totals;
-use janua_state::capability::tenants::{Tenant, TenantRegistryEntry};
-use janua_state::growth::TenantStorage;
-use janua_state::pagination::{Page, PageRequest};
-use janua_state::view::View;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::frame::view::View;
+use janua_state::identity::growth::TenantStorage;
+use janua_state::identity::statistics::Totals;
+use janua_state::identity::tenants::{Tenant, TenantRegistryEntry};
 
 use super::TenantInfo;
 use crate::error::RequestError;

@@ -14,14 +14,14 @@ use janua_base::secret::{Purpose, Secret};
 use janua_base::url_source::UrlSource;
 use janua_engine::Shards;
 use janua_services::clock::Clock;
-use janua_state::capability::api_keys::{ApiKey, ApiKeyKind};
-use janua_state::capability::tenants::{
+use janua_state::frame::command::Rejection;
+use janua_state::frame::permission::Permissions;
+use janua_state::frame::view::View;
+use janua_state::identity::api_keys::{ApiKey, ApiKeyKind};
+use janua_state::identity::tenants::{
     Algorithm, Cluster, Create, CreateCluster, RevokeSigningKeys, RotateSigningKey, SigningKey,
     Tenant, TenantRegistryEntry,
 };
-use janua_state::command::Rejection;
-use janua_state::permission::Permissions;
-use janua_state::view::View;
 use serde_json::Value;
 
 pub use self::configuration::{TenantChanges, TenantInfo};

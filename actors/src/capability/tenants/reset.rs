@@ -6,14 +6,14 @@
 
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
-use janua_state::capability::cluster::PauseDeliveries;
-use janua_state::capability::sessions::{EndAll, EndReason};
-use janua_state::capability::tenants::{
+use janua_state::frame::command::Rejection;
+use janua_state::frame::view::View;
+use janua_state::identity::cluster::PauseDeliveries;
+use janua_state::identity::sessions::{EndAll, EndReason};
+use janua_state::identity::tenants::{
     Cause, IncompleteTenant, RemoveIncomplete, ResetClusterId, ResetOperator, ResetTenantKeys,
     Unpublish,
 };
-use janua_state::command::Rejection;
-use janua_state::view::View;
 
 use crate::context::Context;
 use crate::error::RequestError;

@@ -9,12 +9,12 @@ use std::time::Duration;
 use janua_base::encryption::Key;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
-use janua_state::capability::api_keys::ApiKeyKind;
-use janua_state::capability::tenants::{
+use janua_state::frame::command::{Command, EncodedCommand, Rejection};
+use janua_state::frame::view::View;
+use janua_state::identity::api_keys::ApiKeyKind;
+use janua_state::identity::tenants::{
     Create, Erase, IncompleteTenant, Publish, RemoveIncomplete, Reserve, Tenant, Unpublish,
 };
-use janua_state::command::{Command, EncodedCommand, Rejection};
-use janua_state::view::View;
 use serde_json::Value;
 use zeroize::Zeroizing;
 

@@ -9,11 +9,11 @@
 use janua_base::pkce::Proof;
 use janua_base::secret::{self, Secret};
 use janua_services::upstream::Provider;
-use janua_state::capability::upstream::{
+use janua_state::features::upstream::{
     Claim, Flow, FlowOutcome, LinkIdentity, NextStep, OfferLink, Purpose,
 };
-use janua_state::command::Rejection;
-use janua_state::one_time_token::OneTimeToken;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::one_time_token::OneTimeToken;
 use sha2::{Digest, Sha256};
 
 use super::account::ClaimedFlow;

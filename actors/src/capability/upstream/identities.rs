@@ -1,8 +1,8 @@
 //! Accounts at providers that are login methods of a user.
 
 use janua_services::hashing::Plaintext;
-use janua_state::capability::upstream::{Identity, Unlink};
-use janua_state::command::Rejection;
+use janua_state::features::upstream::{Identity, Unlink};
+use janua_state::frame::command::Rejection;
 
 use crate::context::Context;
 use crate::error::RequestError;

@@ -4,13 +4,13 @@ use janua_base::ids::UserId;
 use janua_base::pkce::Proof;
 use janua_base::secret::Secret;
 use janua_base::upstream_account::Account;
-use janua_state::capability::upstream::{
+use janua_state::features::upstream::{
     CompleteLink, CompleteProviderLogin, FlowOutcome, Identity, LinkedIdentity, NextStep,
     PendingLink, RedeemCode,
 };
-use janua_state::capability::users::Profile;
-use janua_state::command::Rejection;
-use janua_state::one_time_token::OneTimeToken;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::one_time_token::OneTimeToken;
+use janua_state::identity::users::Profile;
 
 use crate::capability::mfa::LoginResult;
 use crate::context::{Context, DeviceInfo};

@@ -10,16 +10,15 @@ mod login;
 mod provider;
 mod start;
 
+use std::collections::BTreeSet;
+
 pub use callback::{CallbackParams, CallbackRedirect, FlowOwner, Outcome, ProviderResponse};
+use janua_base::ids::ConnectionId;
+use janua_services::upstream::{KNOWN, Provider, TenantProvider, TokenPolicy, name_of};
+use janua_state::frame::command::Rejection;
 pub use login::ProviderLogin;
 pub(crate) use provider::FlowProvider;
 pub use start::{FLOW_SECONDS, FlowParams, HOSTED_PAGE, SETUP_PAGE, StartedFlow};
-
-use std::collections::BTreeSet;
-
-use janua_base::ids::ConnectionId;
-use janua_services::upstream::{KNOWN, Provider, TenantProvider, TokenPolicy, name_of};
-use janua_state::command::Rejection;
 
 use super::tenants::decrypt_setting;
 use crate::error::RequestError;

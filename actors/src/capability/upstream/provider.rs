@@ -1,7 +1,7 @@
 //! The provider of a flow, in any protocol.
 
 use janua_services::upstream::Provider;
-use janua_state::capability::single_sign_on::Connection;
+use janua_state::identity::single_sign_on::Connection;
 
 /// A provider to which users can be sent.
 pub(crate) enum FlowProvider {

@@ -7,8 +7,8 @@ use janua_base::secret::{self, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_services::hashing::Plaintext;
 use janua_services::upstream::{AuthorizationRequest, LoginDemand, Provider};
-use janua_state::capability::upstream::{Begin, Flow, Purpose};
-use janua_state::command::Rejection;
+use janua_state::features::upstream::{Begin, Flow, Purpose};
+use janua_state::frame::command::Rejection;
 use zeroize::Zeroizing;
 
 use super::FlowProvider;

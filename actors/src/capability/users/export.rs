@@ -3,14 +3,14 @@
 use std::ops::ControlFlow;
 
 use janua_services::fair::Party;
-use janua_state::capability::audit;
-use janua_state::capability::passkeys::Passkey;
-use janua_state::capability::sessions::Session;
-use janua_state::capability::upstream::Identity;
-use janua_state::capability::users::{Device, ManagedUser, User};
-use janua_state::command::Rejection;
-use janua_state::event::{ACTOR, Event};
-use janua_state::pagination::PageRequest;
+use janua_state::features::passkeys::Passkey;
+use janua_state::features::upstream::Identity;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::event::{ACTOR, Event};
+use janua_state::frame::pagination::PageRequest;
+use janua_state::identity::audit;
+use janua_state::identity::sessions::Session;
+use janua_state::identity::users::{Device, ManagedUser, User};
 use serde_json::Value;
 
 use crate::capability::mfa::SecondFactors;

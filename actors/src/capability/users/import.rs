@@ -21,9 +21,8 @@ use janua_base::secret::{Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
 use janua_services::hashing;
-use janua_state::capability::users::{
-    self as storage, Changes, Import, ImportOutcome, ImportResult,
-};
+use janua_state::identity::users as storage;
+use janua_state::identity::users::{Changes, Import, ImportOutcome, ImportResult};
 
 use crate::capability::mfa::Seed;
 use crate::context::Context;

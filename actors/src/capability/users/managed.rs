@@ -3,11 +3,11 @@
 use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
 use janua_services::hashing::Plaintext;
-use janua_state::capability::users::{
-    self as storage, Action, Changes, Create, Delete, EndSessions, Manage, ManagedUser,
-    UpdateAccount, User,
+use janua_state::frame::command::Rejection;
+use janua_state::identity::users as storage;
+use janua_state::identity::users::{
+    Action, Changes, Create, Delete, EndSessions, Manage, ManagedUser, UpdateAccount, User,
 };
-use janua_state::command::Rejection;
 
 use crate::capability::passwords::Rules;
 use crate::context::Context;

@@ -6,22 +6,19 @@ mod managed;
 mod search;
 mod support;
 
-use janua_base::ids::UserId;
-use janua_base::secret::Secret;
-use janua_state::capability::email_verification::Register;
-use janua_state::capability::users::{
-    self as storage, Changes, DeleteOwnAccount, Profile, RegisteredUser, Update,
-};
-use janua_state::command::Rejection;
-
 pub use export::{EventsPage, Export, MAX_EVENTS};
 pub use import::{BATCH, ForeignHash, ImportStart, ImportedUser, RunningImport};
+use janua_base::email::EmailAddress;
+use janua_base::ids::UserId;
+use janua_base::secret::Secret;
+use janua_services::hashing::Plaintext;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::email_verification::Register;
+use janua_state::identity::users as storage;
+use janua_state::identity::users::{Changes, DeleteOwnAccount, Profile, RegisteredUser, Update};
 pub use managed::{NewUser, UserUpdate};
 pub use search::Search;
 pub use support::{LoginFailures, LoginMethods, SupportMail};
-
-use janua_base::email::EmailAddress;
-use janua_services::hashing::Plaintext;
 
 use super::passwords;
 use super::sessions::{LoggedIn, SessionCookie, Tokens};

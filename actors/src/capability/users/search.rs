@@ -8,9 +8,9 @@ use janua_base::email::EmailAddress;
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::users::{ManagedUser, Order, Status, User};
-use janua_state::pagination::{Cursor, MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
-use janua_state::view::View;
+use janua_state::frame::pagination::{Cursor, MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
+use janua_state::frame::view::View;
+use janua_state::identity::users::{ManagedUser, Order, Status, User};
 use unicode_normalization::UnicodeNormalization;
 
 use crate::error::RequestError;
@@ -204,7 +204,7 @@ fn plain(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use janua_state::capability::users::Profile;
+    use janua_state::identity::users::Profile;
 
     use super::*;
 

@@ -3,14 +3,14 @@
 use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::audit::EventFilter;
-use janua_state::capability::passkeys::Passkey;
-use janua_state::capability::sessions::LOGIN_FAILED;
-use janua_state::capability::upstream::Identity;
-use janua_state::capability::users::{Credential, RemoveCredential, Status, User};
-use janua_state::command::Rejection;
-use janua_state::event::Event;
-use janua_state::outbox::MailRequested;
+use janua_state::features::passkeys::Passkey;
+use janua_state::features::upstream::Identity;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::event::Event;
+use janua_state::frame::outbox::MailRequested;
+use janua_state::identity::audit::EventFilter;
+use janua_state::identity::sessions::LOGIN_FAILED;
+use janua_state::identity::users::{Credential, RemoveCredential, Status, User};
 
 use crate::capability::magic_links::{LinkRequest, USUAL_TTL};
 use crate::capability::mfa::SecondFactors;

@@ -3,7 +3,7 @@
 use janua_base::timestamp::Timestamp;
 use janua_http::fields::{Field, Rule, Violation, string, string_or_integer};
 use janua_http::limits::rate::Rate;
-use janua_state::permission::Permission;
+use janua_state::frame::permission::Permission;
 use serde_json::Value;
 use utoipa::openapi::schema::{KnownFormat, SchemaFormat, Type};
 use utoipa::openapi::{ArrayBuilder, ObjectBuilder, Schema};

@@ -17,8 +17,8 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::{json, serialize};
-use janua_state::capability::api_keys::ApiKeyKind;
-use janua_state::permission::Permission;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::api_keys::ApiKeyKind;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

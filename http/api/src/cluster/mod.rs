@@ -15,8 +15,8 @@ use janua_http::error::{Code, Detail, Error};
 use janua_http::input::{Empty, Json};
 use janua_http::openapi::Tag;
 use janua_http::output::{Data, Done};
-use janua_state::capability::cluster::{Maintenance, SetPlacement};
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::cluster::{Maintenance, SetPlacement};
 
 use self::placement::ChangeClusterRequest;
 use self::status::Cluster;

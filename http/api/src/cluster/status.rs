@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use janua_base::timestamp::Timestamp;
 use janua_http::serialize;
-use janua_state::capability::cluster::NodeState;
+use janua_state::identity::cluster::NodeState;
 use janua_storage::membership::node_identity::hex;
 use janua_storage::membership::status::{Health, NodeFacts, ShardStatus, Status};
 use janua_storage::membership::{Election, ElectionCause, Reachability};

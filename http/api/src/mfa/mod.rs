@@ -19,7 +19,7 @@ use janua_http::input::Json;
 use janua_http::output::Data;
 use janua_http::webauthn::SignedCredential;
 use janua_http::{json, serialize, validation};
-use janua_state::capability::users::Profile;
+use janua_state::identity::users::Profile;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

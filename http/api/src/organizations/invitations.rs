@@ -17,9 +17,10 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::serialize;
-use janua_state::capability::organizations::{self as storage, InvitationId};
-use janua_state::capability::roles::{RoleId, SystemRole};
-use janua_state::permission::Permission;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::organizations as storage;
+use janua_state::identity::organizations::InvitationId;
+use janua_state::identity::roles::{RoleId, SystemRole};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -4,7 +4,7 @@ use garde::Validate;
 use janua_actors::capability::organizations::OrganizationFilter;
 use janua_http::error::Error;
 use janua_http::fields::{ExternalId, FieldValue, Role, UserId};
-use janua_state::capability::organizations::ListFilter;
+use janua_state::identity::organizations::ListFilter;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -13,8 +13,8 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::resources::UserStatus;
 use janua_http::serialize;
-use janua_state::capability::roles::{RoleId, SystemRole};
-use janua_state::permission::Permission;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::roles::{RoleId, SystemRole};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

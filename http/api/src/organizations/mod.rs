@@ -21,9 +21,9 @@ use janua_http::openapi::Tag;
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::serialize;
-use janua_state::capability::organizations as storage;
-use janua_state::capability::roles::RoleId;
-use janua_state::permission::Permission;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::organizations as storage;
+use janua_state::identity::roles::RoleId;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -8,8 +8,8 @@ use janua_http::fields::{
     RequiredName, Slug,
 };
 use janua_http::json;
-use janua_state::capability::organizations::quota::MAX_QUOTA;
-use janua_state::capability::organizations::{Changes, Settings, SettingsChanges};
+use janua_state::identity::organizations::quota::MAX_QUOTA;
+use janua_state::identity::organizations::{Changes, Settings, SettingsChanges};
 use serde::Deserialize;
 use utoipa::ToSchema;
 

@@ -16,8 +16,8 @@ use janua_http::input::{Empty, Json};
 use janua_http::openapi::Tag;
 use janua_http::output::{Created, Data, Done};
 use janua_http::{access, json, serialize};
-use janua_state::capability::roles::{RoleId, Source};
-use janua_state::permission::Permission;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::roles::{RoleId, Source};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -1,16 +1,15 @@
 //! The permission catalogue, and the permissions that a tenant defines.
 
 use garde::Validate;
-use janua_http::access;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error, IN_ORGANIZATION};
 use janua_http::fields::{FieldValue, Name, RequiredName, SinglePermission, SystemRoles};
 use janua_http::input::{Empty, Json};
-use janua_http::json;
 use janua_http::output::{Created, Data, Done};
-use janua_state::capability::roles::{PermissionDefinition, UpdatePermission};
-use janua_state::permission::Permission;
+use janua_http::{access, json};
+use janua_state::frame::permission::Permission;
+use janua_state::identity::roles::{PermissionDefinition, UpdatePermission};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -10,8 +10,8 @@ use janua_http::input::{Empty, Json};
 use janua_http::output::{Data, Done};
 use janua_http::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
-use janua_state::capability::roles::ResourceGrant;
-use janua_state::permission::Permission;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::roles::ResourceGrant;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

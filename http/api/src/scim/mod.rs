@@ -28,7 +28,7 @@ use janua_http::output::Response;
 use janua_http::query::Query;
 use janua_scim::projection::Projection;
 use janua_scim::schema::ResourceType;
-use janua_state::permission::Permission;
+use janua_state::frame::permission::Permission;
 
 use self::message::{Scim, ScimBody};
 pub use self::protocol::ScimProtocol;

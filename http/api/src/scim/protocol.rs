@@ -15,7 +15,7 @@ use janua_http::openapi::{self, ClientScheme};
 use janua_http::output::Response;
 use janua_http::protocol::Protocol;
 use janua_http::request_head::RequestHead;
-use janua_state::authorization::Principal;
+use janua_state::frame::authorization::Principal;
 use utoipa::openapi::{ContentBuilder, ResponseBuilder};
 
 use super::{MEDIA_TYPE, error};

@@ -5,13 +5,12 @@ use janua_actors::capability::single_sign_on::txt_name;
 use janua_http::call::Call;
 use janua_http::endpoint::{Endpoint, Limit, delete, get, post};
 use janua_http::error::{Code, Error};
-use janua_http::fields;
 use janua_http::input::{Empty, Json};
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
-use janua_http::validation;
-use janua_state::capability::single_sign_on;
+use janua_http::{fields, validation};
+use janua_state::identity::single_sign_on;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -16,7 +16,7 @@ use janua_http::input::Json;
 use janua_http::output::{Data, Redirect};
 use janua_http::query::Query;
 use janua_http::serialize;
-use janua_state::permission::Permission;
+use janua_state::frame::permission::Permission;
 use serde::{Deserialize, Serialize};
 use url::form_urlencoded;
 use utoipa::ToSchema;

@@ -12,8 +12,8 @@ use janua_http::input::{Empty, Json};
 use janua_http::openapi::Tag;
 use janua_http::output::{Data, Tagged};
 use janua_http::query::Query;
-use janua_state::capability::statistics::{DayCounts, KEPT_DAYS};
-use janua_state::permission::Permission;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::statistics::{DayCounts, KEPT_DAYS};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -6,8 +6,8 @@ use janua_base::ids::UserId;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_http::serialize;
-use janua_state::capability::upstream::Identity;
-use janua_state::capability::users::Profile;
+use janua_state::features::upstream::Identity;
+use janua_state::identity::users::Profile;
 use serde::Serialize;
 use utoipa::ToSchema;
 

@@ -14,8 +14,8 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::resources::{ManagedUser, UserStatus};
-use janua_state::capability::users::{Action, Changes, Order, Status};
-use janua_state::permission::Permission;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::users::{Action, Changes, Order, Status};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -15,9 +15,9 @@ use janua_http::pagination::{ListId, PageQuery};
 use janua_http::query::Query;
 use janua_http::resources::{ManagedUser, Passkey, SecondFactorStatus, Session};
 use janua_http::serialize;
-use janua_state::capability::users::Credential;
-use janua_state::event::Event;
-use janua_state::pagination::{Page, PageRequest};
+use janua_state::frame::event::Event;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::identity::users::Credential;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -15,7 +15,7 @@ use janua_pages::frame::Frame;
 use janua_pages::hosted_flow::parameter;
 use janua_pages::page::Page;
 use janua_pages::time::Time;
-use janua_state::pagination::PageRequest;
+use janua_state::frame::pagination::PageRequest;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

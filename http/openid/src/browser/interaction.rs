@@ -16,7 +16,7 @@ use janua_openid_actors::{
 use janua_openid_state::Client;
 use janua_pages::hosted_flow::{MAX_PENDING_LENGTH, receiver_of};
 use janua_pages::page::{Page, see_other};
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

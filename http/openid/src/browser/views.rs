@@ -13,7 +13,7 @@ use janua_pages::notice::{Anchor, Notice};
 use janua_pages::page::{OPENER_POLICY, Page};
 use janua_pages::person::Person;
 use janua_pages::texts::fill;
-use janua_state::capability::organizations::Organization;
+use janua_state::identity::organizations::Organization;
 
 use super::interaction::Interaction;
 use super::texts::Texts;

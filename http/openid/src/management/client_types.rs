@@ -5,7 +5,7 @@ use janua_http::error::{Detail, Error};
 use janua_http::json;
 use janua_openid_actors::RequestedResource;
 use janua_openid_state::{self as records, ClientSettings, Source};
-use janua_state::capability::tenants::Algorithm;
+use janua_state::identity::tenants::Algorithm;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use utoipa::ToSchema;

@@ -8,7 +8,7 @@ mod resource_servers;
 use janua_http::capability::Capability;
 use janua_http::endpoint::Access;
 use janua_http::openapi::Tag;
-use janua_state::permission::Permission;
+use janua_state::frame::permission::Permission;
 
 const READ: Access = Access::Permission(&Permission::new("clients:read"));
 const WRITE: Access = Access::Permission(&Permission::new("clients:write"));

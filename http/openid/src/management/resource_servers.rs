@@ -14,7 +14,7 @@ use janua_http::query::Query;
 use janua_http::{json, validation};
 use janua_openid_actors::NewResourceServer;
 use janua_openid_state::{self as records, Scope, UpdateResourceServer};
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

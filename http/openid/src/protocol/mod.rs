@@ -27,7 +27,7 @@ use janua_http::protocol::Protocol;
 use janua_http::request_head::RequestHead;
 use janua_openid_actors::Provider;
 use janua_openid_state::ClientId;
-use janua_state::authorization::Principal;
+use janua_state::frame::authorization::Principal;
 use serde::Serialize;
 
 pub(crate) use self::credentials::{

@@ -9,7 +9,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
-use janua_state::capability::upstream::Identity;
+use janua_state::features::upstream::Identity;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

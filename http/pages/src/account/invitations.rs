@@ -4,7 +4,7 @@ use janua_actors::capability::organizations::ReceivedInvitation;
 use janua_http::call::Call;
 use janua_http::error::{Code, Error};
 use janua_http::output::Raw;
-use janua_state::pagination::PageRequest;
+use janua_state::frame::pagination::PageRequest;
 
 use super::{AccountForm, PATH, render};
 use crate::form_errors::{self, FormErrors};

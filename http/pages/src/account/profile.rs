@@ -10,7 +10,7 @@ use janua_http::error::{Code, Error};
 use janua_http::fields::{self, Email, FieldValue, HttpsUrl, Name, OneTimeCode, Phone};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
-use janua_state::capability::users::{Changes, Profile};
+use janua_state::identity::users::{Changes, Profile};
 use serde::Deserialize;
 use utoipa::ToSchema;
 

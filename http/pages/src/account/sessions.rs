@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 
 use janua_actors::runtime::SessionCaller;
 use janua_http::error::Error;
-use janua_state::capability::sessions::{Holder, Session};
-use janua_state::pagination::PageRequest;
+use janua_state::frame::pagination::PageRequest;
+use janua_state::identity::sessions::{Holder, Session};
 
 use crate::texts::Texts;
 use crate::time::Time;

@@ -25,11 +25,11 @@ use janua_http::error::{Code, Error, IN_ORGANIZATION};
 use janua_http::fields::{FieldValue, RequiredName};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, Response};
-use janua_state::capability::organizations::Organization;
-use janua_state::capability::roles::{RoleId, SystemRole};
-use janua_state::command::Rejection;
-use janua_state::pagination::PageRequest;
-use janua_state::permission::Permission;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::pagination::PageRequest;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::organizations::Organization;
+use janua_state::identity::roles::{RoleId, SystemRole};
 use serde::Deserialize;
 use utoipa::ToSchema;
 

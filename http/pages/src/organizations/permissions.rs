@@ -6,7 +6,7 @@ use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::fields::{self, FieldValue};
 use janua_http::input::{Form, Input, Schemas};
-use janua_state::permission::{Permission, Permissions};
+use janua_state::frame::permission::{Permission, Permissions};
 use serde::de::DeserializeOwned;
 use url::form_urlencoded;
 use utoipa::ToSchema;

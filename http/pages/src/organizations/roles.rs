@@ -8,8 +8,8 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::{self, FieldValue, RequiredName};
 use janua_http::output::{Raw, Response};
-use janua_state::capability::roles::RoleId;
-use janua_state::permission::Permission;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::roles::RoleId;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

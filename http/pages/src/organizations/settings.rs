@@ -8,11 +8,9 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Detail, Error};
 use janua_http::fields::{self, Confirmation, Domains, FieldValue, IpRanges, RequiredName};
 use janua_http::output::{Raw, Response};
-use janua_state::capability::organizations::{
-    Changes, Feature, Features, Settings, SettingsChanges,
-};
-use janua_state::pagination::PageRequest;
-use janua_state::permission::Permission;
+use janua_state::frame::pagination::PageRequest;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::organizations::{Changes, Feature, Features, Settings, SettingsChanges};
 use serde::Deserialize;
 use utoipa::ToSchema;
 

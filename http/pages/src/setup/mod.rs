@@ -24,9 +24,9 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, Response};
-use janua_state::capability::organizations::{Feature, Features};
-use janua_state::capability::single_sign_on::{Connection, Domain};
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::organizations::{Feature, Features};
+use janua_state::identity::single_sign_on::{Connection, Domain};
 use serde::Deserialize;
 use utoipa::ToSchema;
 

@@ -1,7 +1,7 @@
 //! Entries of the lists on the setup page.
 
-use janua_state::capability::scim::ScimClientRequest;
-use janua_state::capability::single_sign_on::{TestLogin, TestResult};
+use janua_state::identity::scim::ScimClientRequest;
+use janua_state::identity::single_sign_on::{TestLogin, TestResult};
 
 use crate::texts::{SetupTexts, fill};
 use crate::time::Time;

@@ -3,8 +3,8 @@
 //! The page contains the forms of all steps and shows one. The script can then change the step without losing input.
 
 use janua_actors::capability::single_sign_on::Setup;
-use janua_state::capability::organizations::Feature;
-use janua_state::capability::single_sign_on::TestResult;
+use janua_state::identity::organizations::Feature;
+use janua_state::identity::single_sign_on::TestResult;
 
 use crate::texts::SetupTexts;
 

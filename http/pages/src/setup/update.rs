@@ -3,7 +3,7 @@
 use janua_actors::capability::single_sign_on::{ConnectionKind, ConnectionUpdate, MetadataSource};
 use janua_base::secret::Secret;
 use janua_http::error::{Detail, Error};
-use janua_state::capability::single_sign_on::Connection;
+use janua_state::identity::single_sign_on::Connection;
 
 use super::SetupForm;
 

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
-use janua_state::capability::audit::{ExportProblem, ExportVerifier, HeadLine};
+use janua_state::identity::audit::{ExportProblem, ExportVerifier, HeadLine};
 use serde_json::{Value, json};
 
 use crate::failure::{Failure, failed};

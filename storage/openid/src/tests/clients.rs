@@ -1,6 +1,6 @@
 //! Clients and their grants.
 
-use janua_state::capability::users;
+use janua_state::identity::users;
 use janua_state::testing::HOUR;
 
 use super::*;

@@ -1,12 +1,12 @@
 //! Codes, refresh tokens, and the end of families.
 
-use janua_state::authorization::Principal;
-use janua_state::capability::organizations::{
+use janua_state::frame::authorization::Principal;
+use janua_state::identity::organizations::{
     Changes, Member, RemoveMember, SettingsChanges, Update,
 };
-use janua_state::capability::roles::{RoleId, SystemRole};
-use janua_state::capability::sessions::{LogOut, PREDECESSOR_GRACE};
-use janua_state::capability::single_sign_on::AddDomain;
+use janua_state::identity::roles::{RoleId, SystemRole};
+use janua_state::identity::sessions::{LogOut, PREDECESSOR_GRACE};
+use janua_state::identity::single_sign_on::AddDomain;
 use janua_state::testing::{HOUR, new_organization, org};
 
 use super::*;
@@ -118,7 +118,7 @@ fn in_organization() -> Scene {
         world.register(1).unwrap();
         world.register(2).unwrap();
         let organization = new_organization(org(1), 1);
-        let create = janua_state::capability::organizations::Create {
+        let create = janua_state::identity::organizations::Create {
             organization,
             has_derived_slug: false,
             owner: None,

@@ -9,10 +9,10 @@ use std::time::Duration;
 use janua_base::pkce::{Challenge, Proof};
 use janua_base::refresh_token::{PresentedToken, TokenHashes};
 use janua_base::secret::SecretHash;
-use janua_state::capability::sessions::{Browser, Holder, Session};
-use janua_state::capability::tenants::{Algorithm, SigningKey, Tenant};
-use janua_state::command::Rejection;
-use janua_state::record::Record;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::record::Record;
+use janua_state::identity::sessions::{Browser, Holder, Session};
+use janua_state::identity::tenants::{Algorithm, SigningKey, Tenant};
 use janua_state::testing::{
     DAY, START, TENANT, World, acting, encrypted, golden, secret, session, token, user,
 };
@@ -155,7 +155,7 @@ impl Scene {
 
     fn issue<C>(&mut self, command: C) -> Issued
     where
-        C: janua_state::command::Command<Reply = Verdict<Box<Issuance>>>,
+        C: janua_state::frame::command::Command<Reply = Verdict<Box<Issuance>>>,
     {
         self.propose(command).expect("a verdict").into_result()
     }
@@ -288,7 +288,7 @@ fn a_logout_remains_until_its_last_attempt() {
     let mut scene = Scene::new();
     scene.authorize(2, approval(1, "openid"));
     scene.revoke_family(2);
-    scene.propose_as(acting(1), janua_state::capability::sessions::LogOut { token: None }).unwrap();
+    scene.propose_as(acting(1), janua_state::identity::sessions::LogOut { token: None }).unwrap();
     let [Logout { sequence, session: ended, deliveries, .. }] = &scene.list::<Logout>(())[..]
     else {
         panic!("no logout");

@@ -1,6 +1,6 @@
 //! Limits of the harm that a client can do to a user's sessions and to other clients.
 
-use janua_state::capability::sessions::LogOut;
+use janua_state::identity::sessions::LogOut;
 use janua_state::testing::{HOUR, org};
 
 use super::*;
@@ -46,7 +46,7 @@ fn offline_sessions_displace_only_each_other() {
     account.sessions += 1;
     scene.change(|context| {
         context.put::<Session>((user(1), session(2)), &ordinary)?;
-        Ok(context.put::<janua_state::capability::users::User>(user(1), &account)?)
+        Ok(context.put::<janua_state::identity::users::User>(user(1), &account)?)
     });
     scene.authorize(3, approval(1, "offline_access"));
     for number in [4, 5] {

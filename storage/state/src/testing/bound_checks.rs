@@ -1,8 +1,8 @@
 //! Each new record keeps the bound that its type declares.
 
 use super::*;
-use crate::capability::organizations::MemberCounts;
-use crate::record::Bound;
+use crate::frame::record::Bound;
+use crate::identity::organizations::MemberCounts;
 
 /// Length of the tenant, the kind and the id at the start of a key.
 const OWNER_PREFIX: usize = 4 + 1 + 16;

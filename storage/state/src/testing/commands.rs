@@ -4,10 +4,10 @@ use std::cell::RefCell;
 
 use serde::{Deserialize, Serialize};
 
-use crate::capability::users::{RegisteredUser, Registration};
-use crate::capability::{Capability, CommandType, Hooks};
-use crate::command::{ApplyError, Command};
-use crate::state_machine::ApplyContext;
+use crate::frame::capability::{Capability, CommandType, Hooks};
+use crate::frame::command::{ApplyError, Command};
+use crate::frame::context::ApplyContext;
+use crate::identity::users::{RegisteredUser, Registration};
 
 /// Registration of the commands and hooks.
 pub static CAPABILITY: Capability = Capability {

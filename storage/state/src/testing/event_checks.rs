@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::*;
-use crate::capability::sessions::{EndReason, EndedSession};
-use crate::event::{ACTOR, EventType};
+use crate::frame::event::{ACTOR, EventType};
+use crate::identity::sessions::{EndReason, EndedSession};
 
 /// Records whose changes need no event, by their kind.
 const BOOKKEEPING: &[(u8, &str)] = &[
@@ -78,7 +78,7 @@ pub(super) fn check_events(command: &str, world: &World, changes: &Changes) {
     let is_of_event = |kind| audit::CAPABILITY.records.iter().any(|record| record.kind == kind);
     let keys = changes.writes.keys().filter_map(|key| record::type_of(key));
     let size = keys.filter(|(_, kind)| *kind == Event::KIND || !is_of_event(*kind)).count();
-    assert!(size <= crate::state_machine::MAX_CHANGES, "{command} has {size} changes");
+    assert!(size <= crate::frame::size::MAX_CHANGES, "{command} has {size} changes");
     let is_bookkeeping = |kind: &u8| BOOKKEEPING.iter().any(|(known, _)| known == kind);
     changed.retain(|kind| !is_bookkeeping(kind) && !world.bookkeeping.contains(kind));
     let is_silent = is_expiry

@@ -8,13 +8,11 @@ pub mod golden;
 mod scenarios;
 mod values;
 
-pub use commands::{CAPABILITY, Register, take_hook_calls};
-pub use values::*;
-
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::time::Duration;
 
+pub use commands::{CAPABILITY, Register, take_hook_calls};
 use janua_base::encryption::{Encrypted, Key};
 use janua_base::ids::{DeviceId, SessionId, TenantNumber, UserId};
 use janua_base::key_part::KeyPart;
@@ -23,27 +21,31 @@ use janua_base::refresh_token::{PresentedToken, TokenHashes};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::{Changes, Transaction};
+pub use values::*;
 
-use crate::authorization::{Authorization, Principal};
-use crate::capability::audit;
-use crate::capability::mfa::{LoginOutcome, NewLogin};
-use crate::capability::organizations::Features;
-use crate::capability::organizations::quota;
-use crate::capability::passwords::{self, LockoutPolicy, RecordFailedLogin};
-use crate::capability::sessions::{
+use crate::composition::state_machine::apply;
+use crate::features::mfa::{LoginOutcome, NewLogin};
+use crate::frame::authorization::{Authorization, Principal};
+use crate::frame::capability::Capability;
+use crate::frame::command::{
+    ApplyError, Command, EncodedCommand, Outcome, Proposal, Rejection, Reply,
+};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::{Event, Origin};
+use crate::frame::expiry::RemoveExpired;
+use crate::frame::idempotency::IdempotencyKey;
+use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
+use crate::frame::outbox::Channel;
+use crate::frame::record::Record;
+use crate::frame::view::View;
+use crate::frame::{capability, expiry, record};
+use crate::identity::organizations::{Features, quota};
+use crate::identity::passwords::{LockoutPolicy, RecordFailedLogin};
+use crate::identity::sessions::{
     AccessGrant, NewSession, Refresh, RefreshedSession, Session, StartedSession,
 };
-use crate::capability::users::{NewUser, Registration, User};
-use crate::capability::{self, Capability};
-use crate::command::{ApplyError, Command, EncodedCommand, Outcome, Proposal, Rejection, Reply};
-use crate::event::{Event, Origin};
-use crate::expiry::{self, RemoveExpired};
-use crate::idempotency::IdempotencyKey;
-use crate::one_time_token::{OneTimeToken, TokenPayload};
-use crate::outbox::Channel;
-use crate::record::{self, Record};
-use crate::state_machine::{ApplyContext, apply};
-use crate::view::View;
+use crate::identity::users::{NewUser, Registration, User};
+use crate::identity::{audit, passwords};
 
 /// A command of any type, and the party that proposes it.
 #[derive(Debug, Clone)]

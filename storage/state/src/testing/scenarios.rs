@@ -1,13 +1,13 @@
 //! Steps that many tests share: an organization with members, and the first proof of an address.
 
 use super::*;
-use crate::capability::magic_links::{MagicLink, MagicLinkId, Redeem};
-use crate::capability::organizations::{AddMember, Create, Member};
-use crate::capability::roles::RoleId;
-use crate::capability::upstream::NextStep;
-use crate::notice::Notice;
-use crate::outbox::{Content, Message};
-use crate::permission::Permissions;
+use crate::features::magic_links::{MagicLink, MagicLinkId, Redeem};
+use crate::features::upstream::NextStep;
+use crate::frame::notice::Notice;
+use crate::frame::outbox::{Content, Message};
+use crate::frame::permission::Permissions;
+use crate::identity::organizations::{AddMember, Create, Member};
+use crate::identity::roles::RoleId;
 
 impl World {
     /// Organization 1 of user 1, with members whose roles are `others`: users 2, 3 …

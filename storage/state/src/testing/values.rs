@@ -4,10 +4,10 @@ use janua_base::ids::{MessageId, OrganizationId};
 use janua_base::rate::Rate;
 
 use super::*;
-use crate::capability::device_tokens::DeviceTokenHashes;
-use crate::capability::organizations::{Organization, Settings};
-use crate::capability::sessions::{NewCookie, RevokeOthers};
-use crate::outbox::{OutgoingMessage, TokenMail};
+use crate::frame::outbox::{OutgoingMessage, TokenMail};
+use crate::identity::device_tokens::DeviceTokenHashes;
+use crate::identity::organizations::{Organization, Settings};
+use crate::identity::sessions::{NewCookie, RevokeOthers};
 
 pub const TENANT: TenantNumber = TenantNumber(1);
 pub const START: Timestamp = Timestamp(1_736_937_000_000);

@@ -9,12 +9,13 @@ use janua_base::url_source::UrlSource;
 use janua_saml::IdentityProvider;
 use janua_services::fair::Party;
 use janua_services::outbound::{OutboundError, Request};
-use janua_state::capability::single_sign_on::Connection;
-use janua_state::capability::single_sign_on::saml::{
+use janua_state::frame::record;
+use janua_state::frame::record::Record;
+use janua_state::frame::view::View;
+use janua_state::identity::single_sign_on::Connection;
+use janua_state::identity::single_sign_on::saml::{
     BeginRefresh, Certificate, IdpMetadata, RecordRefresh, RefreshTimer,
 };
-use janua_state::record::{self, Record};
-use janua_state::view::View;
 
 use crate::error::RequestError;
 use crate::runtime::LocalNode;

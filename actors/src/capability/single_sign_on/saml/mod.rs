@@ -9,9 +9,9 @@ mod responses;
 use janua_base::ids::{ConnectionId, OrganizationId};
 use janua_base::secret::Secret;
 use janua_saml::{AuthnRequest, IdentityProvider, KeyPair, ServiceProvider};
-use janua_state::capability::single_sign_on::Connection;
-use janua_state::capability::single_sign_on::saml::{IdpMetadata, SamlSettings, Warning};
-use janua_state::command::Rejection;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::single_sign_on::Connection;
+use janua_state::identity::single_sign_on::saml::{IdpMetadata, SamlSettings, Warning};
 use zeroize::Zeroizing;
 
 pub use self::metadata::MetadataSource;

@@ -14,7 +14,7 @@ use janua_http::fields::{
 };
 use janua_http::lines::Line;
 use janua_http::{input, json};
-use janua_state::capability::users::Changes;
+use janua_state::identity::users::Changes;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use utoipa::openapi::schema::{Schema, SchemaType, Type};

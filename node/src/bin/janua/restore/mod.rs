@@ -20,7 +20,7 @@ use janua_engine::backup::archive::ClusterHead;
 use janua_engine::backup::recovery_key::RecoveryKey;
 use janua_engine::recovery::RecoveredShard;
 use janua_services::clock::{Clock, SystemClock};
-use janua_state::capability::tenants::Cause;
+use janua_state::identity::tenants::Cause;
 use janua_storage::cluster_key;
 use janua_storage::membership::node_identity::hex;
 use janua_storage::restore::{ArchiveSummary, RestorePoint, inspect, unpack};

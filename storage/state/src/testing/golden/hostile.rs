@@ -4,8 +4,8 @@ use janua_base::codec::{self, VERSION};
 use serde::de::DeserializeOwned;
 
 use super::{from_hex, read};
-use crate::command::{EncodedCommand, Outcome, Proposal};
-use crate::event::Event;
+use crate::frame::command::{EncodedCommand, Outcome, Proposal};
+use crate::frame::event::Event;
 
 /// Memory that one byte of input may cost: the size of the largest element that one byte can encode.
 const BYTES_PER_BYTE: u64 = 1024;

@@ -13,9 +13,10 @@ use janua_base::error::StorageError;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::capability::Capability;
-use crate::command::Command;
-use crate::record::{self, Record};
+use crate::frame::capability::Capability;
+use crate::frame::command::Command;
+use crate::frame::record;
+use crate::frame::record::Record;
 
 /// The golden file of the crate under test.
 const FILE: &str = "golden/v1.txt";
@@ -129,11 +130,11 @@ pub fn check(formats: Vec<(String, &Format)>) {
 
 #[test]
 fn everything_that_was_ever_written_is_read_and_written_alike() {
-    use crate::command::{Outcome, Proposal};
+    use crate::frame::command::{Outcome, Proposal};
 
     const PROPOSAL: Format = Format::of_value::<Proposal>();
     const OUTCOME: Format = Format::of_value::<Outcome>();
     let mut all = vec![("proposal".into(), &PROPOSAL), ("outcome".into(), &OUTCOME)];
-    all.extend(formats(crate::capability::registry().capabilities()));
+    all.extend(formats(crate::frame::capability::registry().capabilities()));
     check(all);
 }

@@ -1,0 +1,183 @@
+//! The replicated state machine: a pure function from a proposal and the records before it to the
+//! records after it. Everything that differs between two nodes, such as time and randomness, is
+//! part of the proposal.
+
+mod shard_time;
+#[cfg(test)]
+mod tests;
+
+use janua_base::error::StorageError;
+use janua_base::records::Records;
+use janua_base::timestamp::Timestamp;
+use janua_base::transaction::Transaction;
+pub use shard_time::ShardTime;
+
+use crate::frame::authorization::{Authorization, Principal};
+use crate::frame::command::{ApplyError, Charge, EncodedCommand, Outcome, Proposal, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::Origin;
+use crate::frame::idempotency::{CommandResult, Retention};
+use crate::frame::priority::Priority;
+use crate::frame::record::Record;
+use crate::frame::size::MAX_READ_BYTES;
+use crate::frame::{capability, idempotency};
+use crate::identity::growth::SizeChanges;
+use crate::identity::organizations::quota;
+use crate::identity::{audit, budget, scim};
+
+/// Applies one proposal. A rejected command leaves only its idempotency record. A storage error leaves no
+/// change and must stop the shard.
+pub fn apply(
+    transaction: &mut Transaction<'_>,
+    proposal: Proposal,
+) -> Result<Outcome, StorageError> {
+    let now = advance_time(transaction, &proposal)?;
+    let Proposal {
+        tenant,
+        seed,
+        mail_channel,
+        default_self_service,
+        origin,
+        authorization,
+        mut idempotency_keys,
+        account_changes,
+        is_space_low,
+        secrets,
+        command,
+        ..
+    } = proposal;
+    let mut context = ApplyContext::new(transaction, tenant, now, &authorization);
+    context.mail_channel = mail_channel;
+    context.default_self_service = default_self_service;
+    context.seed = seed;
+    context.is_space_low = is_space_low;
+    context.account_changes = account_changes;
+    if !context.admit_command(&command.name)? {
+        return Ok(Outcome::new(Err(Rejection::NotFound)));
+    }
+    if let Some(outcome) = idempotency::find(&context.view(), &idempotency_keys)? {
+        return Ok(outcome);
+    }
+    let result = run(&mut context, &authorization, &origin, &command);
+    context.lift_read_limit();
+    let mut sizes = SizeChanges::default();
+    let result = match result {
+        Ok((reply, measured)) => {
+            sizes = measured;
+            CommandResult::Reply(reply)
+        }
+        Err(ApplyError::FailedAttempt(rejection)) => {
+            quota::count(&mut context)?;
+            sizes = SizeChanges::of(&context)?;
+            CommandResult::FailedAttempt(rejection)
+        }
+        Err(ApplyError::Storage(StorageError::ReadLimit)) => {
+            context.discard();
+            CommandResult::Rejected(Rejection::TooManyBytes)
+        }
+        Err(ApplyError::Rejected(rejection)) => {
+            context.discard();
+            CommandResult::Rejected(rejection)
+        }
+        Err(ApplyError::Storage(error)) => {
+            context.discard();
+            return Err(error);
+        }
+    };
+    budget::charge_steps(&mut context)?;
+    let events = context.take_events();
+    let is_accepted = matches!(result, CommandResult::Reply(_));
+    let is_change = is_accepted && (context.charge != Charge::Exempt || !events.is_empty());
+    if !events.is_empty() {
+        sizes.add_events(&mut context, |context| audit::append(context, &origin, &seed, events))?;
+    }
+    sizes.save(&mut context)?;
+    context.tenant = tenant;
+    let has_client_key = idempotency_keys.iter().any(|key| key.retention == Retention::Client);
+    if has_client_key && !is_change && !budget::take_outcome(&mut context, result.size())? {
+        idempotency_keys.retain(|key| key.retention == Retention::Node);
+    }
+    idempotency::record(&mut context, &idempotency_keys, secrets, &result)?;
+    if is_change {
+        budget::charge(&mut context, &command)?;
+    }
+    context.accept();
+    Ok(Outcome::new(result.into_result()))
+}
+
+/// Returns the outcome of a proposal that would change no record, and therefore needs no log entry.
+pub fn outcome_without_effect(
+    records: &dyn Records,
+    proposal: &Proposal,
+) -> Result<Option<Outcome>, StorageError> {
+    let mut transaction = Transaction::new(records);
+    let outcome =
+        apply(&mut transaction, Proposal { idempotency_keys: Vec::new(), ..proposal.clone() })?;
+    for (key, value) in transaction.finish().writes {
+        if key != ShardTime::key() && records.get(&key)?.as_deref() != value.as_deref() {
+            return Ok(None);
+        }
+    }
+    Ok(Some(outcome))
+}
+
+/// True if `apply` would reject a proposal for lack of disk space. It then needs no log entry.
+pub fn lacks_space(records: &dyn Records, proposal: &Proposal) -> Result<bool, StorageError> {
+    let outcome = apply(&mut Transaction::new(records), proposal.clone())?;
+    Ok(outcome.result == Err(Rejection::InsufficientStorage))
+}
+
+/// True if a proposal may use the last space of the log: it ends access, or operates the cluster.
+pub fn is_urgent(proposal: &Proposal) -> bool {
+    let command = capability::registry().command(&proposal.command.name);
+    let authorization = &proposal.authorization;
+    matches!(
+        authorization.principal,
+        Principal::Operator | Principal::System | Principal::Administrator { .. }
+    ) || command.is_ok_and(|known| Priority::of(known, authorization) == Priority::Revocation)
+        || scim::Write::is_urgent(&proposal.command)
+}
+
+fn run(
+    context: &mut ApplyContext<'_, '_>,
+    authorization: &Authorization,
+    origin: &Origin,
+    command: &EncodedCommand,
+) -> Result<(capability::EncodedReply, SizeChanges), ApplyError> {
+    context.address = origin.ip_address.as_deref().and_then(|address| address.parse().ok());
+    authorization.verify(context)?;
+    let command_type = capability::registry().command(&command.name)?;
+    if !command_type.allows_restricted_session {
+        authorization.require_within_restriction(context)?;
+    }
+    context.charge = command_type.charge;
+    context.transaction.reset_read_bytes();
+    if context.charge != Charge::Exempt && context.principal != Principal::System {
+        context.transaction.max_read_bytes = MAX_READ_BYTES;
+    }
+    let reply = command_type.apply(context, &command.content)?;
+    context.require_recorded_impacts()?;
+    context.update_users()?;
+    let exceeded = quota::count(context)?;
+    context.require_entry_size(&reply.content)?;
+    let sizes = SizeChanges::of(context)?;
+    sizes.require(context, command.content.len())?;
+    quota::require(context, &exceeded)?;
+    // Last, so that a failed attempt is counted also beyond the budget.
+    budget::require(context, &command.name)?;
+    Ok((reply, sizes))
+}
+
+/// The time at which a proposal is applied.
+fn advance_time(
+    transaction: &mut Transaction<'_>,
+    proposal: &Proposal,
+) -> Result<Timestamp, StorageError> {
+    let last = ShardTime::load(transaction)?;
+    let time = last.after(proposal);
+    if time != last {
+        transaction.put(ShardTime::key(), time.encode()?);
+        transaction.accept();
+    }
+    Ok(time.now)
+}

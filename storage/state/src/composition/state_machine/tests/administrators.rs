@@ -1,0 +1,164 @@
+//! Administrators: their links, their authority and the end of their sessions.
+
+use super::*;
+use crate::features::administrators::{
+    AdministratorId, CompleteRoleLoss, EndAuthorship, Ending, ExpireSession, Invite,
+    IssueFirstLink, IssueLink, LoginMethod, NewLink, Redeem, Remove, RequestedGrant, Role,
+    RoleLoss, Update,
+};
+use crate::identity::tenants::Tenant;
+
+const CONSOLE: TenantNumber = TenantNumber::CLUSTER;
+
+fn id(number: u8) -> AdministratorId {
+    user(number).into()
+}
+
+fn link(number: u8) -> NewLink {
+    NewLink { token: secret(0, number), ttl_ms: 1_800_000 }
+}
+
+fn operator(number: u8) -> Principal {
+    Principal::Administrator {
+        id: id(number),
+        session: session(number),
+        role: Role::Operator,
+        has_recent_login: true,
+    }
+}
+
+impl World {
+    fn administer<C: Command>(&mut self, by: Principal, command: C) -> Result<(), Rejection> {
+        decode_reply::<C::Reply>(self.outcome(CONSOLE, request(by, &command))).map(drop)
+    }
+
+    fn issue_first_link(&mut self, number: u8) {
+        let first = IssueFirstLink { id: id(number), link: link(number) };
+        self.administer(Principal::System, first).expect("a link");
+    }
+
+    fn invite_operator(&mut self, number: u8) {
+        let invite = Invite {
+            id: id(number),
+            email: email(number),
+            name: "Ada".into(),
+            grants: vec![RequestedGrant { role: Role::Operator, tenant: None }],
+            link: link(number),
+            mail: notice(),
+            limit: crate::identity::organizations::InvitationLimits::default(),
+        };
+        self.administer(Principal::Operator, invite).expect("an account");
+    }
+
+    /// Redeems a link, and starts the session with the same number.
+    fn redeem(&mut self, number: u8) -> Result<(), Rejection> {
+        let redeem = Redeem {
+            token: link(number).token,
+            email: email(number),
+            name: "Ada".into(),
+            method: LoginMethod::Password {
+                hash: "phc".into(),
+                seed: encrypted(b"s"),
+                time_step: 1,
+            },
+            session: new_session(number),
+        };
+        self.administer(Principal::Anonymous, redeem)
+    }
+}
+
+#[test]
+fn of_two_first_links_only_one_creates_an_operator() {
+    let mut world = World::new();
+    world.issue_first_link(1);
+    world.issue_first_link(2);
+    assert_eq!(world.redeem(2), Ok(()));
+    assert_eq!(world.redeem(1), Err(Rejection::InvalidToken));
+    assert!(world.redeem(2).is_err());
+}
+
+#[test]
+fn a_link_expires() {
+    let mut world = World::new();
+    world.invite_operator(1);
+    world.pass(HOUR);
+    assert!(world.redeem(1).is_err());
+    world.administer(Principal::Operator, IssueLink { id: id(1), link: link(2) }).expect("a link");
+    assert_eq!(world.redeem(2), Ok(()));
+}
+
+#[test]
+fn two_operators_cannot_remove_each_other() {
+    let mut world = World::new();
+    for number in [1, 2] {
+        world.invite_operator(number);
+        world.redeem(number).expect("a session");
+    }
+    let demotion = |number| Update { id: id(number), name: None, grants: Some(Vec::new()) };
+    assert_eq!(world.administer(operator(1), demotion(2)), Ok(()));
+    let admitted_earlier = world.administer(operator(2), Remove { id: id(1) });
+    assert_eq!(admitted_earlier, Err(Rejection::InsufficientPermissions));
+    assert_eq!(world.administer(operator(1), demotion(1)), Err(Rejection::LastOperator));
+    assert_eq!(world.administer(operator(1), Remove { id: id(2) }), Ok(()));
+}
+
+#[test]
+fn an_idle_session_ends_for_good() {
+    let mut world = World::new();
+    world.issue_first_link(1);
+    world.redeem(1).expect("a session");
+    let expire = |idle_timeout| ExpireSession { user: user(1), session: session(1), idle_timeout };
+    assert_eq!(world.propose_for(CONSOLE, expire(HOUR)), Ok(false));
+    world.pass(HOUR);
+    assert_eq!(world.propose_for(CONSOLE, expire(HOUR)), Ok(true));
+    assert_eq!(world.propose_for(CONSOLE, expire(DAY)), Ok(true));
+}
+
+#[test]
+fn the_loss_of_a_role_is_recorded_until_the_tenants_have_followed_it() {
+    let mut world = World::new();
+    for number in [1, 2] {
+        world.invite_operator(number);
+        world.redeem(number).expect("a session");
+    }
+    world.administer(operator(1), Remove { id: id(2) }).expect("a removal");
+    let losses = |world: &World| View::new(&world.records, CONSOLE).list::<RoleLoss>(()).unwrap();
+    let loss = losses(&world).pop().expect("a loss");
+    assert!(loss.concerns(TenantNumber::DEFAULT));
+    let complete = CompleteRoleLoss { administrator: id(2), sequence: loss.sequence };
+    world.administer(Principal::System, complete).expect("a completion");
+    assert!(losses(&world).is_empty());
+}
+
+#[test]
+fn the_end_of_an_authorship_takes_steps_and_spares_what_a_later_role_has_issued() {
+    let mut world = World::new();
+    let tenant = Tenant {
+        id: janua_base::ids::TenantId::default_tenant(),
+        number: TENANT,
+        name: "Acme".into(),
+        slug: "acme".into(),
+        created: START,
+        settings: "{}".into(),
+        revision: 1,
+        key: encrypted(b"key"),
+        signing_key: 1,
+    };
+    world.change(|context| Ok(context.put::<Tenant>((), &tenant)?));
+    for number in 1..=250 {
+        world.register(number).expect("a user");
+        world.change(|context| {
+            context.principal = operator(1);
+            context.record_author::<User>(user(number), Ending::listed("user", number))
+        });
+    }
+    for (until, expected) in [(None, 250), (Some(Timestamp(1)), 0)] {
+        let tenants = vec![(TENANT, until)];
+        let first = world.propose(EndAuthorship { administrator: id(1), tenants, after: None });
+        let first = first.expect("a step");
+        assert!(!first.next.tenants.is_empty());
+        let last = world.propose(first.next).expect("a step");
+        assert!(last.next.tenants.is_empty());
+        assert_eq!(first.remaining.len() + last.remaining.len(), expected);
+    }
+}

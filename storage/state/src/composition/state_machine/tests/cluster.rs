@@ -1,0 +1,222 @@
+//! The records of the cluster: its data version, nodes, backups and events.
+
+use super::*;
+use crate::features::backups::{BackupHistory, BackupResult, FinishBackup, Scheduled, StartBackup};
+use crate::identity::cluster;
+use crate::identity::cluster::{
+    AgreeOnVersion, Announce, DeliveryPause, Drain, Join, Maintenance, Node, PauseDeliveries,
+    ReadReplicas, RecordMaintenance, Remove, ResumeDeliveries, SetPlacement, SetShardMap, ShardMap,
+    Topology, Version,
+};
+
+impl World {
+    fn decide<C: Command>(&mut self, command: C) -> Result<C::Reply, Rejection> {
+        self.propose_for(TenantNumber::CLUSTER, command)
+    }
+
+    fn announce(&mut self, id: u64, data: u16) -> Result<(), Rejection> {
+        self.decide(Announce {
+            id,
+            name: format!("node-{id}"),
+            zone: Some(format!("zone-{id}")),
+            http_address: String::new(),
+            cluster_address: String::new(),
+            version: Version { protocol: 1, data, program: [0, 1, 0] },
+            incarnation: 1,
+        })
+    }
+
+    fn join(&mut self, number: u8, data: u16) -> Result<Node, Rejection> {
+        self.decide(Join {
+            name: format!("node-{number}"),
+            zone: None,
+            http_address: String::new(),
+            cluster_address: String::new(),
+            version: Version { protocol: 1, data, program: [0, 1, 0] },
+            ticket: SecretHash([number; 32]),
+            replace: false,
+        })
+    }
+
+    fn agree(&mut self, version: u16) -> Result<(), Rejection> {
+        self.decide(AgreeOnVersion { version })
+    }
+
+    fn replicate(&mut self, replicas: u8, overwrites: bool) -> Result<(), Rejection> {
+        self.decide(SetPlacement {
+            replicas: Some(replicas),
+            is_initial: !overwrites,
+            ..Default::default()
+        })
+    }
+
+    fn of_cluster(&self) -> crate::frame::view::View<'_> {
+        crate::frame::view::View::new(&self.records, TenantNumber::CLUSTER)
+    }
+
+    /// Names of the events in the log of the console that begin with `prefix`, without it.
+    fn cluster_events(&self, prefix: &str) -> Vec<String> {
+        let events = self.of_cluster().events_after(0, 1000).expect("no fault");
+        events
+            .iter()
+            .filter_map(|event| event.name.strip_prefix(prefix))
+            .map(str::to_owned)
+            .collect()
+    }
+
+    fn start_backup(&mut self, id: u64, interval_ms: Option<u64>) -> Result<(), Rejection> {
+        let scheduled = interval_ms.map(|interval_ms| Scheduled {
+            interval_ms,
+            location: "file".into(),
+            time: Default::default(),
+        });
+        self.decide(StartBackup { id, node: 1, key_fingerprint: "key".into(), scheduled })
+    }
+
+    fn finish_backup(&mut self, id: u64, is_complete: bool) {
+        let complete = BackupResult::Complete { bytes: 1, sha256: "00".into() };
+        let result = if is_complete { complete } else { BackupResult::Failed("reason".into()) };
+        assert_eq!(self.decide(FinishBackup { id, result }), Ok(()));
+    }
+
+    fn agreed(&self) -> u16 {
+        cluster::agreed(&self.records).expect("no fault")
+    }
+}
+
+#[test]
+fn a_version_is_agreed_on_when_every_node_supports_it() {
+    let mut world = World::new();
+    assert_eq!(world.agree(2), Err(Rejection::Stale));
+    assert_eq!(world.announce(1, 2), Ok(()));
+    assert!(world.join(2, 1).is_ok());
+    assert_eq!(world.agree(2), Err(Rejection::Stale));
+    assert_eq!(world.agreed(), 1);
+    assert_eq!(world.announce(2, 2), Ok(()));
+    assert_eq!(world.agree(2), Ok(()));
+    assert_eq!(world.agree(1), Ok(()));
+    assert_eq!(world.agreed(), 2);
+}
+
+#[test]
+fn removed_nodes_delay_no_version() {
+    let mut world = World::new();
+    assert_eq!(world.announce(1, 2), Ok(()));
+    assert!(world.join(2, 1).is_ok());
+    assert_eq!(world.decide(Remove { node: 2 }), Ok(()));
+    assert_eq!(world.agree(2), Ok(()));
+}
+
+#[test]
+fn nodes_older_than_the_agreed_version_are_rejected() {
+    let mut world = World::new();
+    assert_eq!(world.announce(1, 2), Ok(()));
+    assert_eq!(world.agree(2), Ok(()));
+    assert_eq!(world.join(2, 1), Err(Rejection::Stale));
+    assert_eq!(world.announce(1, 1), Err(Rejection::Stale));
+    let nodes = cluster::nodes(&world.records).expect("no fault");
+    assert_eq!(nodes.iter().map(|node| node.version.data).collect::<Vec<_>>(), [2]);
+    assert!(world.join(2, 2).is_ok());
+}
+
+#[test]
+fn the_configured_number_of_replicas_applies_until_another_is_set() {
+    let mut world = World::new();
+    let replicas =
+        |world: &World| cluster::placement_settings(&world.records).expect("no fault").replicas;
+    assert_eq!(replicas(&world), None);
+    assert_eq!(world.replicate(3, false), Ok(()));
+    assert_eq!(world.replicate(1, false), Ok(()));
+    assert_eq!(replicas(&world), Some(3));
+    assert_eq!(world.replicate(5, true), Ok(()));
+    assert_eq!(world.replicate(2, true), Err(Rejection::Stale));
+    assert_eq!(replicas(&world), Some(5));
+}
+
+#[test]
+fn a_leader_zone_needs_a_node_and_outdates_a_shard_map() {
+    let mut world = World::new();
+    assert_eq!(world.announce(1, 1), Ok(()));
+    let topology = Topology { members: [(1, Some("zone-1".into()))].into(), ..Default::default() };
+    let map = SetShardMap(ShardMap { topology, shards: Vec::new() });
+    assert_eq!(world.decide(map.clone()), Ok(()));
+    let lead_in = |zone: &str| SetPlacement {
+        leader_zones: Some(vec![zone.into()]),
+        read_replicas: Some(ReadReplicas::All),
+        ..Default::default()
+    };
+    assert_eq!(world.decide(lead_in("zone-2")), Err(Rejection::NotFound));
+    for _repetition in 0..2 {
+        assert_eq!(world.decide(lead_in("zone-1")), Ok(()));
+    }
+    assert_eq!(world.cluster_events("cluster."), ["placement_changed"]);
+    assert_eq!(world.decide(map), Err(Rejection::Stale));
+}
+
+#[test]
+fn each_change_of_the_cluster_has_one_event() {
+    let mut world = World::new();
+    assert_eq!((world.announce(1, 1), world.replicate(3, false)), (Ok(()), Ok(())));
+    for _repetition in 0..2 {
+        assert!(world.join(2, 1).is_ok());
+        assert_eq!(world.replicate(5, true), Ok(()));
+    }
+    assert_eq!(world.decide(RecordMaintenance(Maintenance::Rebalance)), Ok(()));
+    assert_eq!(world.decide(PauseDeliveries), Ok(()));
+    assert!(world.of_cluster().get::<DeliveryPause>(()).expect("no fault").is_some());
+    for _repetition in 0..2 {
+        assert_eq!(world.decide(ResumeDeliveries), Ok(()));
+        assert_eq!(world.decide(Drain { node: 2 }), Ok(()));
+        assert_eq!(world.decide(Remove { node: 2 }), Ok(()));
+    }
+    assert_eq!(world.of_cluster().get::<DeliveryPause>(()).expect("no fault"), None);
+    let expected = "node_joined replicas_changed rebalanced deliveries_paused deliveries_resumed node_draining node_removed";
+    assert_eq!(world.cluster_events("cluster.").join(" "), expected);
+}
+
+#[test]
+fn a_scheduled_backup_starts_once_in_each_interval() {
+    const HOUR: u64 = 3_600_000;
+    let mut world = World::new();
+    assert_eq!(world.start_backup(1, Some(HOUR)), Ok(()));
+    assert_eq!(world.start_backup(1, Some(HOUR)), Ok(()), "a repeated proposal");
+    world.now.0 += 2 * HOUR;
+    assert_eq!(
+        world.start_backup(2, Some(HOUR)),
+        Err(Rejection::Stale),
+        "the first one still runs"
+    );
+    world.finish_backup(1, false);
+    assert_eq!(world.start_backup(2, Some(HOUR)), Err(Rejection::Stale));
+    world.now.0 += 60_000;
+    assert_eq!(world.start_backup(2, Some(HOUR)), Ok(()), "a failure is repeated after a minute");
+    // The leader has not reached the node, which completes its backup nevertheless.
+    for is_complete in [false, true, false] {
+        world.finish_backup(2, is_complete);
+    }
+    world.now.0 += HOUR / 2;
+    assert_eq!(world.start_backup(3, Some(HOUR)), Err(Rejection::Stale));
+    assert_eq!(
+        world.cluster_events("backup."),
+        ["started", "failed", "started", "failed", "completed"]
+    );
+    world.now.0 += HOUR / 2;
+    assert_eq!(world.start_backup(3, Some(HOUR)), Ok(()));
+    (4..60).for_each(|id| assert_eq!(world.start_backup(id, None), Ok(())));
+    let history =
+        world.of_cluster().get::<BackupHistory>(()).expect("no fault").expect("a history");
+    assert_eq!((history.backups.len(), history.backups[0].id), (50, 59));
+    assert!(history.last_complete.is_some());
+}
+
+#[test]
+fn each_start_and_end_of_a_shortage_has_one_event() {
+    let mut world = World::new();
+    world.announce(1, 1).expect("a node");
+    for is_low in [false, true, true, false] {
+        let path = "/var/lib/janua".into();
+        let report = cluster::ReportDisk { node: 1, is_low, path, free_bytes: 1, reserve_bytes: 2 };
+        world.decide(report).expect("a report");
+    }
+    assert_eq!(world.cluster_events("cluster."), ["insufficient_storage", "storage_recovered"]);
+}

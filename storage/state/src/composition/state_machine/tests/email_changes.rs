@@ -1,0 +1,183 @@
+//! Changes of addresses: the reader of the new one confirms, and that of the old one can undo.
+
+use super::fixtures::{set_password, update_account};
+use super::mails::{confirm_as, limit, mail, outgoing};
+use super::*;
+use crate::features::password_reset;
+use crate::frame::limits::Bucket;
+use crate::frame::outbox::{Channel, Length, MAX_WAITING_ORDINARY, Message, MessagePayer, Urgency};
+use crate::identity::email_verification::{Confirm, Confirmation, RequestChange};
+use crate::identity::sessions::Revoke;
+use crate::identity::users::EndSessions;
+
+pub(super) fn request_change(number: u16) -> RequestChange {
+    RequestChange {
+        email: email(2),
+        mail: mail(number),
+        notice: outgoing(number + 1, Channel::Mail),
+        limit: limit(Bucket::EmailVerification, 3),
+    }
+}
+
+/// Changes the address of the first user to that of the second one.
+fn changed() -> World {
+    let mut world = World::new();
+    world.register_verified();
+    world.propose_as(acting(1), request_change(10)).expect("a request");
+    let confirm = Confirm { undo: Some(mail(20)), ..confirm_as(None, 10) };
+    assert_eq!(world.propose_as(acting(1), confirm), Ok(Confirmation::Changed));
+    world
+}
+
+#[test]
+fn a_new_address_replaces_the_old_one_when_it_is_confirmed() {
+    let mut world = World::new();
+    world.register_verified();
+    let requested = world.propose_as(acting(1), request_change(10)).expect("a request");
+    assert_eq!(requested.email, email(1));
+    assert_eq!(requested.pending_email(world.now), Some(&*email(2)));
+    assert_eq!(
+        world.propose_as(acting(1), confirm_as(None, 10)),
+        Err(Rejection::Stale),
+        "it notifies nobody"
+    );
+    let world = changed();
+    let user = world.view().user_by_email(&email(2)).expect("no fault").expect("an account");
+    assert!(user.profile.email_verified && user.profile.pending_email.is_none());
+    assert!(world.view().user_by_email(&email(1)).is_ok_and(|user| user.is_none()));
+    assert_eq!(user.sessions, 1, "sessions remain");
+}
+
+#[test]
+fn a_new_address_is_confirmed_only_in_a_session_of_the_account() {
+    let mut world = World::new();
+    world.register_verified();
+    world.register(3).expect("an account");
+    world.propose_as(acting(1), request_change(10)).expect("a request");
+    let confirm = |user| Confirm { undo: Some(mail(20)), ..confirm_as(user, 10) };
+    for (principal, user) in
+        [(Principal::Anonymous, None), (Principal::Anonymous, Some(user(1))), (acting(3), None)]
+    {
+        let confirmed = world.propose_as(principal, confirm(user));
+        assert_eq!(confirmed, Err(Rejection::AuthenticationRequired));
+    }
+    assert_eq!(world.propose_as(acting(1), confirm(None)), Ok(Confirmation::Changed));
+}
+
+#[test]
+fn a_change_of_the_address_by_a_server_ends_the_undo_links() {
+    let mut world = changed();
+    world.must(update_account(|update| update.email = Some(email(3))));
+    assert_eq!(world.propose(confirm_as(None, 20)), Err(Rejection::InvalidToken));
+}
+
+#[test]
+fn a_request_for_another_address_expires_and_can_be_replaced() {
+    let mut world = World::new();
+    world.register_verified();
+    world.propose_as(acting(1), request_change(10)).expect("a request");
+    let third = RequestChange { email: email(3), ..request_change(12) };
+    world.propose_as(acting(1), third).expect("a request");
+    let with_undo = |number| Confirm { undo: Some(mail(20)), ..confirm_as(None, number) };
+    assert_eq!(world.propose(with_undo(10)), Err(Rejection::InvalidToken));
+    world.pass(HOUR);
+    assert_eq!(world.propose(with_undo(12)), Err(Rejection::InvalidToken));
+    assert_eq!(world.known_user().profile.pending_email(world.now), None);
+}
+
+#[test]
+fn a_requested_address_is_not_confirmed_after_another_session_was_ended() {
+    for (name, end) in [
+        ("a password", set_password(true)),
+        (
+            "a password by an operator",
+            update_account(|update| update.password = Some("new".into())),
+        ),
+        ("the end of the session", request(acting(1), &Revoke { session: session(2) })),
+        ("the end of the others", request(acting(1), &revoke_others())),
+        ("the end of all", request(Principal::Operator, &EndSessions { user: user(1) })),
+    ] {
+        let mut world = World::new();
+        world.register_verified();
+        started(world.log_in(1, 2, 100));
+        let thief = Principal::User { user: user(1), session: session(2) };
+        world.propose_as(thief, request_change(10)).expect("a request");
+        world.must(end);
+        let confirm = Confirm { undo: Some(mail(20)), ..confirm_as(None, 10) };
+        assert_eq!(world.propose(confirm), Err(Rejection::InvalidToken), "after {name}");
+        assert_eq!(world.known_user().profile.pending_email, None, "after {name}");
+    }
+}
+
+#[test]
+fn the_reader_of_the_old_address_can_undo_the_change() {
+    let mut world = changed();
+    // Somebody registers the old address to prevent this.
+    let mut squatter = registration(3, Some(new_session(3)));
+    squatter.user.email = email(1);
+    world.propose(Register(squatter)).expect("an account");
+    assert_eq!(world.propose(confirm_as(None, 20)), Ok(Confirmation::Restored));
+    let restored = world.known_user();
+    assert_eq!(restored.profile.id, user(1));
+    assert!(restored.owner_verified && restored.password.is_none());
+    assert_eq!(restored.sessions, 0);
+    assert_eq!(world.propose(confirm_as(None, 20)), Err(Rejection::TokenUsed));
+}
+
+#[test]
+fn an_undone_change_ends_the_links_to_later_addresses() {
+    let restored: Result<Confirmation, Rejection> = Ok(Confirmation::Restored);
+    for (links, expected) in [
+        ([20, 40], [restored.clone(), Err(Rejection::InvalidToken)]),
+        ([40, 20], [restored.clone(), restored]),
+    ] {
+        let mut world = changed();
+        world.pass(Duration::from_secs(60));
+        let third = RequestChange { email: email(3), ..request_change(30) };
+        world.propose_as(acting(1), third).expect("a request");
+        let confirm = Confirm { undo: Some(mail(40)), ..confirm_as(None, 30) };
+        assert_eq!(world.propose_as(acting(1), confirm), Ok(Confirmation::Changed));
+        assert_eq!(links.map(|link| world.propose(confirm_as(None, link))), expected);
+        assert_eq!(world.known_user().profile.id, user(1), "the first address wins");
+    }
+}
+
+#[test]
+fn an_address_with_an_account_is_neither_revealed_nor_taken() {
+    let mut world = World::new();
+    world.register_verified();
+    world.register(2).expect("an account");
+    let requested = world.propose_as(acting(1), request_change(10)).expect("a request");
+    assert_eq!(requested.pending_email(world.now), Some(&*email(2)));
+    assert_eq!(world.propose(confirm_as(None, 10)), Err(Rejection::InvalidToken));
+}
+
+#[test]
+fn the_mail_to_a_new_address_counts_for_the_user_and_the_undo_link_does_not() {
+    let mut world = World::new();
+    world.register_verified();
+    let limited = |number| {
+        let mut change = request_change(number);
+        change.mail.mail.user_rate = limit(Bucket::UserMessages, 1).rate;
+        change
+    };
+    world.propose_as(acting(1), limited(10)).expect("a request");
+    let message: Message = world.get((Channel::Mail, mail(10).mail.id)).expect("a mail");
+    assert_eq!((message.payer, message.urgency), (MessagePayer::User(user(1)), Urgency::Ordinary));
+    let second = world.propose_as(acting(1), limited(12));
+    assert!(matches!(second, Err(Rejection::LimitReached { .. })));
+    let confirm = Confirm { undo: Some(limited(20).mail), ..confirm_as(None, 10) };
+    assert_eq!(world.propose_as(acting(1), confirm), Ok(Confirmation::Changed));
+}
+
+#[test]
+fn mails_to_new_addresses_leave_places_for_password_resets() {
+    let mut world = World::new();
+    world.register_verified();
+    world.change(|context| Ok(context.put(Channel::Mail, &Length(MAX_WAITING_ORDINARY))?));
+    assert_eq!(world.propose_as(acting(1), request_change(10)), Err(Rejection::OutboxFull));
+    let limit = limit(Bucket::PasswordReset, 3);
+    world
+        .propose(password_reset::Request { email: email(1), mail: mail(20), limit })
+        .expect("a mail");
+}

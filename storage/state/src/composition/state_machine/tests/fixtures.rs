@@ -1,0 +1,258 @@
+//! Requests and accounts that several tests use.
+
+use std::time::Duration;
+
+use janua_base::ids::{CredentialId, MessageId};
+use janua_base::rate::Rate;
+use janua_base::upstream_account::Account;
+
+use super::*;
+use crate::features::mfa::{Enable, Enroll, FirstFactor};
+use crate::features::passkeys::{AllowedUser, Ceremony, CeremonyPurpose, Passkey};
+use crate::features::phones::SendCode;
+use crate::features::upstream::{
+    CompleteLink, CompleteProviderLogin, Flow, NextStep, OfferLink, Purpose,
+};
+use crate::features::{magic_links, passkeys, password_reset, upstream};
+use crate::frame::limits::{ActionLimit, Bucket};
+use crate::frame::outbox::{Channel, Length, OutgoingMessage};
+use crate::identity::email_verification::{AccountProof, Confirm, Verification};
+use crate::identity::passwords::SetPassword;
+use crate::identity::sessions::{Method, Transfer};
+use crate::identity::users::{Changes, Update, UpdateAccount};
+
+/// Numbers of the tokens of `with_all_pending`.
+pub(super) const MAGIC_LINK: u8 = 3;
+pub(super) const TRANSFER: u8 = 4;
+pub(super) const LINK_CODE: u8 = 6;
+pub(super) const REGISTRATION_CHALLENGE: u8 = 7;
+pub(super) const FIRST_FACTOR: u8 = 9;
+
+pub(super) fn account() -> Account {
+    Account {
+        provider: "acme".into(),
+        issuer: "https://acme.example".into(),
+        subject: "subject-1".into(),
+        email: None,
+        email_verified: false,
+        first_name: Some("Alice".into()),
+        last_name: None,
+        avatar: None,
+        groups: Vec::new(),
+        has_more_groups: false,
+        auth_time: None,
+    }
+}
+
+/// A text message that is sent to the number of a user.
+pub(super) fn text_message(number: u8) -> OutgoingMessage {
+    let (id, content) = (MessageId::new(1, number.into()), encrypted(b"text"));
+    OutgoingMessage { id, channel: Channel::Sms, content, ttl_ms: 600_000, user_rate: Rate::OFF }
+}
+
+fn limit(bucket: Bucket) -> ActionLimit {
+    ActionLimit { bucket, rate: Rate::OFF }
+}
+
+pub(super) fn request_reset(number: u8, channel: Channel) -> Request {
+    let request_reset = password_reset::Request {
+        email: email(number),
+        mail: mail(number, 1 + u8::from(channel == Channel::Stored), channel),
+        limit: limit(Bucket::PasswordReset),
+    };
+    request(Principal::Anonymous, &request_reset)
+}
+
+fn send_link(number: u8) -> Request {
+    let send = magic_links::Send {
+        id: magic_links::MagicLinkId::new(1, number.into()),
+        email: email(number),
+        redirect_url: None,
+        may_sign_up: true,
+        mail: mail(number, MAGIC_LINK, Channel::Mail),
+        limit: limit(Bucket::MagicLink),
+    };
+    request(Principal::Anonymous, &send)
+}
+
+fn challenge(number: u8, purpose: CeremonyPurpose, token: u8) -> Request {
+    let ceremony = Ceremony { purpose, state: encrypted(b"state") };
+    let begin = passkeys::Begin { challenge: secret(number, token), ceremony };
+    request(Principal::Anonymous, &begin)
+}
+
+/// All that can be pending for the user with this number, who has one session.
+fn all(number: u8) -> Vec<Request> {
+    let (user, session) = (user(number), session(number));
+    let flow = Flow {
+        provider: "acme".into(),
+        issuer: "https://acme.example".into(),
+        secrets: encrypted(b"secrets"),
+        redirect_uri: String::new(),
+        return_to: String::new(),
+        page_state: None,
+        browser: secret(number, 0),
+        purpose: Purpose::Link { user, session },
+        claim: None,
+        response: None,
+    };
+    let transfer = Transfer { code: secret(number, TRANSFER), challenge: None };
+    let offer = OfferLink { account: account(), code: secret(number, LINK_CODE) };
+    vec![
+        request_reset(number, Channel::Mail),
+        request_reset(number, Channel::Stored),
+        send_link(number),
+        request(acting(number), &transfer),
+        request(acting(number), &upstream::Begin { state: secret(number, 5), flow }),
+        request(acting(number), &offer),
+        challenge(number, CeremonyPurpose::Register { user, session }, REGISTRATION_CHALLENGE),
+        challenge(number, CeremonyPurpose::LogIn(AllowedUser::User(user)), 8),
+    ]
+}
+
+pub(super) fn set_password(log_out_others: bool) -> Request {
+    let (verified, password) = (Some(1), "new".into());
+    request(
+        acting(1),
+        &SetPassword { verified, password, log_out_others, cookie: new_cookie(None) },
+    )
+}
+
+pub(super) fn reset() -> Request {
+    let (token, password, notice) = (secret(1, 1), "new".into(), notice());
+    request(Principal::Anonymous, &password_reset::Complete { token, password, notice })
+}
+
+pub(super) fn update_account(change: impl FnOnce(&mut UpdateAccount)) -> Request {
+    let mut update_account = UpdateAccount {
+        user: user(1),
+        changes: Changes::default(),
+        email: None,
+        email_verified: None,
+        phone_verified: None,
+        external_id: None,
+        app_metadata: None,
+        password: None,
+    };
+    change(&mut update_account);
+    request(Principal::Operator, &update_account)
+}
+
+/// Opens the verification link in a client of this user, or in an anonymous one.
+pub(super) fn confirm(user: Option<UserId>) -> Request {
+    let proof = user.map_or(AccountProof::None, AccountProof::User);
+    request(Principal::Anonymous, &Confirm { token: secret(1, 20), proof, undo: None })
+}
+
+pub(super) fn account_of_owner() -> Account {
+    let (subject, email) = ("the owner".into(), Some(email(1)));
+    Account { subject, email, email_verified: true, ..account() }
+}
+
+pub(super) fn provider_login(next: NextStep) -> CompleteProviderLogin {
+    CompleteProviderLogin {
+        account: account_of_owner(),
+        new_user: user(9),
+        may_register: true,
+        needs_verified_email: false,
+        notice: notice(),
+        next,
+    }
+}
+
+pub(super) fn log_in_with_provider() -> Request {
+    let next = NextStep::IssueCode { code: secret(1, 30), challenge: None };
+    request(Principal::Anonymous, &provider_login(next))
+}
+
+pub(super) fn passkey() -> Passkey {
+    Passkey {
+        id: CredentialId::new(1, 1),
+        user: user(1),
+        credential: vec![1; 32],
+        name: "Passkey".into(),
+        verifier: "{}".into(),
+        counter: 0,
+        backup_eligible: false,
+        backed_up: false,
+        transports: Vec::new(),
+        created: START,
+        last_used: None,
+    }
+}
+
+pub(super) fn register_passkey() -> Request {
+    let challenge = secret(1, REGISTRATION_CHALLENGE);
+    request(acting(1), &passkeys::Register { challenge, passkey: passkey() })
+}
+
+pub(super) fn link() -> Request {
+    request(acting(1), &CompleteLink { code: secret(1, LINK_CODE) })
+}
+
+pub(super) fn enroll() -> Request {
+    request(acting(1), &Enroll { verified: Some(1), seed: encrypted(b"seed") })
+}
+
+pub(super) fn enable(time_step: u64) -> Request {
+    let (time_step, backup_codes) = (Some(time_step), Vec::new());
+    request(acting(1), &Enable { generation: 1, time_step, backup_codes, policy: POLICY })
+}
+
+impl World {
+    /// Registers a user for whom everything is pending.
+    pub(super) fn with_all_pending(&mut self, number: u8) {
+        self.register(number).expect("a session");
+        self.keep_in_browser(number);
+        self.must_all(all(number));
+        let first_factor = FirstFactor {
+            device_token: None,
+            user: user(number),
+            method: Method::Password,
+            guesses: 0,
+            password: Some(1),
+            fingerprint: [0; 16],
+            user_agent: None,
+            connection: None,
+            auth_time: None,
+        };
+        self.issue(secret(number, FIRST_FACTOR), &first_factor);
+    }
+
+    pub(super) fn is_pending(&self, user: u8, number: u8) -> bool {
+        self.get::<OneTimeToken>(secret(user, number)).is_some()
+    }
+
+    /// The recorded number of messages for a channel.
+    pub(super) fn length(&self, channel: Channel) -> u32 {
+        self.get::<Length>(channel).unwrap_or_default().0
+    }
+
+    /// A user with everything pending and an unverified address.
+    pub(super) fn unverified() -> Self {
+        let mut world = Self::new();
+        world.with_all_pending(1);
+        world.issue(secret(1, 20), &Verification { user: user(1), email: email(1) });
+        world
+    }
+
+    /// An account with all that a stranger can set up in it.
+    pub(super) fn with_stranger() -> Self {
+        let mut world = Self::unverified();
+        let changes = Changes {
+            phone_number: Some(Some("+4912345".into())),
+            first_name: Some(Some("Mallory".into())),
+            ..Changes::default()
+        };
+        world.must(request(acting(1), &Update { changes }));
+        let send = SendCode {
+            number: "+4912345".into(),
+            code: [1; 32],
+            rate: Rate::new(5, Duration::from_secs(3600)),
+            message: text_message(1),
+        };
+        world.must(request(acting(1), &send));
+        world.must_all([register_passkey(), link(), enroll(), enable(100)]);
+        world
+    }
+}

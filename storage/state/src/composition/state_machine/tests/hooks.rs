@@ -1,0 +1,39 @@
+//! The core runs the lifecycle hooks of a capability that it does not name.
+
+use super::*;
+use crate::identity::organizations::{Delete, Leave};
+use crate::identity::roles::{RoleId, SystemRole};
+use crate::identity::sessions::LogOut;
+use crate::identity::users::DeleteOwnAccount;
+
+const MEMBER: RoleId = RoleId::System(SystemRole::Member);
+
+#[test]
+fn a_logout_and_an_expiry_end_a_session() {
+    let mut world = World::with_organization(&[MEMBER]);
+    world.propose_as(acting(1), LogOut { token: None }).expect("a logout");
+    assert_eq!(take_hook_calls(), ["logout"]);
+    world.pass(8 * DAY);
+    world.remove_expired();
+    assert_eq!(take_hook_calls(), ["expired"]);
+}
+
+#[test]
+fn the_first_proof_of_an_address_revokes_access() {
+    let mut world = World::new();
+    world.register(1).expect("a session");
+    world.verify_ownership(1);
+    assert_eq!(take_hook_calls(), ["revoked", "revoke_access"]);
+}
+
+#[test]
+fn a_membership_ends_with_a_departure_the_account_or_the_organization() {
+    let mut world = World::with_organization(&[MEMBER, MEMBER]);
+    world.propose_as(acting(2), Leave { organization: org(1) }).expect("a removal");
+    assert_eq!(take_hook_calls(), ["end_membership"]);
+    world.propose_as(acting(3), DeleteOwnAccount { verified: Some(1) }).expect("a deletion");
+    assert_eq!(take_hook_calls(), ["account_deleted", "end_membership", "erase_user"]);
+    world.act(acting(1), Delete).expect("a deletion");
+    world.remove_expired();
+    assert_eq!(take_hook_calls(), ["end_membership"]);
+}

@@ -1,0 +1,266 @@
+//! Limits of what an API key can do to API keys, itself included.
+
+use janua_base::ids::ApiKeyId;
+
+use super::*;
+use crate::frame::event::{ACTOR, Detail};
+use crate::frame::permission::Permissions;
+use crate::identity::api_keys::{
+    ApiKey, ApiKeyKind, Create, CurrentSecret, MAX_KEYS, RecordUse, Revoke, Rotate, Update, Usage,
+};
+use crate::identity::tenants::Tenant;
+
+fn id(number: u8) -> ApiKeyId {
+    ApiKeyId::new(1, number.into())
+}
+
+/// A key whose id and secret have the same number.
+pub(super) fn key(number: u8, expires: Option<Timestamp>) -> ApiKey {
+    ApiKey {
+        id: id(number),
+        kind: ApiKeyKind::Secret,
+        name: "Key".into(),
+        scopes: Permissions::all(),
+        hash: token(number),
+        created: START,
+        expires,
+        rate_limit: None,
+    }
+}
+
+pub(super) fn create(key: ApiKey) -> EncodedCommand {
+    encode(&Create { key, prefix: "jsk_1".into() })
+}
+
+pub(super) fn encode<C: Command>(command: &C) -> EncodedCommand {
+    EncodedCommand::new(command).expect("a command")
+}
+
+pub(super) fn update(number: u8, change: impl FnOnce(&mut Update)) -> EncodedCommand {
+    let mut update =
+        Update { id: id(number), name: None, scopes: None, expires: None, rate_limit: None };
+    change(&mut update);
+    encode(&update)
+}
+
+fn rename(number: u8) -> EncodedCommand {
+    update(number, |update| update.name = Some("Another".into()))
+}
+
+fn expire(number: u8, expires: Option<Timestamp>) -> EncodedCommand {
+    update(number, |update| update.expires = Some(expires))
+}
+
+fn limit(number: u8, rate: Option<&str>) -> EncodedCommand {
+    let rate = rate.map(|rate| rate.parse().expect("a rate"));
+    update(number, |update| update.rate_limit = Some(rate))
+}
+
+pub(super) fn rotate(number: u8, secret: u8, grace: Duration) -> EncodedCommand {
+    let grace_ms = grace.as_millis() as u64;
+    encode(&Rotate { id: id(number), hash: token(secret), prefix: "jsk_1".into(), grace_ms })
+}
+
+pub(super) fn revoke(number: u8) -> EncodedCommand {
+    encode(&Revoke { id: id(number) })
+}
+
+impl World {
+    /// A tenant whose operator has created these keys.
+    pub(super) fn with_keys(keys: impl IntoIterator<Item = ApiKey>) -> Self {
+        let mut world = Self::new();
+        world.records.insert(record::key::<Tenant>(TENANT, ()), Vec::new());
+        for key in keys {
+            assert_eq!(world.by_operator(create(key)), Ok(()));
+        }
+        world
+    }
+
+    pub(super) fn by_operator(&mut self, command: EncodedCommand) -> Result<(), Rejection> {
+        self.send(Request { principal: Principal::Operator, command })
+    }
+
+    /// A request of a server with this secret.
+    pub(super) fn by_secret(
+        &mut self,
+        secret: u8,
+        command: EncodedCommand,
+    ) -> Result<(), Rejection> {
+        let secret = token(secret);
+        let key = self.get::<ApiKey>(secret).map_or(id(0), |key| key.id);
+        self.send(Request { principal: Principal::ApiKey { key, secret }, command })
+    }
+
+    fn key(&self, number: u8) -> ApiKey {
+        self.view().api_key_by_id(id(number)).expect("no fault").expect("a key")
+    }
+
+    /// The actors that the events with this name contain, in order.
+    fn actors(&self, name: &str) -> Vec<String> {
+        let of_name = self.all_events().into_iter().filter(|event| event.name == name);
+        let actor = |event: Event| match event.details.into_iter().find(|(name, _)| name == ACTOR) {
+            Some((_, Detail::Text(actor))) => actor,
+            other => panic!("no actor: {other:?}"),
+        };
+        of_name.map(actor).collect()
+    }
+}
+
+#[test]
+fn a_replaced_secret_manages_no_keys() {
+    let mut world = World::with_keys([key(1, None), key(2, None)]);
+    assert_eq!(world.by_secret(1, rotate(1, 11, DAY)), Ok(()));
+    let before = world.records.clone();
+    for change in [
+        rotate(1, 12, DAY),
+        rotate(2, 12, DAY),
+        create(key(3, None)),
+        rename(1),
+        rename(2),
+        expire(1, Some(START.after(HOUR))),
+        revoke(1),
+        revoke(2),
+    ] {
+        let outcome = world.by_secret(1, change.clone());
+        assert_eq!(outcome, Err(Rejection::SecretReplaced), "{change:?}");
+    }
+    assert_eq!(world.records, before);
+    for change in [rename(1), rename(2), create(key(3, None)), rotate(1, 12, DAY)] {
+        assert_eq!(world.by_secret(11, change), Ok(()));
+    }
+}
+
+#[test]
+fn one_of_two_simultaneous_rotations_succeeds() {
+    let mut world = World::with_keys([key(1, None)]);
+    assert_eq!(world.by_secret(1, rotate(1, 11, DAY)), Ok(()));
+    assert_eq!(world.by_secret(1, rotate(1, 12, DAY)), Err(Rejection::SecretReplaced));
+    assert_eq!(world.key(1).hash, token(11));
+}
+
+#[test]
+fn a_key_shortens_its_own_life_and_never_extends_it() {
+    let end = START.after(DAY);
+    let mut world = World::with_keys([key(1, Some(end))]);
+    for later in [None, Some(Timestamp(end.0 + 1))] {
+        assert_eq!(world.by_secret(1, expire(1, later)), Err(Rejection::ExceedsOwnKey));
+    }
+    assert_eq!(world.by_secret(1, rotate(1, 11, DAY)), Ok(()));
+    assert_eq!(world.key(1).expires, Some(end), "the new secret expires with the old one");
+    let sooner = START.after(HOUR);
+    assert_eq!(world.by_secret(11, expire(1, Some(sooner))), Ok(()));
+    assert_eq!(world.by_secret(11, expire(1, Some(end))), Err(Rejection::ExceedsOwnKey));
+    world.pass(HOUR);
+    assert_eq!(world.by_secret(11, rename(1)), Err(Rejection::InvalidToken));
+}
+
+#[test]
+fn no_key_expires_after_the_keys_that_led_to_it() {
+    let end = START.after(DAY);
+    let mut world = World::with_keys([key(1, Some(end))]);
+    for (maker, made) in [(1, 2), (2, 3), (3, 4)] {
+        let later = Some(Timestamp(end.0 + 1));
+        let refused = world.by_secret(maker, create(key(made, later)));
+        assert_eq!(refused, Err(Rejection::ExceedsOwnKey));
+        assert_eq!(world.by_secret(maker, create(key(made, None))), Ok(()));
+        assert_eq!(world.key(made).expires, Some(end), "a missing expiry is that of the maker");
+    }
+    let publishable =
+        ApiKey { kind: ApiKeyKind::Publishable, scopes: Permissions::default(), ..key(5, None) };
+    assert_eq!(world.by_secret(4, create(publishable)), Ok(()));
+    assert_eq!(world.key(5).expires, Some(end));
+    assert_eq!(world.by_secret(4, expire(1, None)), Err(Rejection::ExceedsOwnKey));
+}
+
+#[test]
+fn a_key_that_expires_changes_no_key_that_expires_later() {
+    let mut world = World::with_keys([key(1, Some(START.after(DAY))), key(2, None), key(3, None)]);
+    for change in [rotate(2, 12, DAY), rename(2), expire(2, Some(START.after(2 * DAY)))] {
+        assert_eq!(world.by_secret(1, change), Err(Rejection::ExceedsOwnKey));
+    }
+    assert_eq!(world.by_secret(1, expire(2, Some(START.after(HOUR)))), Ok(()));
+    assert_eq!(world.by_secret(1, revoke(3)), Ok(()), "a revocation extends nothing");
+}
+
+#[test]
+fn keys_without_expiry_and_the_operator_set_any_expiry() {
+    let mut world = World::with_keys([key(1, None), key(2, Some(START.after(HOUR)))]);
+    assert_eq!(world.by_secret(1, expire(2, Some(START.after(DAY)))), Ok(()));
+    assert_eq!(world.by_secret(1, expire(2, None)), Ok(()));
+    assert_eq!(world.by_operator(expire(2, Some(START.after(HOUR)))), Ok(()));
+    assert_eq!(world.by_operator(expire(2, None)), Ok(()));
+}
+
+#[test]
+fn a_key_grants_no_higher_rate_limit_than_its_own() {
+    let limited = ApiKey { rate_limit: Some("10/min".parse().expect("a rate")), ..key(1, None) };
+    let mut world = World::with_keys([limited, key(2, None)]);
+    for more in [None, Some("0"), Some("11/min"), Some("10/second")] {
+        assert_eq!(world.by_secret(1, limit(1, more)), Err(Rejection::ExceedsOwnKey), "{more:?}");
+    }
+    assert_eq!(world.by_secret(1, rotate(2, 12, DAY)), Err(Rejection::ExceedsOwnKey));
+    assert_eq!(world.by_secret(1, create(key(3, None))), Ok(()));
+    assert_eq!(world.key(3).rate_limit, world.key(1).rate_limit);
+    assert_eq!(world.by_secret(1, limit(1, Some("5/min"))), Ok(()));
+    assert_eq!(world.by_secret(2, limit(1, Some("0"))), Ok(()));
+}
+
+#[test]
+fn a_key_remains_valid_after_the_revocation_of_its_maker() {
+    let mut world = World::with_keys([key(1, None)]);
+    assert_eq!(world.by_secret(1, create(key(2, None))), Ok(()));
+    assert_eq!(world.by_secret(2, revoke(1)), Ok(()));
+    assert_eq!(world.by_secret(1, create(key(3, None))), Err(Rejection::InvalidToken));
+    assert_eq!(world.by_secret(2, rename(2)), Ok(()));
+}
+
+#[test]
+fn events_of_keys_name_the_actor() {
+    let mut world = World::with_keys([key(1, None)]);
+    for change in [create(key(2, None)), rename(2), rotate(2, 12, DAY)] {
+        assert_eq!(world.by_secret(1, change), Ok(()));
+    }
+    assert_eq!(world.by_secret(12, revoke(1)), Ok(()));
+    assert_eq!(world.by_operator(revoke(2)), Ok(()));
+    let (one, two, operator) = (id(1).to_string(), id(2).to_string(), "operator".to_owned());
+    assert_eq!(world.actors("api_key.created"), [operator.clone(), one.clone()]);
+    assert_eq!(world.actors("api_key.updated"), [one.clone(), one]);
+    assert_eq!(world.actors("api_key.revoked"), [two, operator]);
+}
+
+#[test]
+fn the_last_use_is_recorded_for_keys_that_exist() {
+    let mut world = World::with_keys([key(1, None)]);
+    let record = RecordUse { keys: vec![(id(1), START), (id(2), START)] };
+    assert_eq!(world.propose(record), Ok(()));
+    let last_used = world.get::<Usage>(id(1)).and_then(|usage| usage.last_used);
+    assert_eq!((last_used, world.get::<Usage>(id(2))), (Some(START), None));
+}
+
+#[test]
+fn a_tenant_has_a_maximum_number_of_keys() {
+    let mut world = World::with_keys([key(1, None)]);
+    // Copies of one record are faster than thousands of commands.
+    let stored = world.records[&record::key::<CurrentSecret>(TENANT, id(1))].clone();
+    for time in 2..MAX_KEYS as u64 {
+        let copy = record::key::<CurrentSecret>(TENANT, ApiKeyId::new(time, 0));
+        world.records.insert(copy, stored.clone());
+    }
+    assert_eq!(world.by_operator(create(key(2, None))), Ok(()));
+    assert_eq!(world.by_operator(create(key(3, None))), Err(Rejection::TooMany));
+    assert_eq!(world.by_operator(rotate(1, 4, HOUR)), Ok(()));
+    assert_eq!(world.by_operator(revoke(2)), Ok(()));
+    assert_eq!(world.by_operator(create(key(3, None))), Ok(()));
+}
+
+impl World {
+    /// Stores a secret key with these scopes.
+    pub(super) fn secret_key(&mut self, scopes: &[&'static str]) -> Principal {
+        let scopes =
+            scopes.iter().map(|scope| crate::frame::permission::Permission::new(scope)).collect();
+        let key = ApiKey { scopes, ..key(201, None) };
+        self.change(|context| Ok(context.put::<ApiKey>(key.hash, &key)?));
+        self.change(|context| Ok(context.put::<CurrentSecret>(key.id, &CurrentSecret(key.hash))?));
+        Principal::ApiKey { key: key.id, secret: key.hash }
+    }
+}

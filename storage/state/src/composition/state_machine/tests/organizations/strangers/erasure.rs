@@ -1,0 +1,114 @@
+//! The personal data that the deletion of an account erases from events, and the invitations that it leaves.
+
+use super::*;
+use crate::identity::email_verification::{AccountProof, Confirm, Verification};
+
+impl World {
+    fn delete_account(&mut self, number: u8) {
+        self.move_to("198.51.100.1");
+        self.propose_as(Principal::Operator, users::Delete { user: user(number) })
+            .expect("a deletion");
+        self.finish_steps();
+    }
+
+    /// The number of events that contain a text.
+    fn mentions(&self, text: &str) -> usize {
+        self.all_events().iter().filter(|event| audit::to_line(event).contains(text)).count()
+    }
+
+    /// A server changes the address of user 2.
+    fn set_address(&mut self, address: String, is_verified: bool) {
+        self.must(update_account(|update| {
+            (update.user, update.email) = (user(2), Some(address));
+            update.email_verified = Some(is_verified);
+        }));
+    }
+}
+
+/// User 2 has an account, and organization 1 has invited the address.
+fn with_invitee(is_verified: bool) -> World {
+    let mut world = World::with_organization(&[]);
+    world.register(2).expect("a session");
+    world.set_address(email(2), is_verified);
+    world.act(acting(1), invite(2, MEMBER, 50)).expect("an invitation");
+    world
+}
+
+#[test]
+fn a_deletion_erases_the_origin_of_events_that_the_user_caused_about_others() {
+    let mut world = World::with_organization(&[ADMIN, MEMBER]);
+    world.move_to("192.0.2.7");
+    world.act(acting(2), invite(9, MEMBER, 50)).expect("an invitation");
+    world.set_role(2, 3, VIEWER).expect("a member");
+    assert_eq!(world.mentions("192.0.2.7"), 2);
+    world.delete_account(2);
+    assert_eq!(world.mentions("192.0.2.7"), 0);
+    let mut invited =
+        world.all_events().into_iter().filter(|one| one.name.ends_with("invite_created"));
+    assert_eq!(invited.next().map(|event| event.salt), Some(None));
+}
+
+#[test]
+fn a_deletion_erases_former_addresses() {
+    let mut world = with_invitee(true);
+    world.set_address(email(3), true);
+    world.guess_wrong(2).expect_err("no account");
+    world.set_address(email(4), true);
+    world.delete_account(2);
+    for number in 2..=4 {
+        let address = email(number);
+        let has_address =
+            |bytes: &Vec<u8>| bytes.windows(address.len()).any(|part| part == address.as_bytes());
+        assert_eq!(world.mentions(&address), 0, "{address}");
+        assert!(!world.records.values().any(has_address), "{address}");
+    }
+}
+
+#[test]
+fn a_deletion_leaves_the_events_of_the_next_owner_of_a_former_address() {
+    let mut world = with_invitee(true);
+    world.set_address(email(3), true);
+    let mut next = registration(4, None);
+    next.user.email = email(2);
+    world.propose(Register(next)).expect("an account");
+    world.act(acting(1), invite(2, MEMBER, 51)).expect("an invitation");
+    world.delete_account(2);
+    assert_eq!(world.mentions(&email(2)), 2);
+}
+
+#[test]
+fn an_account_that_never_verified_its_address_leaves_the_invitations_to_it() {
+    for changes_address in [false, true] {
+        let mut world = with_invitee(false);
+        if changes_address {
+            world.set_address(email(3), true);
+        }
+        world.delete_account(2);
+        assert_eq!(world.mentions(&email(2)), 1, "only the invitation");
+        assert_eq!(world.count::<Message>(), 1, "its mail still waits");
+        world.propose_as(Principal::Anonymous, register_by(2, 50, 5)).expect("a member");
+    }
+}
+
+#[test]
+fn a_click_on_the_verification_link_of_a_stranger_lets_the_stranger_end_no_invitation() {
+    for changes_address in [false, true] {
+        let mut world = with_invitee(false);
+        world.issue(token(77), &Verification { user: user(2), email: email(2) });
+        let click = Confirm { token: token(77), proof: AccountProof::None, undo: None };
+        world.propose_as(Principal::Anonymous, click).expect("a verified address");
+        if changes_address {
+            world.set_address(email(3), true);
+        }
+        world.delete_account(2);
+        assert_eq!(world.mentions(&email(2)), 1, "only the invitation");
+        world.propose_as(Principal::Anonymous, register_by(2, 50, 5)).expect("a member");
+    }
+}
+
+#[test]
+fn an_account_with_a_verified_address_ends_the_invitations_to_it() {
+    let mut world = with_invitee(true);
+    world.delete_account(2);
+    assert_eq!((world.mentions(&email(2)), world.count::<Invitation>()), (0, 0));
+}

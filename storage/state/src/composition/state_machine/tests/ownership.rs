@@ -1,0 +1,328 @@
+//! Ownership of accounts: a stranger registers another person's address, and its owner signs in, by
+//! any proof and in any order.
+
+use super::fixtures::{
+    account_of_owner, confirm, enable, enroll, link, log_in_with_provider, provider_login,
+    register_passkey, reset, set_password, update_account,
+};
+use super::mails::{confirm_as, limit, mail, outgoing};
+use super::*;
+use crate::features::magic_links::{MagicLink, MagicLinkId, Redeem};
+use crate::features::mfa::{Disown, Proof, VerifySecondFactor};
+use crate::features::passkeys::{CredentialOwner, Passkey};
+use crate::features::password_reset::{Complete, Reset};
+use crate::features::phones::PhoneCode;
+use crate::features::upstream::{FlowOutcome, Identity, IdentityOwner, LinkIdentity, NextStep};
+use crate::frame::limits::Bucket;
+use crate::frame::outbox::{Channel, Message};
+use crate::identity::email_verification::{Confirm, RequestChange};
+use crate::identity::sessions::Session;
+use crate::identity::users::{EndSessions, Import, ImportedUser};
+
+/// The temporary token of the owner's login.
+const OWNER: u8 = 61;
+
+/// A proof by which the owner of an address signs in.
+#[derive(Debug, Clone, Copy, PartialEq)]
+enum AddressProof {
+    MagicLink,
+    Reset,
+    Provider,
+}
+
+const ALL: [AddressProof; 3] =
+    [AddressProof::MagicLink, AddressProof::Reset, AddressProof::Provider];
+
+fn magic_link(generation: u32) -> MagicLink {
+    MagicLink {
+        id: MagicLinkId::new(1, 1),
+        email: email(1),
+        generation,
+        redirect_url: None,
+        may_sign_up: false,
+    }
+}
+
+fn logged_in(outcome: FlowOutcome) -> LoginOutcome {
+    match outcome {
+        FlowOutcome::LoggedIn { login, .. } => login,
+        other => panic!("no login: {other:?}"),
+    }
+}
+
+impl World {
+    fn redeem_link(
+        &mut self,
+        token: SecretHash,
+        session: u8,
+        temp_token: u8,
+    ) -> Result<LoginOutcome, Rejection> {
+        let next = NextStep::LogIn(new_login(session, secret(1, temp_token)));
+        let (new_user, notice) = (user(9), notice());
+        let redeem = Redeem { token, new_user, may_sign_up: false, notice, next };
+        self.propose(redeem).map(logged_in)
+    }
+
+    fn log_in_with_password(&mut self, session: u8, temp_token: u8) -> LoginOutcome {
+        let (verified, new) =
+            (self.user(1).generation(), new_login(session, secret(1, temp_token)));
+        let log_in = passwords::LogIn { user: user(1), verified, rehashed: None, new };
+        self.propose(log_in).expect("a login")
+    }
+
+    /// The owner of the address signs in.
+    fn sign_in_owner(&mut self, by: AddressProof) -> LoginOutcome {
+        let generation = self.user(1).generation();
+        let hash = SecretHash([self.records.len() as u8 ^ 0x55; 32]);
+        match by {
+            AddressProof::MagicLink => {
+                self.issue(hash, &magic_link(generation));
+                self.redeem_link(hash, 60, OWNER).expect("a login")
+            }
+            AddressProof::Reset => {
+                self.issue(hash, &Reset { user: user(1), email: email(1), generation });
+                let (password, notice) = ("new".into(), notice());
+                self.propose(Complete { token: hash, password, notice }).expect("a reset");
+                self.log_in_with_password(60, OWNER)
+            }
+            AddressProof::Provider => {
+                let next = NextStep::LogIn(new_login(60, secret(1, OWNER)));
+                logged_in(self.propose(provider_login(next)).expect("a login"))
+            }
+        }
+    }
+
+    fn starts(&mut self, by: AddressProof) -> StartedSession {
+        started(Ok::<_, Rejection>(self.sign_in_owner(by)))
+    }
+
+    fn begin_app_enrolment(&mut self, by: AddressProof) {
+        let outcome = Ok::<_, Rejection>(self.sign_in_owner(by));
+        assert!(requires_mfa(&outcome), "{by:?}: {outcome:?}");
+    }
+
+    fn answer_app(&mut self, token: u8, time_step: u64) -> Result<StartedSession, Rejection> {
+        self.propose(VerifySecondFactor {
+            temp_token: secret(1, token),
+            user: user(1),
+            proof: Proof::Totp { generation: 1, time_step: Some(time_step) },
+            policy: POLICY,
+            new: new_session(62),
+        })
+    }
+
+    fn disown(&mut self, token: u8) -> Result<StartedSession, Rejection> {
+        self.propose(Disown { temp_token: secret(1, token), new: new_session(62) })
+    }
+
+    fn has_notice(&self) -> bool {
+        self.get::<Message>((Channel::Mail, notice().id)).is_some()
+    }
+
+    /// Checks that only the owner can sign in.
+    fn assert_owned(&self, by: AddressProof, what: &str) {
+        assert_eq!((self.count::<Passkey>(), self.count::<CredentialOwner>()), (0, 0), "{what}");
+        assert_eq!((self.count::<PhoneCode>(), self.length(Channel::Sms)), (0, 0), "{what}");
+        let identities = self.list::<Identity>(user(1));
+        let subjects: Vec<_> = identities.iter().map(|known| &*known.account.subject).collect();
+        let expected = if by == AddressProof::Provider { vec!["the owner"] } else { vec![] };
+        assert_eq!(subjects, expected, "{what}");
+        assert_eq!(self.count::<IdentityOwner>(), subjects.len(), "{what}");
+        let owner = self.user(1);
+        assert!(owner.profile.email_verified, "{what}");
+        assert_eq!((owner.profile.phone_number, owner.profile.phone_verified), (None, false));
+        let password = owner.password.map(|password| password.phc);
+        assert_eq!(password, (by == AddressProof::Reset).then(|| "new".to_owned()), "{what}");
+        assert!(self.get::<Session>((user(1), session(1))).is_none(), "{what}");
+    }
+}
+
+#[test]
+fn everything_that_a_stranger_has_set_up_is_removed_when_the_owner_signs_in() {
+    let acts: [(&str, Vec<Request>); 4] = [
+        ("nothing", vec![]),
+        ("a new password", vec![set_password(true)]),
+        ("a passkey", vec![register_passkey()]),
+        ("a provider", vec![link()]),
+    ];
+    for (act, requests) in acts {
+        for confirmed_first in [true, false] {
+            for by in ALL {
+                let what = format!("{by:?}, {act}, confirmed first: {confirmed_first}");
+                let mut world = World::unverified();
+                if confirmed_first {
+                    world.must(confirm(None));
+                }
+                world.must_all(requests.clone());
+                if !confirmed_first {
+                    world.must(confirm(None));
+                }
+                assert_eq!(world.count::<Session>(), 1, "a link alone ends nothing: {what}");
+                world.starts(by);
+                world.assert_owned(by, &what);
+                assert_eq!(world.refresh(1, 40), Err(Rejection::SessionRevoked), "{what}");
+            }
+        }
+    }
+}
+
+#[test]
+fn it_is_removed_as_well_if_nobody_has_opened_a_verification_link() {
+    for by in [AddressProof::MagicLink, AddressProof::Reset] {
+        let mut world = World::with_stranger();
+        world.begin_app_enrolment(by);
+        world.assert_owned(by, &format!("{by:?}"));
+        let name = world.user(1).profile.first_name;
+        assert_eq!(name.as_deref(), Some("Mallory"), "the owner changes what is displayed");
+    }
+}
+
+#[test]
+fn nothing_that_a_stranger_has_begun_is_completed_after_the_owner_has_signed_in() {
+    for by in ALL {
+        let mut world = World::unverified();
+        world.must(confirm(None));
+        world.must(enroll());
+        world.starts(by);
+        for begun in [register_passkey(), enable(100), link(), set_password(true)] {
+            assert_eq!(world.send(begun), Err(Rejection::SessionRevoked), "{by:?}");
+        }
+        assert!(!world.user(1).profile.mfa_enabled);
+    }
+}
+
+#[test]
+fn a_link_that_is_opened_in_the_account_proves_its_owner_who_loses_nothing_later() {
+    let by_session: fn(&mut World) = |world| world.must(confirm(Some(user(1))));
+    let by_provider: fn(&mut World) =
+        |world| world.must(request(acting(1), &LinkIdentity { account: account_of_owner() }));
+    for verify_domain in [by_session, by_provider] {
+        for by in [AddressProof::MagicLink, AddressProof::Reset] {
+            let mut world = World::unverified();
+            world.must_all([register_passkey(), enroll(), enable(100)]);
+            verify_domain(&mut world);
+            world.begin_app_enrolment(by);
+            assert!(world.user(1).password.is_some() && world.count::<Passkey>() == 1);
+            assert!(!world.has_notice());
+            // Mail alone does not replace the second factor either.
+            assert_eq!(world.disown(OWNER), Err(Rejection::NotFound));
+        }
+    }
+    let mut another = World::unverified();
+    assert_eq!(another.send(confirm(Some(user(2)))), Err(Rejection::InvalidToken));
+}
+
+#[test]
+fn a_removed_password_is_reported_once_recorded_and_mailed() {
+    for by in ALL {
+        let mut world = World::unverified();
+        world.must(confirm(None));
+        let reported = world.starts(by).password_removed;
+        // A reset replaces the password, so its removal is not reported.
+        let removed = by != AddressProof::Reset;
+        assert_eq!((reported, world.has_notice()), (removed, removed), "{by:?}");
+        assert_eq!(world.has_event("user.password_removed"), removed, "{by:?}");
+        assert!(!world.starts(AddressProof::MagicLink).password_removed, "{by:?}");
+    }
+    let mut world = World::unverified();
+    world.must(register_passkey());
+    world.starts(AddressProof::Reset);
+    assert!(world.has_notice(), "a removed passkey is news");
+}
+
+#[test]
+fn the_second_of_two_simultaneous_proofs_is_invalid() {
+    let mut world = World::unverified();
+    world.issue(secret(1, 70), &magic_link(1));
+    world.starts(AddressProof::MagicLink);
+    assert_eq!(world.redeem_link(secret(1, 70), 63, 64), Err(Rejection::InvalidToken));
+    assert_eq!(world.send(reset()), Err(Rejection::InvalidToken));
+    assert_eq!(world.count::<Session>(), 1, "the owner is signed in");
+}
+
+#[test]
+fn the_owner_removes_an_app_of_a_stranger() {
+    for by in ALL {
+        let mut world = World::with_stranger();
+        world.must(confirm(None));
+        // The stranger can present it at any time.
+        let outcome = Ok::<_, Rejection>(world.log_in_with_password(63, 64));
+        assert!(requires_mfa(&outcome), "{outcome:?}");
+        assert_eq!(world.disown(64), Err(Rejection::NotFound), "the app is theirs");
+        assert!(world.answer_app(64, 101).is_ok());
+        world.begin_app_enrolment(by);
+        assert!(world.disown(OWNER).is_ok());
+        assert!(!world.user(1).profile.mfa_enabled, "{by:?}");
+        assert!(world.has_event("user.mfa_disabled"));
+        assert_eq!(world.disown(OWNER), Err(Rejection::TokenUsed));
+        world.assert_owned(by, &format!("{by:?}"));
+    }
+}
+
+#[test]
+fn an_app_that_the_owner_has_presented_remains() {
+    let mut world = World::with_stranger();
+    world.begin_app_enrolment(AddressProof::MagicLink);
+    assert!(world.answer_app(OWNER, 101).expect("a session").password_removed);
+    world.must(request(Principal::Operator, &EndSessions { user: user(1) }));
+    let link = magic_link(world.user(1).generation());
+    world.issue(secret(1, 71), &link);
+    assert!(world.redeem_link(secret(1, 71), 65, 66).is_ok());
+    assert_eq!(world.disown(66), Err(Rejection::NotFound));
+    assert!(world.user(1).profile.mfa_enabled);
+}
+
+#[test]
+fn a_provider_signs_nobody_in_to_an_account_whose_address_was_never_verified() {
+    let mut world = World::with_stranger();
+    let before = world.records.clone();
+    assert_eq!(world.send(log_in_with_provider()), Err(Rejection::AccountLinkRequired));
+    assert_eq!(world.records, before, "its owner still links it in a session");
+}
+
+#[test]
+fn an_operator_determines_the_owner_of_an_account() {
+    let mut world = World::with_stranger();
+    world.must(update_account(|update| update.email_verified = Some(true)));
+    world.begin_app_enrolment(AddressProof::MagicLink);
+    assert_eq!((world.count::<Passkey>(), world.count::<Identity>()), (1, 1));
+    // Another address has another owner.
+    world.must(update_account(|update| update.email = Some(email(7))));
+    world.issue(secret(1, 71), &MagicLink { email: email(7), ..magic_link(1) });
+    assert!(world.redeem_link(secret(1, 71), 65, 66).is_ok());
+    world.assert_owned(AddressProof::MagicLink, "another address");
+    assert!(world.disown(66).is_ok());
+}
+
+#[test]
+fn an_imported_password_remains_if_the_address_was_verified_before() {
+    for email_verified in [true, false] {
+        let password = Some("$2b$".into());
+        let new = ImportedUser::with_email(user(1), email(1));
+        let users = vec![ImportedUser { email_verified: Some(email_verified), password, ..new }];
+        let mut world = World::new();
+        assert!(world.propose(Import { users }).is_ok());
+        let reported = world.starts(AddressProof::MagicLink).password_removed;
+        let is_removed = world.user(1).password.is_none();
+        assert_eq!((reported, is_removed), (!email_verified, !email_verified));
+    }
+}
+
+#[test]
+fn a_change_of_the_address_by_a_stranger_ends_when_the_owner_signs_in() {
+    for by in [AddressProof::MagicLink, AddressProof::Reset] {
+        let mut world = World::new();
+        world.register(1).expect("an account");
+        let change = RequestChange {
+            email: email(2),
+            mail: mail(10),
+            notice: outgoing(11, Channel::Mail),
+            limit: limit(Bucket::EmailVerification, 3),
+        };
+        world.propose_as(acting(1), change).expect("a request");
+        world.sign_in_owner(by);
+        let confirm = Confirm { undo: Some(mail(20)), ..confirm_as(None, 10) };
+        assert_eq!(world.propose(confirm), Err(Rejection::InvalidToken), "{by:?}");
+        assert_eq!(world.user(1).profile.email, email(1));
+    }
+}

@@ -1,0 +1,137 @@
+//! Requests that are sent again: they receive the recorded outcome and change nothing.
+
+use super::*;
+use crate::frame::idempotency::{OutcomeOfUser, RecordedOutcome, Retention};
+use crate::identity::users::{Changes, DeleteOwnAccount, Erasure, FormerAddress, Update};
+
+/// The key of a client.
+fn key(digest: u8) -> IdempotencyKey {
+    IdempotencyKey { digest: [digest; 32], request: [1; 32], retention: Retention::Client }
+}
+
+impl World {
+    fn with_key(&mut self, idempotency_key: IdempotencyKey, request: Request) -> Outcome {
+        self.idempotency_keys = vec![idempotency_key];
+        let outcome = self.outcome(TENANT, request);
+        self.idempotency_keys.clear();
+        outcome
+    }
+
+    /// True if a record contains this text, apart from the audit log and the erasures.
+    fn contains(&self, text: &str) -> bool {
+        let excluded =
+            [record::range::<Event>(TENANT, ()), record::range::<FormerAddress>(TENANT, ())];
+        let mut records = self.records.iter();
+        records.any(|(key, value)| {
+            !excluded.iter().any(|range| key.starts_with(range))
+                && value.windows(text.len()).any(|part| part == text.as_bytes())
+        })
+    }
+}
+
+fn register(number: u8) -> Request {
+    let registration = registration(number, Some(new_session(number)));
+    request(Principal::Anonymous, &Register(registration))
+}
+
+fn delete(number: u8) -> Request {
+    request(acting(number), &DeleteOwnAccount { verified: Some(1) })
+}
+
+const NOT_FOUND: Outcome = Outcome { result: Err(Rejection::NotFound), secrets: None };
+
+#[test]
+fn a_repeated_request_receives_the_same_outcome_and_changes_nothing() {
+    let mut world = World::new();
+    let first = world.with_key(key(1), register(1));
+    assert_eq!(first.secrets, None);
+    let before = world.records.clone();
+    let again = world.with_key(key(1), register(1));
+    assert_eq!((&again.result, again.secrets.is_some()), (&first.result, true));
+    assert_eq!(world.records, before);
+    let other = IdempotencyKey { request: [3; 32], ..key(1) };
+    let conflict = world.with_key(other, register(1));
+    assert_eq!(conflict.result, Err(Rejection::IdempotencyConflict));
+}
+
+#[test]
+fn a_client_that_repeats_a_failed_attempt_makes_another_one() {
+    let mut world = World::new();
+    world.register(1).expect("a session");
+    world.idempotency_keys = vec![key(4)];
+    for _ in 0..2 {
+        assert_eq!(world.guess_wrong(1), Err(Rejection::InvalidCredentials));
+    }
+    assert_eq!(world.count_events("user.login_failed"), 2);
+}
+
+#[test]
+fn an_outcome_is_recorded_for_a_day() {
+    let mut world = World::new();
+    assert!(world.with_key(key(1), register(1)).result.is_ok());
+    world.pass(DAY);
+    assert!(world.with_key(key(1), register(1)).result.is_ok(), "as long as the record exists");
+    assert!(world.remove_expired() > 0);
+    let later = world.with_key(key(1), register(1));
+    assert_eq!(later.result, Err(Rejection::EmailAlreadyExists));
+}
+
+#[test]
+fn the_end_of_an_account_erases_recorded_outcomes_about_it() {
+    let mut world = World::new();
+    for number in [1, 2] {
+        assert!(world.with_key(key(number), register(number)).result.is_ok());
+    }
+    assert_eq!(world.send(delete(1)), Ok(()));
+    assert_eq!(world.with_key(key(1), register(1)), NOT_FOUND, "and it creates no other account");
+    assert!(!world.contains(&email(1)));
+    assert_eq!(world.view().user_by_email(&email(1)).expect("no fault"), None);
+    let other = world.with_key(key(2), register(2));
+    assert!(other.result.is_ok() && other.secrets.is_some());
+    world.pass(DAY);
+    world.remove_expired();
+    assert_eq!((world.count::<RecordedOutcome>(), world.count::<OutcomeOfUser>()), (0, 0));
+}
+
+#[test]
+fn it_erases_the_outcome_of_a_hidden_registration_as_well() {
+    let mut world = World::new();
+    world.register(1).expect("a session");
+    let mut hidden = registration(9, None);
+    hidden.user.email = email(1);
+    let hidden = request(Principal::Anonymous, &Register(hidden));
+    assert!(world.with_key(key(9), hidden.clone()).result.is_ok());
+    assert_eq!(world.send(delete(1)), Ok(()));
+    assert_eq!(world.with_key(key(9), hidden), NOT_FOUND);
+    assert!(!world.contains(&email(1)));
+}
+
+#[test]
+fn many_recorded_outcomes_are_erased_in_steps() {
+    let mut world = World::new();
+    world.register(1).expect("a session");
+    let update = request(acting(1), &Update { changes: Changes::default() });
+    for number in 0..250_u8 {
+        assert!(world.with_key(key(number), update.clone()).result.is_ok());
+    }
+    assert_eq!(world.send(delete(1)), Ok(()));
+    let mut steps = 0;
+    while world.count::<Erasure>() > 0 {
+        world.remove_expired();
+        steps += 1;
+    }
+    assert_eq!(steps, 2, "a hundred in each step, the first hundred with the account");
+    assert!(!world.contains(&email(1)));
+    assert_eq!((world.count::<RecordedOutcome>(), world.count::<OutcomeOfUser>()), (250, 0));
+}
+
+#[test]
+fn the_outcome_of_another_request_with_the_same_key_remains() {
+    let mut world = World::new();
+    assert!(world.with_key(key(1), register(1)).result.is_ok());
+    world.pass(DAY);
+    world.remove_expired();
+    let second = world.with_key(key(1), register(2));
+    assert_eq!(world.send(delete(1)), Ok(()));
+    assert_eq!(world.with_key(key(1), register(2)).result, second.result);
+}

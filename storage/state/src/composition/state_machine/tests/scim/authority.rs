@@ -1,0 +1,394 @@
+//! Authority of a directory over managed members and guests.
+
+use super::*;
+use crate::identity::organizations::{Leave, RemoveMember, SetRole};
+use crate::identity::single_sign_on::RemoveDomain;
+use crate::identity::users::{Action, Manage};
+
+const ADMIN: RoleId = RoleId::System(SystemRole::Admin);
+const MEMBER: RoleId = RoleId::System(SystemRole::Member);
+const OWNER: RoleId = RoleId::System(SystemRole::Owner);
+const SCIM_CLIENT: Principal = Principal::ScimClient { token: TOKEN };
+const STOLEN: &str = "$argon2id$stolen";
+
+fn takeover(address: u8) -> UserData {
+    UserData { password: Some(STOLEN.into()), first_name: Some("Eve".into()), ..data(address) }
+}
+
+fn activity(number: u8, is_active: bool) -> UserData {
+    UserData { is_active: Some(is_active), email: None, ..data(number) }
+}
+
+fn missing(permission: &'static str) -> Result<(), Rejection> {
+    Err(Rejection::MissingPermission(Permission::new(permission)))
+}
+
+impl World {
+    fn add_to(&mut self, organization: u8, number: u8, role: RoleId) {
+        let add = AddMember { user: user(number), role, permissions: Permissions::default() };
+        self.propose_in(Principal::Operator, organization, add).expect("a member");
+    }
+
+    fn with_guest() -> Self {
+        let mut world = Self::with_directory();
+        world.register_guest(2);
+        world.add_to(1, 2, MEMBER);
+        world
+    }
+
+    /// The token belongs to user 5, who has this role.
+    fn with_token_of(role: RoleId, permissions: &[&'static str]) -> Self {
+        let mut world = Self::with_directory();
+        world.provision_user(2);
+        world.register(5).expect("a user");
+        let permissions = permissions.iter().map(|text| Permission::new(text)).collect();
+        let add = AddMember { user: user(5), role, permissions };
+        world.propose_in(Principal::Operator, 1, add).expect("a member");
+        world.propose_in(acting(5), 1, IssueToken { token: TOKEN, grace_ms: 0 }).expect("a token");
+        world
+    }
+
+    fn version(&self, number: u8) -> u32 {
+        let record = self.get::<ScimUser>((Scope::Organization(organization(1)), user(number)));
+        record.map_or(0, |record| record.version)
+    }
+
+    fn write_as(&mut self, principal: Principal, change: Change) -> Result<(), Rejection> {
+        self.propose_in(principal, 1, Write { changes: vec![change] }).map(drop)
+    }
+
+    fn update_as(&mut self, by: Principal, number: u8, data: UserData) -> Result<(), Rejection> {
+        let expected = self.version(number);
+        self.write_as(by, Change::UpdateUser { id: user(number), expected, data })
+    }
+
+    fn delete_as(&mut self, by: Principal, number: u8) -> Result<(), Rejection> {
+        let expected = self.version(number);
+        self.write_as(by, Change::DeleteUser { id: user(number), expected })
+    }
+
+    fn has_stolen_password(&self, number: u8) -> bool {
+        self.user(number).password.is_some_and(|password| password.phc == STOLEN)
+    }
+
+    fn is_suspended(&self, number: u8) -> bool {
+        self.user(number).status == Status::Suspended
+    }
+
+    fn has_session(&self, number: u8) -> bool {
+        self.get::<Session>((user(number), session(number))).is_some()
+    }
+}
+
+#[test]
+fn a_directory_reaches_no_address_outside_its_verified_domains() {
+    let mut world = World::with_guest();
+    world.register_guest(3);
+    let records = world.records.clone();
+    // A member, another account, and an address without one.
+    for number in [2, 3, 4] {
+        let email = Some(format!("guest{number}@elsewhere.example"));
+        let data = UserData { email, is_active: Some(false), ..data(number) };
+        assert_eq!(
+            world.write_as(SCIM_CLIENT, creation(9, data)),
+            Err(Rejection::UnverifiedDomain)
+        );
+    }
+    assert_eq!(world.records, records);
+    world.provision_user(6);
+    let moved = UserData { email: Some("ceo@elsewhere.example".into()), ..data(6) };
+    assert_eq!(world.update_as(SCIM_CLIENT, 6, moved), Err(Rejection::UnverifiedDomain));
+}
+
+#[test]
+fn a_server_provisions_every_address() {
+    let mut world = World::with_guest();
+    let data = UserData { email: Some("new@elsewhere.example".into()), ..data(9) };
+    let closed = Change::CreateUser { id: user(9), data, may_register: false };
+    assert_eq!(world.write_as(Principal::Operator, closed), Ok(()));
+    assert_eq!(world.update_as(Principal::Operator, 2, takeover(8)), Ok(()));
+    assert!(world.has_stolen_password(2), "a guest counts as managed");
+}
+
+#[test]
+fn a_closed_registration_permits_adoption_and_no_creation() {
+    let mut world = World::with_directory();
+    world.register(2).expect("a user");
+    let closed =
+        |number| Change::CreateUser { id: user(9), data: data(number), may_register: false };
+    assert_eq!(world.write_as(SCIM_CLIENT, closed(3)), Err(Rejection::RegistrationClosed));
+    assert_eq!(world.write_as(SCIM_CLIENT, closed(2)), Ok(()));
+}
+
+#[test]
+fn a_directory_changes_only_the_attributes_and_the_membership_of_a_guest() {
+    let mut world = World::with_guest();
+    let account = world.user(2);
+    assert_eq!(world.update_as(SCIM_CLIENT, 2, takeover(9)), Ok(()));
+    assert_eq!(world.update_as(SCIM_CLIENT, 2, activity(2, false)), Ok(()));
+    assert!(world.membership(2).expect("a member").is_suspended);
+    assert_eq!(world.delete_as(SCIM_CLIENT, 2), Ok(()));
+    assert!(world.membership(2).is_none());
+    assert_eq!(world.user(2), account);
+    assert!(world.has_session(2));
+}
+
+#[test]
+fn a_directory_changes_the_account_of_a_managed_member_until_the_domain_is_removed() {
+    let mut world = World::with_directory();
+    world.provision_user(2);
+    assert_eq!(world.update_as(SCIM_CLIENT, 2, takeover(9)), Ok(()));
+    assert!(world.has_stolen_password(2));
+    assert_eq!(world.user(2).profile.email, email(9));
+    world.provision_user(3);
+    world.propose_in(acting(1), 1, RemoveDomain { domain: "example.com".into() }).expect("an end");
+    assert_eq!(world.update_as(SCIM_CLIENT, 3, takeover(8)), Ok(()));
+    assert!(!world.has_stolen_password(3));
+}
+
+#[test]
+fn a_deleted_member_with_another_organization_keeps_the_account_and_loses_all_sessions() {
+    let mut world = World::with_directory();
+    world.found(2);
+    world.add_to(1, 2, MEMBER);
+    assert_eq!(world.delete_as(SCIM_CLIENT, 2), Ok(()));
+    assert!(world.membership(2).is_none() && !world.has_session(2) && !world.is_suspended(2));
+}
+
+#[test]
+fn a_directory_lifts_only_its_own_suspension() {
+    let suspend = Manage { user: user(2), action: Action::Suspend };
+    for is_directory_first in [true, false] {
+        let mut world = World::with_directory();
+        world.provision_user(2);
+        if is_directory_first {
+            world.set_active(2, false);
+        }
+        world.propose(suspend).expect("a suspension");
+        world.set_active(2, false);
+        world.set_active(2, true);
+        assert!(world.is_suspended(2));
+        world.set_active(2, false);
+        world.propose(Manage { action: Action::Reactivate, ..suspend }).expect("a user");
+        assert!(!world.is_suspended(2), "a server lifts all");
+    }
+}
+
+#[test]
+fn a_key_without_users_support_lifts_no_suspension_of_a_guest() {
+    let mut world = World::with_guest();
+    world.set_active(2, false);
+    let key = world.secret_key(&["scim:write"]);
+    assert_eq!(world.update_as(key, 2, activity(2, true)), missing("users:support"));
+    world.propose_in(acting(1), 1, RemoveMember { user: user(2) }).expect("a removal");
+    let profile = world.user(2).profile;
+    world.change(|context| {
+        context.principal = key;
+        Member::new(organization(1), user(2), MEMBER, START).add(context, &profile)
+    });
+    assert!(world.membership(2).expect("a member").is_suspended);
+}
+
+#[test]
+fn the_removal_of_a_member_lifts_no_suspension() {
+    let mut world = World::with_directory();
+    world.provision_user(2);
+    world.set_active(2, false);
+    world.propose_in(acting(1), 1, RemoveMember { user: user(2) }).expect("a removal");
+    assert!(world.is_suspended(2));
+    world.provision_user(2);
+    assert!(!world.is_suspended(2), "the directory brings the user back");
+}
+
+#[test]
+fn a_guest_who_leaves_and_joins_again_is_still_suspended() {
+    let mut world = World::with_guest();
+    world.set_active(2, false);
+    let leave = Leave { organization: organization(1) };
+    world.propose_as(acting(2), leave.clone()).expect("a departure");
+    let profile = world.user(2).profile;
+    world.change(|context| {
+        context.principal = acting(2);
+        Member::new(organization(1), user(2), MEMBER, START).add(context, &profile)
+    });
+    assert!(world.membership(2).expect("a member").is_suspended);
+    world.propose_as(acting(2), leave).expect("a departure");
+    world.add_to(1, 2, MEMBER);
+    assert!(!world.membership(2).expect("a member").is_suspended, "a server has added the user");
+    world.set_active(2, false);
+    world.propose(Manage { user: user(2), action: Action::Reactivate }).expect("a user");
+    assert!(!world.membership(2).expect("a member").is_suspended, "a server has reactivated");
+}
+
+#[test]
+fn a_provisioned_managed_member_cannot_leave() {
+    let mut world = World::with_directory();
+    world.register(2).expect("a user");
+    world.add_to(1, 2, MEMBER);
+    world.set_active(2, true);
+    let leave = Leave { organization: organization(1) };
+    assert_eq!(world.propose_as(acting(2), leave), Err(Rejection::ProvisionedMember));
+}
+
+#[test]
+fn a_directory_changes_only_members_whom_its_author_could_remove() {
+    let mut world = World::with_token_of(ADMIN, &[]);
+    assert_eq!(world.update_as(SCIM_CLIENT, 1, activity(1, false)), Err(Rejection::OwnerRequired));
+    assert_eq!(world.update_as(SCIM_CLIENT, 2, activity(2, false)), Ok(()));
+    let permissions = Some([Permission::new("organizations:delete")].into_iter().collect());
+    let promote = SetRole { user: user(2), role: None, permissions };
+    world.propose_in(acting(1), 1, promote).expect("a member");
+    assert_eq!(world.update_as(SCIM_CLIENT, 2, activity(2, true)), missing("organizations:delete"));
+    assert_eq!(world.delete_as(SCIM_CLIENT, 2), missing("organizations:delete"));
+
+    let mut world = World::with_token_of(MEMBER, &["scim:read", "scim:write"]);
+    assert_eq!(world.update_as(SCIM_CLIENT, 2, activity(2, false)), missing("members:write"));
+    world.register(3).expect("a user");
+    let inactive = UserData { is_active: Some(false), ..data(3) };
+    assert_eq!(world.write_as(SCIM_CLIENT, creation(9, inactive)), missing("members:write"));
+}
+
+#[test]
+fn only_the_token_of_an_owner_changes_a_password_or_an_address() {
+    let mut world = World::with_token_of(ADMIN, &[]);
+    for principal in [SCIM_CLIENT, acting(5)] {
+        assert_eq!(world.update_as(principal, 2, takeover(9)), Ok(()));
+        let profile = world.user(2).profile;
+        assert_eq!((profile.email, profile.first_name), (email(2), Some("Eve".into())));
+        assert!(!world.has_stolen_password(2));
+    }
+}
+
+#[test]
+fn the_token_of_an_owner_deactivates_the_last_owner_and_deletes_none() {
+    let mut world = World::with_directory();
+    world.provision_user(2);
+    let promote = SetRole { user: user(2), role: Some(OWNER), permissions: None };
+    world.propose_in(acting(1), 1, promote).expect("an owner");
+    assert_eq!(world.delete_as(SCIM_CLIENT, 2), Err(Rejection::OwnerNotDeletable));
+    world.propose_in(acting(1), 1, RemoveMember { user: user(2) }).expect("a removal");
+    assert_eq!(world.update_as(SCIM_CLIENT, 1, activity(1, false)), Ok(()));
+    assert!(world.is_suspended(1));
+}
+
+#[test]
+fn a_deactivation_applies_although_other_values_are_dropped() {
+    let foreign = UserData { email: Some("ceo@elsewhere.example".into()), ..data(2) };
+    let taken_address = UserData { email: Some(email(3)), ..data(2) };
+    let taken_name = UserData { email: None, ..data(3) };
+    for data in [foreign, taken_address, taken_name] {
+        let mut world = World::with_directory();
+        world.provision_user(2);
+        world.provision_user(3);
+        assert!(world.update_as(SCIM_CLIENT, 2, data.clone()).is_err());
+        assert_eq!(
+            world.update_as(SCIM_CLIENT, 2, UserData { is_active: Some(false), ..data }),
+            Ok(())
+        );
+        assert!(world.is_suspended(2));
+        assert_eq!(world.user(2).profile.email, email(2));
+    }
+}
+
+#[test]
+fn the_scopes_of_a_key_cover_the_effects_of_its_requests_and_of_its_tokens() {
+    let mut world = World::with_directory();
+    world.provision_user(2);
+    let key = world.secret_key(&["scim:write"]);
+    world.propose_in(key, 1, IssueToken { token: TOKEN, grace_ms: 0 }).expect("a token");
+    for principal in [key, SCIM_CLIENT] {
+        assert_eq!(world.update_as(principal, 1, takeover(1)), missing("users:write"));
+        assert_eq!(world.update_as(principal, 2, data(9)), missing("users:write"));
+        assert_eq!(world.write_as(principal, creation(8, takeover(8))), missing("users:write"));
+        assert_eq!(world.delete_as(principal, 2), missing("users:delete"));
+        assert_eq!(world.update_as(principal, 2, activity(2, false)), Ok(()));
+        assert_eq!(world.update_as(principal, 2, activity(2, true)), Ok(()));
+    }
+    let key = world.secret_key(&["scim:write", "users:write", "users:delete"]);
+    assert_eq!(world.update_as(key, 1, takeover(1)), Ok(()));
+    assert_eq!(world.delete_as(key, 2), Ok(()));
+}
+
+#[test]
+fn a_group_demotes_no_member_whom_the_author_could_not_remove() {
+    let mut world = World::with_token_of(MEMBER, &["scim:read", "scim:write"]);
+    world.register(3).expect("a user");
+    world.add_to(1, 3, ADMIN);
+    world.save_group(None, "viewer", &[3], &[]);
+    assert_eq!(world.membership(3).expect("a member").role, ADMIN);
+}
+
+#[test]
+fn a_directory_does_not_free_the_address_of_an_account_that_a_server_has_suspended() {
+    let mut world = World::with_directory();
+    world.provision_user(2);
+    world.propose(Manage { user: user(2), action: Action::Suspend }).expect("a suspension");
+    assert_eq!(world.update_as(SCIM_CLIENT, 2, data(9)), Err(Rejection::AccountSuspended));
+    assert_eq!(world.delete_as(SCIM_CLIENT, 2), Ok(()));
+    assert_eq!(world.write_as(SCIM_CLIENT, creation(8, data(2))), Ok(()));
+    assert!(world.is_suspended(2) && world.get::<User>(user(8)).is_none());
+}
+
+#[test]
+fn a_password_from_the_token_of_an_administrator_does_not_count_as_that_of_the_person() {
+    for (role, is_verified) in [(ADMIN, false), (OWNER, true)] {
+        let mut world = World::with_token_of(role, &[]);
+        assert_eq!(world.write_as(SCIM_CLIENT, creation(8, takeover(8))), Ok(()));
+        assert_eq!(world.user(8).owner_verified, is_verified);
+    }
+}
+
+#[test]
+fn a_directory_adopts_once_a_managed_member_whom_its_author_could_remove() {
+    let mut world = World::with_token_of(ADMIN, &[]);
+    world.register(3).expect("a user");
+    world.add_to(1, 3, ADMIN);
+    assert_eq!(world.write_as(SCIM_CLIENT, creation(9, takeover(3))), Ok(()));
+    assert_eq!(world.membership(3).expect("a member").role, ADMIN);
+    assert!(world.version(3) == 1 && world.has_session(3) && !world.has_stolen_password(3));
+    let again = UserData { email: Some(email(3)), ..data(9) };
+    assert_eq!(
+        world.write_as(SCIM_CLIENT, creation(9, again)),
+        Err(Rejection::MemberAlreadyExists)
+    );
+    assert_eq!(world.write_as(SCIM_CLIENT, creation(9, data(1))), Err(Rejection::OwnerRequired));
+}
+
+#[test]
+fn a_key_without_the_scope_cannot_test_a_password() {
+    let mut world = World::with_directory();
+    let key = world.secret_key(&["scim:write"]);
+    let password = world.user(1).password.map(|present| present.phc);
+    assert_eq!(world.update_as(key, 1, UserData { password, ..data(1) }), missing("users:write"));
+}
+
+#[test]
+fn a_provisioned_administrator_does_not_delete_the_own_user() {
+    let mut world = World::with_directory();
+    world.register(2).expect("a user");
+    let role = RoleId::System(SystemRole::Admin);
+    let add = AddMember { user: user(2), role, permissions: Permissions::default() };
+    world.propose_in(Principal::Operator, 1, add).expect("a member");
+    world.set_active(2, true);
+    let record = world.get::<ScimUser>((Scope::Organization(organization(1)), user(2)));
+    let expected = record.expect("a resource").version;
+    let changes = vec![Change::DeleteUser { id: user(2), expected }];
+    let own = world.propose_in(acting(2), 1, Write { changes: changes.clone() });
+    assert_eq!(own, Err(Rejection::ProvisionedMember));
+    world.provision(changes).expect("a deletion");
+}
+
+#[test]
+fn a_token_only_suspends_its_author_if_the_account_would_remain() {
+    let mut world = World::with_token_of(ADMIN, &[]);
+    world.update_as(SCIM_CLIENT, 5, activity(5, true)).expect("a provisioned author");
+    let own = organizations::Create {
+        organization: new_organization(org(2), 2),
+        has_derived_slug: false,
+        owner: None,
+    };
+    world.propose_as(acting(5), own).expect("another organization");
+    let changes = vec![Change::DeleteUser { id: user(5), expected: world.version(5) }];
+    world.propose_in(SCIM_CLIENT, 1, Write { changes }).expect("the end of the access");
+    assert!(world.version(5) > 0, "the resource remains");
+}

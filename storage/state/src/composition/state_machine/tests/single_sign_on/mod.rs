@@ -1,0 +1,371 @@
+//! Single sign-on: addresses that a connection verifies, membership and domains.
+
+mod address_subjects;
+mod authority;
+mod escapes;
+mod former_members;
+mod guests;
+mod invitations;
+mod people;
+mod role_sources;
+mod saml;
+mod setup_links;
+
+use janua_base::ids::{ConnectionId, OrganizationId};
+use janua_base::pkce::Proof;
+use janua_base::upstream_account::Account;
+
+use super::fixtures::account;
+use super::*;
+use crate::features::upstream::{
+    CompleteProviderLogin, FlowOutcome, Identity, NextStep, RedeemCode,
+};
+use crate::frame::permission::Permission;
+use crate::identity::organizations::{Member, SettingsChanges, Update};
+use crate::identity::passwords::LogIn;
+use crate::identity::roles::{RoleId, SystemRole};
+use crate::identity::single_sign_on::{
+    AddDomain, Connection, ConnectionChanges, CreateConnection, DeleteConnection, Domain,
+    RemoveDomain, UpdateConnection, VerifyDomain,
+};
+use crate::identity::{organizations, sessions};
+
+const ADMIN: RoleId = RoleId::System(SystemRole::Admin);
+const MEMBER: RoleId = RoleId::System(SystemRole::Member);
+const VIEWER: RoleId = RoleId::System(SystemRole::Viewer);
+const SETUP: SecretHash = SecretHash([0xab; 32]);
+
+fn organization(number: u8) -> OrganizationId {
+    OrganizationId::new(1, number.into())
+}
+
+fn connection(number: u8) -> ConnectionId {
+    ConnectionId::new(1, number.into())
+}
+
+fn authorization(principal: Principal, number: u8) -> Authorization {
+    let is_directory = matches!(principal, Principal::ScimClient { .. });
+    Authorization {
+        principal,
+        permission: Some(Permission::new(if is_directory {
+            "scim:write"
+        } else {
+            "settings:write"
+        })),
+        organization: Some(organization(number)),
+    }
+}
+
+/// An account of the provider that the organization with this number has connected.
+fn employee(number: u8, name: &str) -> Account {
+    Account {
+        provider: connection(number).to_string(),
+        issuer: format!("https://login{number}.example"),
+        subject: name.into(),
+        email: Some(format!("{name}@acme{number}.example")),
+        email_verified: true,
+        ..account()
+    }
+}
+
+impl World {
+    fn act_in<C: Command>(
+        &mut self,
+        principal: Principal,
+        number: u8,
+        command: C,
+    ) -> Result<C::Reply, Rejection> {
+        let command = EncodedCommand::new(&command).expect("a command");
+        let outcome = self.outcome_of(TENANT, authorization(principal, number), command);
+        decode_reply(outcome)
+    }
+
+    fn set_up<C: Command>(&mut self, number: u8, command: C) -> C::Reply {
+        match self.act_in(Principal::Operator, number, command) {
+            Ok(reply) => reply,
+            Err(rejection) => panic!("{}: {rejection:?}", C::NAME),
+        }
+    }
+
+    fn verify_domain(&mut self, number: u8, domain: &str) -> Result<Domain, Rejection> {
+        let (domain, txt_value) = (domain.to_owned(), format!("proof {number}"));
+        self.set_up(
+            number,
+            AddDomain { domain: domain.clone(), txt_value: txt_value.clone(), is_verified: false },
+        );
+        self.act_in(Principal::Operator, number, VerifyDomain { domain, txt_value })
+    }
+
+    /// Two organizations with connections to different issuers. Both have verified their domains.
+    fn with_connections() -> Self {
+        let mut world = Self::new();
+        for number in [1, 2] {
+            let id = organization(number);
+            let organization = new_organization(id, number);
+            world
+                .propose(organizations::Create {
+                    organization,
+                    has_derived_slug: false,
+                    owner: None,
+                })
+                .expect("an organization");
+            let connection = Connection {
+                protocol: oidc(&format!("https://login{number}.example")),
+                is_enabled: true,
+                ..Connection::new(connection(number), id, START)
+            };
+            world.set_up(number, CreateConnection { connection });
+            world.verify_domain(number, &format!("acme{number}.example")).expect("a domain");
+        }
+        world
+    }
+
+    fn enter(&mut self, session: u8, account: Account) -> Result<StartedSession, Rejection> {
+        let next = NextStep::LogIn(new_login(session, temporary(session)));
+        let login = CompleteProviderLogin {
+            account,
+            new_user: user(session),
+            may_register: true,
+            needs_verified_email: false,
+            notice: notice(),
+            next,
+        };
+        match self.propose(login)? {
+            FlowOutcome::LoggedIn { login, .. } => Ok(started(Ok::<_, ()>(login))),
+            other => panic!("no login: {other:?}"),
+        }
+    }
+
+    fn role_in(&self, number: u8, member: u8) -> Option<RoleId> {
+        self.get::<Member>((organization(number), user(member))).map(|member| member.role)
+    }
+
+    fn change_connection(&mut self, changes: ConnectionChanges) {
+        self.set_up(1, UpdateConnection { id: connection(1), changes });
+    }
+
+    fn change_settings(&mut self, settings: SettingsChanges) {
+        let changes = organizations::Changes { settings, ..organizations::Changes::default() };
+        self.set_up(1, Update { changes });
+    }
+}
+
+#[test]
+fn the_first_login_creates_account_membership_and_session_in_one_entry() {
+    let mut world = World::with_connections();
+    let session = world.enter(5, employee(1, "alice")).expect("a session");
+    assert!(session.profile.email_verified);
+    assert_eq!(world.role_in(1, 5), Some(MEMBER));
+    assert_eq!(world.role_in(2, 5), None);
+    let session = world.get::<sessions::Session>((user(5), super::session(5))).expect("a session");
+    assert_eq!(session.connection, Some((organization(1), connection(1))));
+    assert!(world.has_event("organization.member_added"));
+}
+
+#[test]
+fn a_provider_verifies_no_address_of_another_organization() {
+    let mut world = World::with_connections();
+    let foreign = Account { email: Some("bob@acme2.example".into()), ..employee(1, "bob") };
+    assert_eq!(world.enter(5, foreign).err(), Some(Rejection::AddressNotManaged));
+    let unverified = Account { email_verified: false, ..employee(1, "bob") };
+    assert_eq!(world.enter(5, unverified).err(), Some(Rejection::AddressNotManaged));
+    let nameless = Account { email: None, ..employee(1, "bob") };
+    assert_eq!(world.enter(5, nameless).err(), Some(Rejection::EmailRequired));
+    // A linked account signs in whatever its address is now, but verifies nothing.
+    world.enter(5, employee(1, "bob")).expect("a session");
+    let moved = Account { email: Some("bob@acme2.example".into()), ..employee(1, "bob") };
+    assert_eq!(world.enter(6, moved).expect("a session").profile.id, user(5));
+    assert!(world.view().user_by_email("bob@acme2.example").expect("no fault").is_none());
+}
+
+#[test]
+fn an_account_without_a_verified_owner_passes_to_the_employee() {
+    let mut world = World::with_connections();
+    let stranger = Registration {
+        user: NewUser {
+            password: Some("$argon2id$".into()),
+            ..NewUser::with_email(user(1), "alice@acme1.example".into())
+        },
+        session: Some(new_session(1)),
+        hides_accounts: false,
+    };
+    world.propose(Register(stranger)).expect("an account");
+    let session = world.enter(5, employee(1, "alice")).expect("a session");
+    assert_eq!(session.profile.id, user(1));
+    assert!(world.user(1).password.is_none() && session.password_removed);
+    assert!(world.get::<sessions::Session>((user(1), super::session(1))).is_none());
+}
+
+#[test]
+fn groups_of_the_provider_decide_the_role_at_every_login() {
+    let mut world = World::with_connections();
+    world.change_connection(ConnectionChanges {
+        role_mapping: Some(vec![("admins".into(), ADMIN), ("guests".into(), VIEWER)]),
+        ..ConnectionChanges::default()
+    });
+    let in_groups = |groups: &[&str]| Account {
+        groups: groups.iter().map(|group| (*group).to_owned()).collect(),
+        ..employee(1, "alice")
+    };
+    for (groups, role) in [
+        (&["guests", "admins"][..], ADMIN),
+        (&["guests"], VIEWER),
+        (&[], MEMBER),
+        (&["admins"], ADMIN),
+    ] {
+        world.enter(5, in_groups(groups)).expect("a session");
+        assert_eq!(world.role_in(1, 5), Some(role), "{groups:?}");
+        world.pass(HOUR);
+    }
+    // An owner was appointed here, and not by the provider.
+    let owner = organizations::SetRole {
+        user: user(5),
+        role: Some(RoleId::System(SystemRole::Owner)),
+        permissions: None,
+    };
+    world.set_up(1, owner);
+    world.enter(6, in_groups(&["guests"])).expect("a session");
+    assert_eq!(world.role_in(1, 5), Some(RoleId::System(SystemRole::Owner)));
+    let stored = world.list::<Identity>(user(5));
+    assert!(stored.iter().all(|identity| identity.account.groups.is_empty()));
+}
+
+#[test]
+fn required_single_sign_on_accepts_only_the_own_connection() {
+    let mut world = World::with_connections();
+    world.register(1).expect("a session");
+    world.change(|context| {
+        let mut user = context.get::<User>(user(1))?.expect("a user");
+        (user.profile.email_verified, user.owner_verified) = (true, true);
+        Ok(user.save(context)?)
+    });
+    world.verify_domain(1, "example.com").expect("a domain");
+    let own = Account { email: Some(email(1)), ..employee(1, "one") };
+    world.enter(5, own.clone()).expect("a session");
+    world.change_settings(SettingsChanges {
+        sso_required: Some(true),
+        ..SettingsChanges::default()
+    });
+    let log_in = |session| LogIn {
+        user: user(1),
+        verified: 1,
+        rehashed: None,
+        new: new_login(session, temporary(session)),
+    };
+    assert_eq!(world.propose(log_in(6)).err(), Some(Rejection::SsoRequired));
+    world.enter(7, own.clone()).expect("a session");
+    // A code that is exchanged later starts a session of the connection too.
+    let next = NextStep::IssueCode { code: SETUP, challenge: None };
+    let login = CompleteProviderLogin {
+        account: own,
+        new_user: user(9),
+        may_register: true,
+        needs_verified_email: false,
+        notice: notice(),
+        next,
+    };
+    world.propose(login).expect("a code");
+    let new = new_login(8, temporary(8));
+    world.propose(RedeemCode { code: SETUP, proof: Proof::None, new }).expect("a session");
+    let session = world.get::<sessions::Session>((user(1), super::session(8))).expect("a session");
+    assert_eq!(session.connection, Some((organization(1), connection(1))));
+}
+
+#[test]
+fn allowed_domains_apply_to_those_who_join() {
+    let mut world = World::with_connections();
+    world.change_settings(SettingsChanges {
+        allowed_domains: Some(vec!["other.example".into()]),
+        ..SettingsChanges::default()
+    });
+    assert_eq!(world.enter(5, employee(1, "al")).err(), Some(Rejection::DomainNotAllowed));
+    assert!(world.get::<User>(user(5)).is_none());
+}
+
+#[test]
+fn another_issuer_replaces_the_linked_accounts_and_another_subject_does_not() {
+    let mut world = World::with_connections();
+    world.enter(5, employee(1, "alice")).expect("a session");
+    let recycled = Account { subject: "another person".into(), ..employee(1, "alice") };
+    assert_eq!(world.enter(6, recycled).err(), Some(Rejection::IdentityAlreadyLinked));
+    world.change_connection(ConnectionChanges {
+        issuer: Some("https://new.example".into()),
+        ..ConnectionChanges::default()
+    });
+    let moved = Account {
+        issuer: "https://new.example".into(),
+        subject: "alice at the new one".into(),
+        ..employee(1, "alice")
+    };
+    assert_eq!(world.enter(6, moved).expect("a session").profile.id, user(5));
+    assert_eq!(world.list::<Identity>(user(5)).len(), 1);
+}
+
+#[test]
+fn a_client_secret_is_not_kept_for_another_issuer() {
+    let mut world = World::with_connections();
+    let has_secret = |world: &World| {
+        let present = world.get::<Connection>((organization(1), connection(1)));
+        present.expect("a connection").oidc().expect("a client").client_secret.is_some()
+    };
+    let issuer = |issuer: &str| ConnectionChanges {
+        issuer: Some(issuer.into()),
+        ..ConnectionChanges::default()
+    };
+    let secret = || Some(Some(encrypted(b"secret")));
+    world.change_connection(ConnectionChanges {
+        client_secret: secret(),
+        ..ConnectionChanges::default()
+    });
+    world.change_connection(issuer("https://login1.example"));
+    assert!(has_secret(&world), "the issuer is the same");
+    world.change_connection(issuer("https://mallory.example"));
+    assert!(!has_secret(&world));
+    world.change_connection(ConnectionChanges {
+        client_secret: secret(),
+        ..issuer("https://new.example")
+    });
+    assert!(has_secret(&world), "it was entered for this issuer");
+}
+
+#[test]
+fn a_deleted_or_disabled_connection_is_no_login_method() {
+    let mut world = World::with_connections();
+    world.enter(5, employee(1, "alice")).expect("a session");
+    let methods = |world: &World| world.view().identities_of(user(5)).expect("no fault").len();
+    assert_eq!(methods(&world), 1);
+    let off = ConnectionChanges { is_enabled: Some(false), ..ConnectionChanges::default() };
+    world.change_connection(off);
+    assert_eq!(methods(&world), 0);
+    assert_eq!(world.enter(6, employee(1, "alice")).err(), Some(Rejection::NotFound));
+    world.set_up(1, DeleteConnection { id: connection(1) });
+    assert_eq!(world.enter(6, employee(1, "alice")).err(), Some(Rejection::NotFound));
+}
+
+#[test]
+fn a_verified_domain_belongs_to_one_organization() {
+    let mut world = World::with_connections();
+    assert_eq!(world.verify_domain(2, "acme1.example").err(), Some(Rejection::DomainTaken));
+    let domain = "new.example".to_owned();
+    world.set_up(
+        1,
+        AddDomain { domain: domain.clone(), txt_value: "right".into(), is_verified: false },
+    );
+    let wrong = VerifyDomain { domain, txt_value: "wrong".into() };
+    let rejected = world.act_in(Principal::Operator, 1, wrong);
+    assert_eq!(rejected.err(), Some(Rejection::DomainNotVerified));
+    world.set_up(1, organizations::Delete);
+    world.verify_domain(2, "acme1.example").expect("its owner is gone");
+    world.remove_expired();
+    let owner = world.view().organization_by_address("x@acme1.example").expect("no fault");
+    assert_eq!(owner, Some(organization(2)));
+}
+
+#[test]
+fn a_removed_domain_can_be_verified_by_another_organization() {
+    let mut world = World::with_connections();
+    let domain = "acme1.example";
+    assert!(world.verify_domain(2, domain).is_err());
+    world.set_up(1, RemoveDomain { domain: domain.into() });
+    assert!(world.verify_domain(2, domain).is_ok());
+}

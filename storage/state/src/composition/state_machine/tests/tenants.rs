@@ -1,0 +1,196 @@
+//! Tenants: their directory, their erasure, and the end of their sessions after a restore.
+
+use janua_base::ids::TenantId;
+
+use super::*;
+use crate::identity::sessions::{EndAll, EndReason, Session};
+use crate::identity::tenants::{
+    Erase, IncompleteTenant, Publish, RemoveIncomplete, Rename, Reserve, TenantRegistryEntry,
+    Unpublish,
+};
+
+const CLUSTER: TenantNumber = TenantNumber::CLUSTER;
+
+fn id(name: &str) -> TenantId {
+    name.parse().expect("an id")
+}
+
+impl World {
+    fn reserve(&mut self, name: &str) -> Result<TenantNumber, Rejection> {
+        self.reserve_as(&format!("ten_{name}"), name)
+    }
+
+    fn reserve_as(&mut self, name: &str, slug: &str) -> Result<TenantNumber, Rejection> {
+        self.propose_for(CLUSTER, Reserve { id: id(name), slug: slug.into() })
+    }
+
+    fn unpublish(&mut self, name: &str) -> Result<TenantNumber, Rejection> {
+        let unpublish = Unpublish { id: id(&format!("ten_{name}")), slug: name.into() };
+        self.propose_for(CLUSTER, unpublish)
+    }
+
+    fn remove_incomplete(&mut self, number: TenantNumber) -> Result<(), Rejection> {
+        self.propose_for(CLUSTER, RemoveIncomplete { number })
+    }
+
+    fn publish(&mut self, name: &str, number: TenantNumber) -> Result<(), Rejection> {
+        let publish = Publish { id: id(&format!("ten_{name}")), number, name: name.into() };
+        self.propose_for(CLUSTER, publish)
+    }
+
+    fn known(&self) -> Vec<String> {
+        let known = View::new(&self.records, CLUSTER).tenant_registry().expect("a directory");
+        known.into_iter().map(|(id, _)| id.to_string()).collect()
+    }
+}
+
+#[test]
+fn a_tenant_is_known_once_it_is_enlisted_and_not_before() {
+    let mut world = World::new();
+    assert_eq!(world.reserve("acme"), Ok(TenantNumber(2)));
+    assert_eq!(world.reserve("acme"), Err(Rejection::SlugTaken));
+    assert!(world.known().is_empty());
+    assert_eq!(world.publish("other", TenantNumber(2)), Err(Rejection::NotFound));
+    for _ in 0..2 {
+        assert_eq!(world.publish("acme", TenantNumber(2)), Ok(()), "a step can be repeated");
+    }
+    assert_eq!(world.known(), ["ten_acme"]);
+    assert!(
+        View::new(&world.records, CLUSTER).list::<IncompleteTenant>(()).expect("a list").is_empty()
+    );
+}
+
+#[test]
+fn the_registry_keeps_the_latest_name_of_a_tenant_and_counts_it_once() {
+    let mut world = World::new();
+    let number = world.reserve("acme").expect("a number");
+    for _ in 0..2 {
+        world.publish("acme", number).expect("a tenant");
+    }
+    let entry = |name: &str, number, revision| {
+        let (id, slug) = (id("ten_acme"), "acme".into());
+        TenantRegistryEntry { id, number, slug, name: name.into(), revision }
+    };
+    let latest = entry("Second", number, 2);
+    for copy in [latest.clone(), entry("First", number, 1), entry("Deleted", TenantNumber(9), 7)] {
+        world.propose_for(CLUSTER, Rename(copy)).expect("a copy");
+    }
+    let registry = View::new(&world.records, CLUSTER);
+    assert_eq!(registry.list::<TenantRegistryEntry>(()).expect("a list"), [latest]);
+    assert_eq!(registry.tenant_count().expect("a count"), 1);
+    world.unpublish("acme").expect("a tenant");
+    assert_eq!(View::new(&world.records, CLUSTER).tenant_count().expect("a count"), 0);
+}
+
+#[test]
+fn a_name_is_free_again_once_its_tenant_is_forgotten_and_a_number_never() {
+    let mut world = World::new();
+    world.reserve("acme").expect("a number");
+    world.publish("acme", TenantNumber(2)).expect("a tenant");
+    assert_eq!(world.unpublish("acme"), Ok(TenantNumber(2)));
+    assert_eq!(world.unpublish("acme"), Err(Rejection::NotFound));
+    assert!(world.known().is_empty());
+    assert_eq!(world.reserve("acme"), Err(Rejection::SlugTaken), "its records are still there");
+    assert_eq!(world.publish("acme", TenantNumber(2)), Err(Rejection::NotFound), "it is leaving");
+    assert_eq!(world.remove_incomplete(TenantNumber(2)), Ok(()));
+    assert_eq!(world.reserve("acme"), Ok(TenantNumber(3)));
+}
+
+#[test]
+fn an_id_belongs_to_one_tenant_from_its_reservation_until_it_is_forgotten() {
+    let mut world = World::new();
+    world.reserve_as("ten_acme", "acme").expect("a number");
+    for (name, slug) in [("ten_acme", "other"), ("other", "acme"), ("acme", "other")] {
+        assert_eq!(world.reserve_as(name, slug), Err(Rejection::SlugTaken), "{name} {slug}");
+    }
+    world.publish("acme", TenantNumber(2)).expect("a tenant");
+    assert_eq!(world.reserve_as("ten_acme", "other"), Err(Rejection::SlugTaken));
+    world.unpublish("acme").expect("a number");
+    assert_eq!(world.reserve_as("ten_acme", "other"), Err(Rejection::SlugTaken), "it is leaving");
+    world.remove_incomplete(TenantNumber(2)).expect("a removed entry");
+    world.reserve_as("plain", "other").expect("a number");
+    assert_eq!(world.reserve_as("ten_acme", "plain"), Err(Rejection::SlugTaken));
+    world.reserve_as("ten_acme", "acme").expect("a number");
+}
+
+#[test]
+fn an_enlisted_id_belongs_to_no_other_tenant() {
+    let mut world = World::new();
+    world.reserve("acme").expect("a number");
+    world.publish("acme", TenantNumber(2)).expect("a tenant");
+    assert_eq!(world.publish("acme", TenantNumber(3)), Err(Rejection::SlugTaken));
+}
+
+#[test]
+fn a_reservation_that_was_given_up_enlists_no_tenant() {
+    let mut world = World::new();
+    world.reserve("acme").expect("a number");
+    world.remove_incomplete(TenantNumber(2)).expect("a removed entry");
+    assert_eq!(world.publish("acme", TenantNumber(2)), Err(Rejection::NotFound));
+}
+
+#[test]
+fn the_erasure_of_a_tenant_removes_all_its_records_and_no_others() {
+    let mut world = World::new();
+    for number in 0..5 {
+        world.register(number).expect("a user");
+    }
+    let other = TenantNumber(17);
+    let failed =
+        RecordFailedLogin { email: email(0), user: None, device_token: None, policy: POLICY };
+    assert_eq!(world.propose_for(other, failed), Err(Rejection::InvalidCredentials));
+    let kept = world.count_under(&record::all_of(other));
+    assert!(kept > 0);
+    let mut rounds = 0;
+    while world.propose(Erase { max: 3 }) == Ok(3) {
+        rounds += 1;
+        // Records that grant access are removed first.
+        let has_session = world.count::<Session>() > 0;
+        assert!(rounds < 2 || !has_session, "a session is left after {rounds} rounds");
+    }
+    assert_eq!(world.count_under(&record::all_of(TENANT)), 0);
+    assert_eq!(world.count_under(&record::all_of(other)), kept);
+    let all = world.propose_for(CLUSTER, Erase { max: 3 });
+    assert_eq!(all, Err(Rejection::NotFound), "the records of the cluster belong to no tenant");
+}
+
+#[test]
+fn no_login_and_no_expiry_changes_a_partly_erased_tenant() {
+    let mut world = World::new();
+    world.register(1).expect("a user");
+    let records = |world: &World| world.count_under(&record::all_of(TENANT));
+    world.pass(Duration::from_secs(400 * 24 * 3600));
+    for left in (0..records(&world)).rev() {
+        assert_eq!(world.propose(Erase { max: 1 }), Ok(1));
+        let failed =
+            RecordFailedLogin { email: email(2), user: None, device_token: None, policy: POLICY };
+        assert_eq!(world.propose(failed), Err(Rejection::NotFound));
+        world.remove_expired();
+        assert_eq!(records(&world), left);
+    }
+}
+
+#[test]
+fn a_failed_login_after_the_erasure_leaves_no_record() {
+    let mut world = World::new();
+    world.register(1).expect("a user");
+    assert!(world.propose(Erase { max: 1000 }).is_ok_and(|erased| erased < 1000));
+    assert_eq!(world.guess_wrong(1), Err(Rejection::NotFound));
+    assert_eq!(world.count_under(&record::all_of(TENANT)), 0);
+}
+
+#[test]
+fn every_session_ends_after_a_restore_and_the_audit_log_verifies() {
+    let mut world = World::new();
+    for number in 0..5 {
+        world.register(number).expect("a user");
+    }
+    let end_all = || EndAll { reason: EndReason::Restored, max: 2 };
+    let counts: Vec<_> = (0..4).map(|_| world.propose(end_all())).collect();
+    assert_eq!(counts, [Ok(2), Ok(2), Ok(1), Ok(0)]);
+    for number in 0..5 {
+        assert!(world.list::<Session>(user(number)).is_empty());
+        assert_eq!(world.user(number).sessions, 0);
+    }
+    assert_eq!(audit::verify(&world.records, TENANT).expect("a walk").first_invalid, None);
+}

@@ -1,0 +1,203 @@
+//! Invitation, change and removal of administrators.
+
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{
+    Account, Administrator, AdministratorId, CREATED, DELETED, Manager, NewLink, RequestedGrant,
+    RoleLoss, UPDATED,
+};
+use crate::frame::command::{ApplyError, Command, Rejection, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::outbox::OutgoingMessage;
+use crate::frame::priority::Priority;
+use crate::identity::organizations::InvitationLimits;
+use crate::identity::users;
+use crate::identity::users::{NewUser, User};
+
+/// Creates an administrator and mails a link. An address that has an account only receives the grants.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Invite {
+    pub id: AdministratorId,
+    /// Normalized address.
+    pub email: String,
+    pub name: String,
+    pub grants: Vec<RequestedGrant>,
+    pub link: NewLink,
+    /// The mail with the link.
+    pub mail: OutgoingMessage,
+    /// Limits of the mails of one inviter. Operators are exempt.
+    pub limit: InvitationLimits,
+}
+
+/// Reply to an invitation.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InvitedAccount {
+    pub account: Account,
+    /// Expiry of the link, if there is one and the principal may receive it.
+    pub link_expires: Option<Timestamp>,
+}
+
+impl Reply for InvitedAccount {
+    fn user(&self) -> Option<UserId> {
+        self.account.user()
+    }
+}
+
+/// Changes an administrator. `None` leaves a value.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Update {
+    pub id: AdministratorId,
+    pub name: Option<String>,
+    /// Replaces the grants that the principal manages. If an `admin` removes the last one, the account ends.
+    pub grants: Option<Vec<RequestedGrant>>,
+}
+
+/// Removes the grants that the principal manages, and the account if no other remains.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Remove {
+    pub id: AdministratorId,
+}
+
+impl Command for Invite {
+    const NAME: &'static str = "administrators.invite";
+    type Reply = InvitedAccount;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<InvitedAccount, ApplyError> {
+        let view = context.view();
+        let manager = Manager::of(&view, context.principal)?;
+        if let Some(user) = view.user_by_email(&self.email)? {
+            let before = view.administrator(user.profile.id.into())?.ok_or(Rejection::NotFound)?;
+            let mut after = before.clone();
+            manager.grant(&view, &mut after, self.grants)?;
+            after.replace(context, &before)?;
+            let account = manager.account(&context.view(), after.id)?;
+            return Ok(InvitedAccount { account, link_expires: None });
+        }
+        let mut administrator = Administrator::new(self.id);
+        manager.grant(&view, &mut administrator, self.grants)?;
+        administrator.record_author(context.principal, &[]);
+        if let Manager::OfTenants(inviter) = &manager {
+            self.limit.total.take(context, &inviter.id.to_string())?;
+            self.limit.per_recipient.take(context, &format!("{} {}", inviter.id, self.email))?;
+        }
+        administrator.create(context, &self.email, self.name)?.save(context)?;
+        let expires = self.link.issue(context, &manager, &mut administrator)?;
+        self.mail.send(context, &self.email)?;
+        let account = manager.account(&context.view(), self.id)?;
+        Ok(InvitedAccount { account, link_expires: manager.is_operator().then_some(expires) })
+    }
+}
+
+impl Command for Update {
+    const NAME: &'static str = "administrators.update";
+    type Reply = Account;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Account, ApplyError> {
+        let manager = Manager::of(&context.view(), context.principal)?;
+        let before = manager.find(&context.view(), self.id)?;
+        let mut user = before.user(context)?;
+        if let Some(name) = self.name.filter(|name| user.profile.first_name.as_ref() != Some(name))
+        {
+            if !before.grants.iter().all(|grant| manager.manages(grant)) {
+                return Err(Rejection::InsufficientPermissions.into());
+            }
+            rename(context, &mut user, name)?;
+            user.save(context)?;
+            context.record(before.event_with_grants(UPDATED).with("fields", "name"));
+        }
+        if let Some(grants) = self.grants {
+            let mut after = before.without_grants_of(&manager);
+            manager.grant(&context.view(), &mut after, grants)?;
+            if after.grants.is_empty() && !manager.is_operator() {
+                let account = manager.account(&context.view(), self.id)?;
+                after.delete(context, &before)?;
+                return Ok(Account { grants: Vec::new(), ..account });
+            }
+            after.replace(context, &before)?;
+        }
+        manager.account(&context.view(), self.id)
+    }
+}
+
+impl Command for Remove {
+    const NAME: &'static str = "administrators.remove";
+    const PRIORITY: Option<Priority> = Some(Priority::Revocation);
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let manager = Manager::of(&context.view(), context.principal)?;
+        let before = manager.find(&context.view(), self.id)?;
+        let mut after = before.without_grants_of(&manager);
+        if after.grants.is_empty() {
+            after.delete(context, &before)
+        } else {
+            after.replace(context, &before)
+        }
+    }
+}
+
+impl Administrator {
+    pub(super) fn new(id: AdministratorId) -> Self {
+        Self { id, grants: Vec::new(), is_active: false, link: None, authors: Vec::new() }
+    }
+
+    /// Creates the user of a new administrator. The caller saves both.
+    pub(super) fn create(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        email: &str,
+        name: String,
+    ) -> Result<User, ApplyError> {
+        context.record(self.event_with_grants(CREATED).with_personal("email", email));
+        let new = NewUser::with_email(self.id.user(), email.into());
+        NewUser { first_name: Some(name), email_verified: true, ..new }.create(context, "console")
+    }
+
+    pub(super) fn user(&self, context: &ApplyContext<'_, '_>) -> Result<User, ApplyError> {
+        Ok(context.get::<User>(self.id.user())?.ok_or(Rejection::NotFound)?)
+    }
+
+    fn without_grants_of(&self, manager: &Manager) -> Self {
+        let mut rest = self.clone();
+        rest.grants.retain(|grant| !manager.manages(grant));
+        rest
+    }
+
+    /// Deletes an account that has no grants.
+    fn delete(&self, context: &mut ApplyContext<'_, '_>, before: &Self) -> Result<(), ApplyError> {
+        self.update_operators(context)?;
+        context.delete::<Administrator>(self.id);
+        context.record(self.event(DELETED));
+        RoleLoss::start(context, before, self)?;
+        let user = self.user(context)?;
+        users::delete(context, user)
+    }
+
+    /// Saves changed grants.
+    fn replace(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+        before: &Self,
+    ) -> Result<(), ApplyError> {
+        if self.grants != before.grants {
+            self.record_author(context.principal, &before.grants);
+            self.save(context)?;
+            context.record(self.event_with_grants(UPDATED).with("fields", "grants"));
+            RoleLoss::start(context, before, self)?;
+        }
+        Ok(())
+    }
+}
+
+/// Sets the name of an administrator. The caller saves the user.
+pub(super) fn rename(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    name: String,
+) -> Result<(), ApplyError> {
+    let before = user.profile.clone();
+    user.profile.first_name = Some(name);
+    Ok(users::search::update(context, &before, &user.profile)?)
+}

@@ -1,0 +1,155 @@
+//! Login by a mailed link.
+
+use janua_base::ids::UserId;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::features::upstream::{CompletedLogin, FlowOutcome, NextStep};
+use crate::frame::capability::{Capability, CommandType, TokenType};
+use crate::frame::command::{ApplyError, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::limits::ActionLimit;
+use crate::frame::one_time_token::{Grant, OneTimeToken, TokenPayload};
+use crate::frame::outbox;
+use crate::frame::outbox::{MailRequested, OutgoingMessage, TokenMail};
+use crate::frame::subject_index::Subject;
+use crate::identity::sessions::Method;
+use crate::identity::users::{NewUser, Status};
+use crate::identity::{email_verification, users};
+
+/// Registration of the capability.
+pub const CAPABILITY: Capability = Capability {
+    commands: &[CommandType::of::<Send>(), CommandType::of::<Redeem>()],
+    tokens: &[TokenType::of::<MagicLink>()],
+    ..Capability::EMPTY
+};
+
+janua_base::declare_ids! {
+    /// A magic link. The client that requested it receives this id, and the reader of the mail
+    /// receives the token.
+    MagicLinkId = "ml_";
+}
+
+/// Payload of the token in a link. It logs in any reader of the address's mail.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MagicLink {
+    /// Id of the link, for the client that has requested it.
+    pub id: MagicLinkId,
+    /// The normalized address to which it was sent.
+    pub email: String,
+    /// Generation of the account's password. The link ends with another password.
+    pub generation: u32,
+    /// The page to which the login returns, if one was requested.
+    pub redirect_url: Option<String>,
+    /// True if the link may create an account.
+    pub may_sign_up: bool,
+}
+
+impl TokenPayload for MagicLink {
+    const NAME: &'static str = "magic_links.link";
+
+    fn subject(&self) -> Option<Subject<'_>> {
+        Some(Subject::Address(&self.email))
+    }
+
+    fn grant(&self) -> Grant {
+        Grant::Login
+    }
+}
+
+/// Requests a mail with a link. The reply does not depend on whether the address has an account.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Send {
+    pub id: MagicLinkId,
+    /// Normalized address.
+    pub email: String,
+    /// The page to which the login returns.
+    pub redirect_url: Option<String>,
+    /// True if the link may create an account.
+    pub may_sign_up: bool,
+    pub mail: TokenMail,
+    /// Limit of these mails for one address.
+    pub limit: ActionLimit,
+}
+
+/// Logs in by a link.
+///
+/// Decision: the redemption contains the PKCE challenge, from the browser of the reader. The
+/// request for the link does not. Anyone can request a link for any address, and their challenge
+/// would lock its reader out of the application.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Redeem {
+    pub token: SecretHash,
+    /// Id of the account that the link may create.
+    pub new_user: UserId,
+    /// True if the tenant still accepts new accounts.
+    pub may_sign_up: bool,
+    /// Reports to the owner of the address what their first login has removed.
+    pub notice: OutgoingMessage,
+    /// The continuation of the login.
+    pub next: NextStep,
+}
+
+impl Command for Send {
+    const NAME: &'static str = "magic_links.send";
+    type Reply = MailRequested;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<MailRequested, ApplyError> {
+        let level = self.limit.take(context, &self.email)?;
+        outbox::require_space(context)?;
+        let expires = Timestamp(context.now.0.saturating_add(self.mail.mail.ttl_ms));
+        let user = context.view().user_by_email(&self.email)?;
+        let is_accepted = match &user {
+            Some(user) => user.status == Status::Active,
+            None => self.may_sign_up,
+        };
+        if is_accepted {
+            let payload = MagicLink {
+                id: self.id,
+                email: self.email.clone(),
+                generation: user.as_ref().map_or(0, |user| user.generation()),
+                redirect_url: self.redirect_url,
+                may_sign_up: self.may_sign_up,
+            };
+            self.mail.send(context, &self.email, &payload)?;
+            if let Some(user) = user {
+                users::record_mail(context, user.profile.id, "magic_link");
+            }
+        }
+        Ok(MailRequested { level, link: Some((self.id, expires)) })
+    }
+}
+
+impl Command for Redeem {
+    const NAME: &'static str = "magic_links.redeem";
+    type Reply = FlowOutcome;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
+        let (token, link) = OneTimeToken::find::<MagicLink>(context, self.token)?;
+        let known = context.view().user_by_email(&link.email)?;
+        let is_new_user = known.is_none();
+        let mut user = match known {
+            Some(user) if user.status == Status::Suspended => {
+                return Err(Rejection::AccountSuspended.into());
+            }
+            Some(user) if user.generation() == link.generation => user,
+            None if link.may_sign_up && self.may_sign_up => {
+                let new = NewUser::with_email(self.new_user, link.email);
+                new.create(context, Method::MagicLink.name())?
+            }
+            _ => return Err(Rejection::InvalidToken.into()),
+        };
+        token.consume(context, self.token)?;
+        email_verification::claim(context, &mut user, self.notice)?;
+        let login = CompletedLogin {
+            method: Method::MagicLink,
+            is_new_user,
+            provider: None,
+            auth_time: None,
+        };
+        let outcome = self.next.run(context, &mut user, login)?;
+        user.save(context)?;
+        Ok(outcome)
+    }
+}

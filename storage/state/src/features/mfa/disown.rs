@@ -1,0 +1,69 @@
+//! Authenticator apps of strangers. A person who registers another person's address can enable an
+//! app, which would lock out the owner of the address.
+//!
+//! Decision: such an app is not removed when the owner signs in by a mail. Most accounts have one
+//! owner from the start. Access to their mail must not be enough to pass their second factor
+//! unnoticed. The app is required. An owner who does not have it removes it explicitly, which is
+//! possible until a code was presented.
+
+use janua_base::secret::SecretHash;
+use serde::{Deserialize, Serialize};
+
+use super::enrolment::disable;
+use super::factors::Factors;
+use super::start_session;
+use super::verification::{find_first_factor, unlock};
+use crate::frame::command::{ApplyError, Charge, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::subject_index;
+use crate::identity::sessions::{NewSession, StartedSession};
+use crate::identity::users::User;
+
+/// Removes an authenticator app that the owner of the address has not set up, and completes their login.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Disown {
+    /// Hash of the temporary token of the login.
+    pub temp_token: SecretHash,
+    pub new: NewSession,
+}
+
+/// Marks the user's TOTP enrollment as unconfirmed after the password and passkeys were removed. It
+/// ends an incomplete enrollment and the second factors of sessions.
+///
+/// Invariant: from now on, only the owner of the account's address can present a first factor.
+pub(super) fn mark_unconfirmed(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+) -> Result<(), ApplyError> {
+    let user = user.profile.id;
+    let Some(mut factors) = context.get::<Factors>(user)? else { return Ok(()) };
+    factors.pending = None;
+    factors.verifications.clear();
+    factors.unconfirmed = factors.totp.is_some();
+    Ok(context.put::<Factors>(user, &factors)?)
+}
+
+impl Command for Disown {
+    const NAME: &'static str = "mfa.disown";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = StartedSession;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<StartedSession, ApplyError> {
+        let (token, first, mut user) = find_first_factor(context, self.temp_token)?;
+        if first.restriction(&context.view())?.is_some() {
+            return Err(Rejection::RestrictedSession.into());
+        }
+        if !context.get::<Factors>(first.user)?.is_some_and(|factors| factors.unconfirmed) {
+            return Err(Rejection::NotFound.into());
+        }
+        token.consume(context, self.temp_token)?;
+        disable(context, &mut user)?;
+        unlock(context, first.user)?;
+        subject_index::revoke_tokens(context, &user)?;
+        let new =
+            NewSession { connection: first.connection, auth_time: first.auth_time, ..self.new };
+        let started = start_session(context, &mut user, vec![first.method], new)?;
+        user.save(context)?;
+        Ok(started)
+    }
+}

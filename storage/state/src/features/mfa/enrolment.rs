@@ -1,0 +1,205 @@
+//! Enrolment of authenticator apps. An app must present a code before it is required at logins.
+
+use std::time::Duration;
+
+use janua_base::encryption::Encrypted;
+use janua_base::error::StorageError;
+use janua_base::secret::SecretHash;
+use serde::{Deserialize, Serialize};
+
+use super::factors::{Factors, Totp};
+use super::verification::{Guesses, Proof, unlock};
+use super::{DISABLED, ENABLED};
+use crate::frame::command::{ApplyError, Charge, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::PendingEvent;
+use crate::frame::notice::{Notice, NoticeKind};
+use crate::frame::subject_index;
+use crate::identity::passwords::{LockoutPolicy, confirmed_user};
+use crate::identity::sessions::{EndReason, Method};
+use crate::identity::users::User;
+use crate::identity::{device_tokens, sessions, users};
+
+/// Time within which a new app must present its first code.
+const PENDING_FOR: Duration = Duration::from_secs(3600);
+
+/// Prepares an authenticator app for the current user. It replaces an app that is not enabled yet.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Enroll {
+    /// Generation of the password that was verified; `None` for a user without one.
+    pub verified: Option<u32>,
+    /// The shared secret of app and server, encrypted with the tenant's key.
+    pub seed: Encrypted,
+}
+
+/// Enables the prepared app by its first code.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Enable {
+    /// The app of the user for which the code was verified.
+    pub generation: u32,
+    /// Time step of the code, if it is valid.
+    pub time_step: Option<u64>,
+    /// Hashes of the new backup codes.
+    pub backup_codes: Vec<SecretHash>,
+    pub policy: LockoutPolicy,
+}
+
+/// Disables the second factor of the current user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Disable {
+    /// Generation of the password that was verified; `None` for a user without one.
+    pub verified: Option<u32>,
+    /// The factor, presented for the last time.
+    pub proof: Proof,
+    pub policy: LockoutPolicy,
+}
+
+/// Replaces the backup codes of the current user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RenewBackupCodes {
+    /// Generation of the password that was verified; `None` for a user without one.
+    pub verified: Option<u32>,
+    /// Hashes of the new codes.
+    pub backup_codes: Vec<SecretHash>,
+}
+
+impl Command for Enroll {
+    const NAME: &'static str = "mfa.enroll";
+    const CHARGE: Charge = Charge::Separate;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let user = confirmed_user(context, self.verified)?.profile.id;
+        let mut factors = context.get::<Factors>(user)?.unwrap_or_default();
+        factors.generation += 1;
+        factors.pending = Some(Totp {
+            generation: factors.generation,
+            seed: self.seed,
+            enrolled: context.now,
+            last_step: 0,
+        });
+        Ok(context.put::<Factors>(user, &factors)?)
+    }
+}
+
+impl Command for Enable {
+    const NAME: &'static str = "mfa.enable";
+    const CHARGE: Charge = Charge::Separate;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let (id, session) = context.user_session()?;
+        let mut factors = context.get::<Factors>(id)?.unwrap_or_default();
+        let mut app = factors.pending.take().ok_or(Rejection::NotFound)?;
+        if context.now.distance(app.enrolled) >= PENDING_FOR {
+            return Err(Rejection::NotFound.into());
+        }
+        let guesses = Guesses::of(id, &self.policy);
+        guesses.require_unlocked(context)?;
+        if !self.time_step.is_some_and(|time_step| app.take(self.generation, time_step)) {
+            return Err(guesses.count(context, Method::Totp)?);
+        }
+        factors.totp = Some(app);
+        factors.backup_codes = self.backup_codes;
+        factors.record_verification(session, context.now);
+        context.put::<Factors>(id, &factors)?;
+        let mut user = context.user()?;
+        user.profile.mfa_enabled = true;
+        user.save(context)?;
+        device_tokens::end_all(context, id);
+        context.record(PendingEvent::new(ENABLED, id).with("method", "totp"));
+        Ok(())
+    }
+}
+
+impl Command for Disable {
+    const NAME: &'static str = "mfa.disable";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let mut user = confirmed_user(context, self.verified)?;
+        let id = user.profile.id;
+        if context.get::<Factors>(id)?.is_none_or(|factors| factors.totp.is_none()) {
+            return Err(Rejection::NotFound.into());
+        }
+        Guesses::of(id, &self.policy).verify(context, self.proof, None)?;
+        disable(context, &mut user)?;
+        Ok(user.save(context)?)
+    }
+}
+
+/// Enables the authenticator app of another system. Returns false if the user has it already. The caller saves the user.
+pub(crate) fn import_app(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    seed: Encrypted,
+) -> Result<bool, StorageError> {
+    let factors = context.get::<Factors>(user.profile.id)?.unwrap_or_default();
+    if factors.totp.is_some_and(|app| app.seed == seed) {
+        return Ok(false);
+    }
+    replace_app(context, user, seed, 0)?;
+    Ok(true)
+}
+
+/// Replaces the second factors by an app that accepts codes after a time step. The caller saves the user.
+pub(crate) fn replace_app(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    seed: Encrypted,
+    last_step: u64,
+) -> Result<(), StorageError> {
+    let id = user.profile.id;
+    let generation = context.get::<Factors>(id)?.unwrap_or_default().generation + 1;
+    let totp = Some(Totp { generation, seed, enrolled: context.now, last_step });
+    user.profile.mfa_enabled = true;
+    context.put::<Factors>(id, &Factors { totp, generation, ..Factors::default() })
+}
+
+/// Disables the second factor of a user. The caller saves the user.
+///
+/// Invariant: the count of apps remains, so that no code of this one is valid for another one.
+pub(crate) fn disable(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+) -> Result<(), StorageError> {
+    let id = user.profile.id;
+    let generation = context.get::<Factors>(id)?.unwrap_or_default().generation;
+    context.put::<Factors>(id, &Factors { generation, ..Factors::default() })?;
+    user.profile.mfa_enabled = false;
+    device_tokens::end_all(context, id);
+    context.record(PendingEvent::new(DISABLED, id).with("method", "totp"));
+    Ok(())
+}
+
+/// Removes the second factor of a user who has lost it, and informs the user. Its finder keeps no session and completes
+/// no login. The caller saves the user.
+pub(crate) fn reset(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
+    unlock(context, user.profile.id)?;
+    device_tokens::end_all(context, user.profile.id);
+    sessions::end_all(context, user, None, EndReason::Revoked)?;
+    subject_index::revoke_tokens(context, user)?;
+    if user.profile.mfa_enabled {
+        disable(context, user)?;
+        Notice::new(NoticeKind::MfaReset, &user.profile.email).send(context)?;
+    }
+    Ok(())
+}
+
+impl Command for RenewBackupCodes {
+    const NAME: &'static str = "mfa.renew_backup_codes";
+    const CHARGE: Charge = Charge::Separate;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let id = confirmed_user(context, self.verified)?.profile.id;
+        let factors = context.get::<Factors>(id)?.filter(|factors| factors.totp.is_some());
+        let factors = factors.ok_or(Rejection::NotFound)?;
+        let factors = Factors { backup_codes: self.backup_codes, ..factors };
+        context.put::<Factors>(id, &factors)?;
+        device_tokens::end_all(context, id);
+        context.record(PendingEvent::new(users::UPDATED, id).with("fields", "backupCodes"));
+        Ok(())
+    }
+}

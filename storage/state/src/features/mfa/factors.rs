@@ -1,0 +1,121 @@
+//! The second factors of a user.
+
+use std::time::Duration;
+
+use janua_base::encryption::Encrypted;
+use janua_base::ids::{SessionId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::frame::record::{Bound, Record};
+
+/// Time for which a second factor counts as recently verified.
+pub const VERIFICATION_TTL: Duration = Duration::from_secs(15 * 60);
+
+/// Number of time steps, greater than the distance of any two codes that are valid at the same
+/// time. It allows for the clock difference of two nodes.
+const STEPS_APART: u64 = 4;
+
+/// Maximum number of a user's sessions with a recently verified second factor.
+const MAX_VERIFICATIONS: usize = 32;
+
+/// The second factors of a user, except passkeys.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Factors {
+    /// The active authenticator app.
+    pub totp: Option<Totp>,
+    /// An app that has not been confirmed by a code yet.
+    pub pending: Option<Totp>,
+    /// Number of apps so far, including a pending one.
+    pub generation: u32,
+    /// Hashes of the unused backup codes.
+    pub backup_codes: Vec<SecretHash>,
+    /// Sessions that have verified a second factor since they started.
+    pub verifications: Vec<FactorVerification>,
+    /// True if the app was enabled before the owner of the address signed in, and no code was
+    /// presented since: it may belong to a stranger.
+    pub unconfirmed: bool,
+}
+
+/// An authenticator app (RFC 6238).
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Totp {
+    /// Generation of the app.
+    pub generation: u32,
+    /// The shared secret of app and server, encrypted with the tenant's key.
+    pub seed: Encrypted,
+    /// Time of the enrolment.
+    pub enrolled: Timestamp,
+    /// The last time step whose code was accepted.
+    ///
+    /// Invariant: it only increases, so that no code is accepted twice (RFC 6238 §5.2), unless the
+    /// operator sets the time back.
+    pub last_step: u64,
+}
+
+/// A session that has verified a second factor since it started.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FactorVerification {
+    pub session: SessionId,
+    /// Time of the verification.
+    pub at: Timestamp,
+}
+
+impl Record for Factors {
+    const KIND: u8 = 36;
+    const BOUND: Bound = Bound::Per("User");
+    type Key<'a> = UserId;
+}
+
+impl Factors {
+    /// Records that a session has verified a second factor.
+    pub(crate) fn record_verification(&mut self, session: SessionId, now: Timestamp) {
+        self.verifications
+            .retain(|shown| shown.session != session && now.distance(shown.at) < VERIFICATION_TTL);
+        if self.verifications.len() >= MAX_VERIFICATIONS {
+            self.verifications.remove(0);
+        }
+        self.verifications.push(FactorVerification { session, at: now });
+    }
+
+    /// True if a session has recently verified a second factor.
+    pub fn has_verified(&self, session: SessionId, now: Timestamp) -> bool {
+        let mut shown = self.verifications.iter();
+        shown.any(|shown| shown.session == session && now.distance(shown.at) < VERIFICATION_TTL)
+    }
+}
+
+impl Totp {
+    /// Accepts the code of a time step, which must be later than that of any earlier code. A time
+    /// step long before the last one is accepted as well, because the clock must have been set
+    /// back.
+    pub(crate) fn take(&mut self, generation: u32, time_step: u64) -> bool {
+        let is_later = time_step > self.last_step || time_step + STEPS_APART <= self.last_step;
+        let good = self.generation == generation && is_later;
+        if good {
+            self.last_step = time_step;
+        }
+        good
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use janua_base::encryption::Key;
+
+    use super::*;
+
+    #[test]
+    fn a_code_is_taken_once_also_after_the_time_was_set_back() {
+        let seed = Key::new([1; 32]).encrypt([2; 12], b"", b"seed").expect("encryption");
+        let mut app = Totp { generation: 1, seed, enrolled: Timestamp(0), last_step: 0 };
+        let day = 24 * 120;
+        for step in [100, 101, 101 + day, 102] {
+            assert!(app.take(1, step), "{step}");
+            for taken in step - 3..=step {
+                assert!(!app.take(1, taken), "{taken} after {step}");
+            }
+        }
+    }
+}

@@ -1,0 +1,269 @@
+//! Verification of second factors, and the count of failed attempts. Nodes verify a factor; `apply`
+//! ensures that it is used once and limits the number of attempts.
+//!
+//! Decision: wrong codes are counted twice. Five of them use up the temporary token of the login.
+//! The tenant's lockout policy also counts all wrong codes of a user, separately from wrong
+//! passwords. An attacker who guesses codes already has the password, and a valid password must not
+//! reset the count. While codes are locked, a passkey works.
+
+use janua_base::error::StorageError;
+use janua_base::ids::{DeviceId, OrganizationId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::factors::Factors;
+use super::{FirstFactor, start_session};
+use crate::features::passkeys::{Assertion, CeremonyPurpose};
+use crate::frame::command::{ApplyError, Charge, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::PendingEvent;
+use crate::frame::one_time_token::OneTimeToken;
+use crate::frame::record;
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+use crate::identity::passwords::{ACCOUNT_LOCKED, Lockout, LockoutPolicy};
+use crate::identity::sessions::{LOGIN_FAILED, Method, NewSession, StartedSession};
+use crate::identity::users::{Status, User};
+
+/// The number of wrong codes that use up a temporary token.
+pub const GUESSES: u32 = 5;
+
+/// The wrong codes of a user.
+///
+/// Decision: logins that are restricted to an organization have a count of their own. Otherwise the operator of its
+/// identity provider could lock the second factor of a guest everywhere. So do the logins with one device token.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailedCodes(Lockout);
+
+impl Record for FailedCodes {
+    const KIND: u8 = 37;
+    const BOUND: Bound = Bound::Expiry(&["authentication"]);
+    type Key<'a> = (UserId, (Option<OrganizationId>, Option<DeviceId>));
+
+    fn expires(&self) -> Option<Timestamp> {
+        self.0.expires()
+    }
+}
+
+/// A second factor, as a node has verified it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Proof {
+    /// A code of an authenticator app.
+    Totp {
+        /// The app of the user for which it was verified.
+        generation: u32,
+        /// Time step of the code, if it is valid.
+        time_step: Option<u64>,
+    },
+    BackupCode(SecretHash),
+    Passkey(Box<Assertion>),
+}
+
+/// Completes a login with a second factor.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VerifySecondFactor {
+    /// Hash of the temporary token.
+    pub temp_token: SecretHash,
+    /// The user for whom the factor was verified.
+    pub user: UserId,
+    pub proof: Proof,
+    pub policy: LockoutPolicy,
+    pub new: NewSession,
+}
+
+/// Presents a second factor in the current session, for actions that require a recent one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StepUp {
+    /// The factor.
+    pub proof: Proof,
+    pub policy: LockoutPolicy,
+}
+
+/// Finds the first factor of a temporary token, and its user.
+pub(super) fn find_first_factor(
+    context: &ApplyContext<'_, '_>,
+    token: SecretHash,
+) -> Result<(OneTimeToken, FirstFactor, User), ApplyError> {
+    let (found, first) = OneTimeToken::find::<FirstFactor>(context, token)?;
+    let user = context.get::<User>(first.user)?.ok_or(Rejection::InvalidToken)?;
+    if user.password_generation() != first.password {
+        return Err(Rejection::InvalidToken.into());
+    }
+    if user.status == Status::Suspended {
+        return Err(Rejection::AccountSuspended.into());
+    }
+    Ok((found, first, user))
+}
+
+impl Command for VerifySecondFactor {
+    const NAME: &'static str = "mfa.answer";
+    type Reply = StartedSession;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<StartedSession, ApplyError> {
+        let (mut token, mut first, mut user) = find_first_factor(context, self.temp_token)?;
+        if first.user != self.user {
+            return Err(Rejection::InvalidToken.into());
+        }
+        let purpose = CeremonyPurpose::SecondFactor(self.temp_token);
+        let restriction = first.restriction(&context.view())?;
+        let device = context.view().device_of_token(self.user, first.device_token)?;
+        let guesses = Guesses { user: self.user, restriction, device, policy: &self.policy };
+        let second = match guesses.verify(context, self.proof, Some(&purpose)) {
+            Ok(method) => method,
+            Err(failed) => {
+                if let ApplyError::FailedAttempt(_) = failed {
+                    first.guesses += 1;
+                    token.set_payload(&first)?;
+                    if first.guesses >= GUESSES {
+                        token.used = Some(context.now);
+                    }
+                    context.put::<OneTimeToken>(self.temp_token, &token)?;
+                }
+                return Err(failed);
+            }
+        };
+        token.consume(context, self.temp_token)?;
+        let methods = vec![first.method, second];
+        let mut new =
+            NewSession { connection: first.connection, auth_time: first.auth_time, ..self.new };
+        new.device_token.presented = first.device_token;
+        let started = start_session(context, &mut user, methods, new)?;
+        user.save(context)?;
+        Ok(started)
+    }
+}
+
+impl Command for StepUp {
+    const NAME: &'static str = "mfa.step_up";
+    const CHARGE: Charge = Charge::Separate;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let (user, session) = context.user_session()?;
+        Guesses::of(user, &self.policy).verify(context, self.proof, None)?;
+        let mut factors = context.get::<Factors>(user)?.unwrap_or_default();
+        factors.record_verification(session, context.now);
+        Ok(context.put::<Factors>(user, &factors)?)
+    }
+}
+
+/// The attempts of a user that share one count of wrong codes.
+#[derive(Clone, Copy)]
+pub(super) struct Guesses<'a> {
+    user: UserId,
+    /// The organization to which the login is restricted.
+    restriction: Option<OrganizationId>,
+    /// The device whose token the login has presented.
+    device: Option<DeviceId>,
+    policy: &'a LockoutPolicy,
+}
+
+impl<'a> Guesses<'a> {
+    /// The attempts in ordinary logins and sessions.
+    pub(super) fn of(user: UserId, policy: &'a LockoutPolicy) -> Self {
+        Self { user, restriction: None, device: None, policy }
+    }
+
+    fn key(self) -> <FailedCodes as Record>::Key<'static> {
+        (self.user, (self.restriction, self.device))
+    }
+
+    /// Verifies and uses up a second factor, or counts a failed attempt. The challenge of a passkey must have this
+    /// purpose.
+    pub(super) fn verify(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        proof: Proof,
+        purpose: Option<&CeremonyPurpose>,
+    ) -> Result<Method, ApplyError> {
+        match proof {
+            Proof::Totp { generation, time_step } => {
+                self.use_code(context, Method::Totp, |factors| {
+                    let app = factors.totp.as_mut().zip(time_step);
+                    app.is_some_and(|(app, time_step)| app.take(generation, time_step))
+                })
+            }
+            Proof::BackupCode(hash) => self.use_code(context, Method::BackupCode, |factors| {
+                let before = factors.backup_codes.len();
+                factors.backup_codes.retain(|code| *code != hash);
+                factors.backup_codes.len() < before
+            }),
+            Proof::Passkey(assertion) => {
+                if Some(&assertion.purpose(context)?) != purpose || assertion.user != self.user {
+                    return Err(Rejection::InvalidToken.into());
+                }
+                let is_valid = assertion.accept(context)?;
+                let failed = ApplyError::FailedAttempt(Rejection::InvalidCredentials);
+                if is_valid { Ok(Method::Passkey) } else { Err(failed) }
+            }
+        }
+    }
+
+    /// Consumes a code by `take`, or counts a failed attempt.
+    fn use_code(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        method: Method,
+        take: impl FnOnce(&mut Factors) -> bool,
+    ) -> Result<Method, ApplyError> {
+        self.require_unlocked(context)?;
+        let mut factors = context.get::<Factors>(self.user)?.unwrap_or_default();
+        if !take(&mut factors) {
+            return Err(self.count(context, method)?);
+        }
+        factors.unconfirmed = false;
+        context.put::<Factors>(self.user, &factors)?;
+        context.delete::<FailedCodes>(self.key());
+        Ok(method)
+    }
+
+    /// Rejects codes while they are locked.
+    ///
+    /// Invariant: while codes are locked, no response distinguishes valid codes from wrong ones.
+    pub(super) fn require_unlocked(self, context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        if let Some(FailedCodes(lockout)) = context.get(self.key())? {
+            lockout.require_open(context.now)?;
+        }
+        Ok(())
+    }
+
+    /// Counts a wrong code, and returns the rejection of the attempt.
+    pub(super) fn count(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        method: Method,
+    ) -> Result<ApplyError, ApplyError> {
+        let Self { user, policy, .. } = self;
+        let before = context.get(self.key())?.map(|FailedCodes(lockout)| lockout);
+        let lockout = Lockout::with_one_more(before, policy, context.now);
+        let failed = PendingEvent::new(LOGIN_FAILED, user).with("method", method.name());
+        context.record(failed.with("success", false));
+        if let Some(until) = lockout.locked_until {
+            let locked = PendingEvent::new(ACCOUNT_LOCKED, user).with("method", method.name());
+            context.record(locked.with("until", until.to_string().as_str()));
+        }
+        context.put::<FailedCodes>(self.key(), &FailedCodes(lockout))?;
+        Ok(ApplyError::FailedAttempt(Rejection::InvalidMfaCode))
+    }
+}
+
+/// Removes the wrong codes of a user. Returns true if there were any.
+pub(crate) fn unlock(context: &mut ApplyContext<'_, '_>, user: UserId) -> Result<bool, ApplyError> {
+    let range = record::range::<FailedCodes>(context.tenant, user);
+    let keys = context.first_keys(&range, usize::MAX)?;
+    let had_any = !keys.is_empty();
+    keys.into_iter().for_each(|key| context.delete_key(key));
+    Ok(had_any)
+}
+
+impl View<'_> {
+    /// The end of the lock after too many wrong codes, if there is one.
+    pub fn codes_locked_until(
+        &self,
+        user: UserId,
+        now: Timestamp,
+    ) -> Result<Option<Timestamp>, StorageError> {
+        Ok(self.list::<FailedCodes>(user)?.iter().filter_map(|codes| codes.0.closed(now)).max())
+    }
+}

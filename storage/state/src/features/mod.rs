@@ -1,0 +1,10 @@
+//! The third floor: capabilities that build on identity.
+
+pub mod administrators;
+pub mod backups;
+pub mod magic_links;
+pub mod mfa;
+pub mod passkeys;
+pub mod password_reset;
+pub mod phones;
+pub mod upstream;

@@ -1,0 +1,338 @@
+//! Passkeys (WebAuthn Level 3). Nodes verify signatures. `apply` ensures that a challenge is answered once, by the
+//! right user, and that a signature counter only increases.
+
+mod ceremony;
+
+pub use ceremony::{
+    AllowedUser, Assertion, CHALLENGE_TTL_MS, Ceremony, CeremonyPurpose, POSSIBLE_CLONE,
+};
+use janua_base::error::StorageError;
+use janua_base::ids::{CredentialId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::features::mfa;
+use crate::features::mfa::{LoginOutcome, NewLogin};
+use crate::frame::capability::{Capability, CommandType, Hooks, RecordType, TokenType};
+use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::{EventType, PendingEvent};
+use crate::frame::event_type::DetailType;
+use crate::frame::one_time_token::OneTimeToken;
+use crate::frame::record::{Bound, Record};
+use crate::frame::subject_index;
+use crate::frame::view::View;
+use crate::identity::sessions::Method;
+use crate::identity::users::User;
+use crate::identity::{device_tokens, users};
+
+/// Registration of the capability.
+pub const CAPABILITY: Capability = Capability {
+    commands: &[
+        CommandType::of::<Begin>(),
+        CommandType::of::<Register>(),
+        CommandType::of::<LogIn>(),
+        CommandType::of::<RecordInvalidSignature>(),
+        CommandType::of::<Rename>(),
+        CommandType::of::<Remove>(),
+    ],
+    records: &[RecordType::of::<Passkey>(), RecordType::of::<CredentialOwner>()],
+    tokens: &[TokenType::of::<Ceremony>()],
+    events: &[REGISTERED, REMOVED],
+    hooks: Hooks { erase_user: Some(erase), revoke_access: Some(remove_all), ..Hooks::NONE },
+    ..Capability::EMPTY
+};
+
+const CREDENTIAL_ID: DetailType =
+    DetailType::text("credentialId", "Id of the passkey", "cred_01jhmvcca0000000000000000c");
+
+/// A user has registered a passkey.
+pub const REGISTERED: EventType = EventType::new("user.passkey_registered", "Passkey registered")
+    .published_as("auth.passkey_registered")
+    .with(&[CREDENTIAL_ID]);
+/// A passkey was removed.
+pub const REMOVED: EventType = EventType::new("user.passkey_removed", "Passkey removed")
+    .published_as("auth.passkey_removed")
+    .with(&[CREDENTIAL_ID]);
+
+/// Maximum number of passkeys of one account.
+pub const MAX_PASSKEYS: usize = 50;
+
+/// A passkey of a user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Passkey {
+    /// The server's id of the passkey.
+    pub id: CredentialId,
+    /// The owner of the passkey.
+    pub user: UserId,
+    /// The authenticator's credential id: at most 1023 bytes (WebAuthn §5.8.3).
+    pub credential: Vec<u8>,
+    /// The display name that its owner chose.
+    pub name: String,
+    /// The public key and the other data that the verifier stores, as JSON.
+    pub verifier: String,
+    /// The authenticator's signature counter when it was last used; 0 where it has none.
+    pub counter: u32,
+    /// True if the passkey can be copied to other devices of its owner.
+    pub backup_eligible: bool,
+    /// True if the passkey was copied.
+    pub backed_up: bool,
+    /// The transports of the authenticator, as it reported them.
+    pub transports: Vec<String>,
+    /// Time of the registration.
+    pub created: Timestamp,
+    /// Time of the last use.
+    pub last_used: Option<Timestamp>,
+}
+
+impl Record for Passkey {
+    const KIND: u8 = 38;
+    const BOUND: Bound = Bound::Count(MAX_PASSKEYS);
+    type Key<'a> = (UserId, CredentialId);
+}
+
+impl Reply for Passkey {
+    fn user(&self) -> Option<UserId> {
+        Some(self.user)
+    }
+}
+
+/// User and id of a passkey, by the hash of the id that its authenticator has given it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CredentialOwner {
+    user: UserId,
+    id: CredentialId,
+}
+
+impl Record for CredentialOwner {
+    const KIND: u8 = 39;
+    const BOUND: Bound = Bound::Per("Passkey");
+    type Key<'a> = SecretHash;
+}
+
+/// Issues a challenge for an authenticator.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Begin {
+    pub challenge: SecretHash,
+    /// Payload of the token.
+    pub ceremony: Ceremony,
+}
+
+/// Registers a passkey for the current user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Register {
+    /// Hash of the challenge that its authenticator has signed.
+    pub challenge: SecretHash,
+    /// The passkey. `apply` sets the time of its registration.
+    pub passkey: Passkey,
+}
+
+/// Logs in with a passkey.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LogIn {
+    /// The verified signature.
+    pub assertion: Assertion,
+    /// The new session.
+    pub new: NewLogin,
+}
+
+/// Records an invalid signature. It uses the challenge up.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordInvalidSignature {
+    pub challenge: SecretHash,
+    /// The user of the passkey, if it has one; `None` for a registration.
+    pub user: Option<UserId>,
+    /// The reason, for the audit log.
+    pub reason: String,
+}
+
+/// Renames a passkey of the current user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rename {
+    /// The passkey.
+    pub id: CredentialId,
+    /// New name of the passkey.
+    pub name: String,
+}
+
+/// Removes a passkey of the current user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Remove {
+    /// The passkey.
+    pub id: CredentialId,
+}
+
+/// Removes the passkeys of a user whose account ends.
+fn erase(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyError> {
+    for passkey in context.list::<Passkey>(user.profile.id)? {
+        passkey.delete(context);
+    }
+    Ok(())
+}
+
+/// Removes the passkeys of a user whose account continues.
+fn remove_all(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
+    for passkey in context.list::<Passkey>(user.profile.id)? {
+        passkey.remove_from_account(context);
+    }
+    Ok(())
+}
+
+impl Passkey {
+    /// Adds the passkey to the account of its user, and uses its challenge up.
+    pub(crate) fn register(
+        mut self,
+        context: &mut ApplyContext<'_, '_>,
+        challenge: SecretHash,
+        purpose: &CeremonyPurpose,
+    ) -> Result<Self, ApplyError> {
+        let (found, ceremony) = OneTimeToken::find::<Ceremony>(context, challenge)?;
+        if ceremony.purpose != *purpose {
+            return Err(Rejection::InvalidToken.into());
+        }
+        let (user, credential) = (self.user, SecretHash::of_bytes(&self.credential));
+        if context.contains::<CredentialOwner>(credential)? {
+            return Err(Rejection::CredentialExists.into());
+        }
+        if context.list::<Self>(user)?.len() >= MAX_PASSKEYS {
+            return Err(Rejection::TooMany.into());
+        }
+        found.consume(context, challenge)?;
+        self.created = context.now;
+        context.put::<CredentialOwner>(credential, &CredentialOwner { user, id: self.id })?;
+        self.save(context)?;
+        device_tokens::end_all(context, user);
+        let registered = PendingEvent::new(REGISTERED, user);
+        context.record(registered.with("credentialId", self.id.to_string().as_str()));
+        Ok(self)
+    }
+
+    fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        context.put::<Self>((self.user, self.id), self)
+    }
+
+    fn delete(&self, context: &mut ApplyContext<'_, '_>) {
+        context.delete::<CredentialOwner>(SecretHash::of_bytes(&self.credential));
+        context.delete::<Self>((self.user, self.id));
+    }
+
+    fn remove_from_account(&self, context: &mut ApplyContext<'_, '_>) {
+        self.delete(context);
+        device_tokens::end_all(context, self.user);
+        let removed = PendingEvent::new(REMOVED, self.user);
+        context.record(removed.with("credentialId", self.id.to_string().as_str()));
+    }
+}
+
+impl Command for Begin {
+    const NAME: &'static str = "passkeys.begin";
+    const CHARGE: Charge = Charge::Separate;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        OneTimeToken::issue(context, self.challenge, &self.ceremony, CHALLENGE_TTL_MS)?;
+        Ok(())
+    }
+}
+
+impl Command for Register {
+    const NAME: &'static str = "passkeys.register";
+    type Reply = Passkey;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Passkey, ApplyError> {
+        let (user, session) = context.user_session()?;
+        if self.passkey.user != user {
+            return Err(Rejection::InvalidToken.into());
+        }
+        self.passkey.register(context, self.challenge, &CeremonyPurpose::Register { user, session })
+    }
+}
+
+impl Command for LogIn {
+    const NAME: &'static str = "passkeys.log_in";
+    type Reply = LoginOutcome;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<LoginOutcome, ApplyError> {
+        let Self { assertion, new } = self;
+        let user = assertion.user;
+        match assertion.purpose(context)? {
+            CeremonyPurpose::LogIn(AllowedUser::Any) => {}
+            CeremonyPurpose::LogIn(AllowedUser::User(expected)) if expected == user => {}
+            CeremonyPurpose::LogIn(_) => return Err(Rejection::InvalidCredentials.into()),
+            _ => return Err(Rejection::InvalidToken.into()),
+        }
+        let mut user = context.get::<User>(user)?.ok_or(Rejection::InvalidCredentials)?;
+        if !assertion.accept(context)? {
+            return Err(ApplyError::FailedAttempt(Rejection::InvalidCredentials));
+        }
+        let outcome = mfa::log_in(context, &mut user, Method::Passkey, new)?;
+        user.save(context)?;
+        Ok(outcome)
+    }
+}
+
+impl Command for RecordInvalidSignature {
+    const NAME: &'static str = "passkeys.record_invalid_signature";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let (found, ceremony) = OneTimeToken::find::<Ceremony>(context, self.challenge)?;
+        found.consume(context, self.challenge)?;
+        if !matches!(ceremony.purpose, CeremonyPurpose::Register { .. } | CeremonyPurpose::SetUp(_))
+        {
+            ceremony::record_failure(context, self.user, &self.reason);
+        }
+        Err(ApplyError::FailedAttempt(Rejection::InvalidCredentials))
+    }
+}
+
+impl Command for Rename {
+    const NAME: &'static str = "passkeys.rename";
+    type Reply = Passkey;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Passkey, ApplyError> {
+        let (user, _) = context.user_session()?;
+        let passkey = context.get::<Passkey>((user, self.id))?.ok_or(Rejection::NotFound)?;
+        let passkey = Passkey { name: self.name, ..passkey };
+        passkey.save(context)?;
+        context.record(PendingEvent::new(users::UPDATED, user).with("fields", "passkeys"));
+        Ok(passkey)
+    }
+}
+
+impl Command for Remove {
+    const NAME: &'static str = "passkeys.remove";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let user = context.user()?;
+        remove(context, &user, self.id)
+    }
+}
+
+/// Removes a passkey, unless it is the last login method.
+pub(crate) fn remove(
+    context: &mut ApplyContext<'_, '_>,
+    user: &User,
+    id: CredentialId,
+) -> Result<(), ApplyError> {
+    let passkey = context.get::<Passkey>((user.profile.id, id))?.ok_or(Rejection::NotFound)?;
+    user.require_other_login_method(context)?;
+    passkey.remove_from_account(context);
+    subject_index::revoke_tokens(context, user)
+}
+
+impl View<'_> {
+    /// The passkey with the id that its authenticator has given it.
+    pub fn passkey_by_credential(
+        &self,
+        credential: &[u8],
+    ) -> Result<Option<Passkey>, StorageError> {
+        match self.get::<CredentialOwner>(SecretHash::of_bytes(credential))? {
+            Some(CredentialOwner { user, id }) => self.get((user, id)),
+            None => Ok(None),
+        }
+    }
+}

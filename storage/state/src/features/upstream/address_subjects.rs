@@ -1,0 +1,74 @@
+//! Links whose subject is an email address. Unlike a permanent id, such a subject can pass to another person.
+//!
+//! Invariant: the next holder of an email address does not sign in to the account of the previous one.
+
+use janua_base::error::StorageError;
+use janua_base::upstream_account::Account;
+
+use super::identity::{Identity, IdentityOwner};
+use crate::frame::context::ApplyContext;
+use crate::identity::users::Profile;
+
+/// Ends the links that depend on the email address which a user is about to leave for `new`.
+///
+/// The subject of a managed member may be a login name in the form of another address. Directories rename both together.
+pub(crate) fn unlink_address(
+    context: &mut ApplyContext<'_, '_>,
+    profile: &Profile,
+    new: &str,
+) -> Result<(), StorageError> {
+    for identity in context.list::<Identity>(profile.id)? {
+        let Some(subject) = identity.account.subject_address() else { continue };
+        let is_login_name =
+            identity.depends_on_domain && identity.account.email.as_ref() == Some(&profile.email);
+        if subject == profile.email || (is_login_name && subject != new) {
+            identity.unlink(context);
+        }
+    }
+    Ok(())
+}
+
+/// Gives the first permanent id from a connection to the link whose subject is the email address of the login.
+pub(super) fn adopt_permanent_id(
+    context: &mut ApplyContext<'_, '_>,
+    account: &Account,
+) -> Result<(), StorageError> {
+    let Some(email) = account.email.clone().filter(|_| account.email_verified) else {
+        return Ok(());
+    };
+    if account.connection().is_none()
+        || account.subject_address().is_some()
+        || context.contains::<IdentityOwner>(account.digest())?
+    {
+        return Ok(());
+    }
+    let former = Account { subject: email, ..account.clone() };
+    if let Some(IdentityOwner(user)) = context.get(former.digest())?
+        && let Some(mut identity) = context.get::<Identity>((user, &account.provider))?
+        && identity.account.email == account.email
+    {
+        identity.unlink(context);
+        identity.account.subject.clone_from(&account.subject);
+        IdentityOwner(user).link(context, account)?;
+        context.put::<Identity>((user, &account.provider), &identity)?;
+    }
+    Ok(())
+}
+
+impl Identity {
+    /// True if the subject is an email address, and the connection now sends a permanent id or the user's own address.
+    pub(super) fn is_replaced_by(&self, account: &Account, profile: &Profile) -> bool {
+        account.connection().is_some()
+            && self.account.subject != account.subject
+            && self.account.subject_address().is_some()
+            && account.subject_address().is_none_or(|subject| subject == profile.email)
+    }
+
+    /// True if the subject is the email address of a login, although the linked user had another one at the provider.
+    pub(super) fn has_new_holder(&self, account: &Account, profile: &Profile) -> bool {
+        self.depends_on_domain
+            && account.email != self.account.email
+            && account.email.as_ref().is_some_and(|email| *email != profile.email)
+            && account.email == account.subject_address()
+    }
+}

@@ -1,0 +1,312 @@
+//! Accounts at providers that are linked to users. The subject identifies an account: names and addresses change,
+//! subjects do not (OpenID Connect Core §5.7). `address_subjects` has the exception.
+
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use janua_base::upstream_account::Account;
+use serde::{Deserialize, Serialize};
+
+use super::{LINKED, UNLINKED};
+use crate::frame::command::{ApplyError, Charge, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::PendingEvent;
+use crate::frame::record::{Bound, Record};
+use crate::frame::subject_index;
+use crate::frame::view::View;
+use crate::identity::organizations::Member;
+use crate::identity::single_sign_on::{Connection, ConnectionOwner};
+use crate::identity::users::{Profile, User};
+
+/// A linked account at a provider. A user has at most one for each provider.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Identity {
+    pub user: UserId,
+    /// The account, as the provider has described it at the last login.
+    pub account: Account,
+    /// The client id of the connection at the last login or link, if the provider is one.
+    pub client_id: Option<String>,
+    /// True if the provider is a connection whose organization managed the user at the last login or link.
+    pub depends_on_domain: bool,
+    /// Time at which it was linked.
+    pub linked: Timestamp,
+    /// Time of the last login with it.
+    pub last_used: Timestamp,
+}
+
+impl Record for Identity {
+    const KIND: u8 = 40;
+    const BOUND: Bound = Bound::Rate(&["authentication", "account_changes"]);
+    /// Key: the user and the provider.
+    type Key<'a> = (UserId, &'a str);
+}
+
+/// The user to whom an account at a provider is linked, by the digest of the account.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct IdentityOwner(pub(super) UserId);
+
+impl Record for IdentityOwner {
+    const KIND: u8 = 41;
+    const BOUND: Bound = Bound::Per("Identity");
+    type Key<'a> = SecretHash;
+}
+
+/// Unlinks an account at a provider from the current user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Unlink {
+    pub provider: String,
+}
+
+impl IdentityOwner {
+    /// Assigns an account to the user.
+    pub(super) fn link(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        account: &Account,
+    ) -> Result<(), StorageError> {
+        context
+            .record(PendingEvent::new(LINKED, self.0).with("provider", account.provider.as_str()));
+        context.put::<Self>(account.digest(), &self)
+    }
+
+    /// Finds the user to whom an account is linked. A link that has ended is removed.
+    pub(super) fn find(
+        context: &mut ApplyContext<'_, '_>,
+        account: &Account,
+    ) -> Result<Option<UserId>, StorageError> {
+        let digest = account.digest();
+        if !context.contains::<Self>(digest)? {
+            Identity::adopt_issuer(context, account)?;
+        }
+        let Some(Self(user)) = context.get(digest)? else { return Ok(None) };
+        let Some(owner) = context.get::<User>(user)? else { return Ok(None) };
+        if let Some(identity) = context.get::<Identity>((user, &account.provider))?
+            && (identity.has_new_holder(account, &owner.profile)
+                || identity.may_be_another_person(&context.view(), account)?)
+        {
+            identity.unlink(context);
+        }
+        unlink_former_organizations(context, &owner.profile)?;
+        Ok(context.contains::<Self>(digest)?.then_some(user))
+    }
+}
+
+impl Identity {
+    /// Links an account that another system has exported. Returns false if it is linked to the user already.
+    ///
+    /// Decision: the link has no issuer until its first use. Exports name none, and the tenant may configure the
+    /// provider later. The issuer of `account` only finds a link of another user.
+    pub(crate) fn import(
+        context: &mut ApplyContext<'_, '_>,
+        user: UserId,
+        mut account: Account,
+    ) -> Result<bool, ApplyError> {
+        let present = context.get::<Self>((user, &account.provider))?;
+        if present.as_ref().is_some_and(|present| present.account.subject == account.subject) {
+            return Ok(false);
+        }
+        let with_issuer = account.digest();
+        account.issuer.clear();
+        let digest = account.digest();
+        if context.contains::<IdentityOwner>(with_issuer)?
+            || context.contains::<IdentityOwner>(digest)?
+        {
+            return Err(Rejection::IdentityAlreadyLinked.into());
+        }
+        if let Some(present) = present {
+            present.unlink(context);
+        }
+        let (linked, last_used) = (context.now, context.now);
+        let identity =
+            Self { user, account, client_id: None, depends_on_domain: false, linked, last_used };
+        context.put::<IdentityOwner>(digest, &IdentityOwner(user))?;
+        context.put::<Self>((user, &identity.account.provider), &identity)?;
+        Ok(true)
+    }
+
+    /// Completes the imported link of an account, if there is one.
+    fn adopt_issuer(
+        context: &mut ApplyContext<'_, '_>,
+        account: &Account,
+    ) -> Result<(), StorageError> {
+        let imported = Account { issuer: String::new(), ..account.clone() }.digest();
+        let Some(IdentityOwner(user)) = context.get(imported)? else { return Ok(()) };
+        let Some(mut identity) = context.get::<Self>((user, &account.provider))? else {
+            return Ok(());
+        };
+        identity.account.issuer.clone_from(&account.issuer);
+        context.delete::<IdentityOwner>(imported);
+        context.put::<IdentityOwner>(account.digest(), &IdentityOwner(user))?;
+        context.put::<Self>((user, &account.provider), &identity)
+    }
+
+    /// Records a login with an account, and links the account if it is not linked yet.
+    pub(super) fn save(
+        context: &mut ApplyContext<'_, '_>,
+        profile: &Profile,
+        mut account: Account,
+    ) -> Result<Self, ApplyError> {
+        let (view, user) = (context.view(), profile.id);
+        account.groups.clear();
+        let (depends_on_domain, client_id) = match account.connection() {
+            Some(id) => {
+                let connection = view.connection(id)?.ok_or(Rejection::InvalidToken)?;
+                let client_id = connection.client_id().to_owned();
+                (view.manages(connection.organization, &profile.email)?, Some(client_id))
+            }
+            None => (false, None),
+        };
+        let before = match view.get::<Self>((user, &account.provider))? {
+            Some(before)
+                if before.is_obsolete(&account, client_id.as_deref())
+                    || before.is_replaced_by(&account, profile)
+                    || before.has_ended(&view, profile)? =>
+            {
+                before.unlink(context);
+                None
+            }
+            before => before,
+        };
+        if before.as_ref().is_some_and(|before| before.account.digest() != account.digest()) {
+            return Err(Rejection::IdentityAlreadyLinked.into());
+        }
+        if before.is_none() {
+            IdentityOwner(user).link(context, &account)?;
+        }
+        let linked = before.map_or(context.now, |before| before.linked);
+        let identity =
+            Self { user, account, client_id, depends_on_domain, linked, last_used: context.now };
+        context.put::<Self>((user, &identity.account.provider), &identity)?;
+        Ok(identity)
+    }
+
+    /// True if the connection has another issuer or client than at the last login, and the subject is another one.
+    /// Subjects may differ from client to client (OpenID Connect Core §8).
+    fn is_obsolete(&self, account: &Account, client_id: Option<&str>) -> bool {
+        let has_other_subject =
+            self.client_id.as_deref() != client_id && self.account.subject != account.subject;
+        client_id.is_some() && (self.account.issuer != account.issuer || has_other_subject)
+    }
+
+    /// True if the connection has another client than at the last login, and the subject has another address. The
+    /// provider may have given it to somebody else.
+    fn may_be_another_person(
+        &self,
+        view: &View<'_>,
+        account: &Account,
+    ) -> Result<bool, StorageError> {
+        let Some(id) = account.connection() else { return Ok(false) };
+        let has_same_address = account.email.is_some()
+            && account.email == self.account.email
+            && (account.email_verified || !self.account.email_verified);
+        let connection = view.connection(id)?;
+        let client_id = connection.as_ref().map(Connection::client_id);
+        Ok(!has_same_address && client_id != self.client_id.as_deref())
+    }
+
+    /// True if the link to a connection has ended.
+    ///
+    /// Invariant: a connection signs in only the users whom its organization manages, and the guests who have linked
+    /// it. A link that a managed login has created or used ends with the domain, and with a change of the address.
+    ///
+    /// Decision: the removal of a domain writes nothing for each member. An ended link is removed when it is next used.
+    fn has_ended(&self, view: &View<'_>, profile: &Profile) -> Result<bool, StorageError> {
+        let Some(id) = self.account.connection() else { return Ok(false) };
+        let Some(ConnectionOwner(organization)) = view.get(id)? else { return Ok(false) };
+        if view.manages(organization, &profile.email)? {
+            return Ok(false);
+        }
+        Ok(self.depends_on_domain || view.get::<Member>((organization, self.user))?.is_none())
+    }
+
+    /// True if the user can sign in with the account. A connection may have been disabled or deleted.
+    pub(super) fn is_usable(&self, view: &View<'_>) -> Result<bool, StorageError> {
+        let Some(id) = self.account.connection() else { return Ok(true) };
+        let is_enabled = view.connection(id)?.is_some_and(|connection| connection.is_enabled);
+        match view.get::<User>(self.user)? {
+            Some(user) if is_enabled => Ok(!self.has_ended(view, &user.profile)?),
+            _ => Ok(false),
+        }
+    }
+
+    pub(super) fn unlink(&self, context: &mut ApplyContext<'_, '_>) {
+        self.delete(context);
+        let unlinked = PendingEvent::new(UNLINKED, self.user);
+        context.record(unlinked.with("provider", self.account.provider.as_str()));
+    }
+
+    fn delete(&self, context: &mut ApplyContext<'_, '_>) {
+        context.delete::<IdentityOwner>(self.account.digest());
+        context.delete::<Self>((self.user, &self.account.provider));
+    }
+}
+
+impl Command for Unlink {
+    const NAME: &'static str = "oauth.unlink";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let user = context.user()?;
+        unlink(context, &user, &self.provider)
+    }
+}
+
+/// Unlinks the account at a provider, unless it is the last login method.
+pub(crate) fn unlink(
+    context: &mut ApplyContext<'_, '_>,
+    user: &User,
+    provider: &str,
+) -> Result<(), ApplyError> {
+    let identity = context.get::<Identity>((user.profile.id, provider))?;
+    let identity = identity.ok_or(Rejection::NotFound)?;
+    user.require_other_login_method(context)?;
+    identity.unlink(context);
+    subject_index::revoke_tokens(context, user)
+}
+
+impl View<'_> {
+    /// The accounts at providers with which a user can sign in.
+    pub fn identities_of(&self, user: UserId) -> Result<Vec<Identity>, StorageError> {
+        let mut usable = Vec::new();
+        for identity in self.list::<Identity>(user)? {
+            if identity.is_usable(self)? {
+                usable.push(identity);
+            }
+        }
+        Ok(usable)
+    }
+}
+
+/// Unlinks the accounts of a user whose account continues.
+pub(super) fn unlink_all(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+) -> Result<(), ApplyError> {
+    for identity in context.list::<Identity>(user.profile.id)? {
+        identity.unlink(context);
+    }
+    Ok(())
+}
+
+/// Removes the links to connections that have ended. It is called when a membership ends or the address changes.
+pub(crate) fn unlink_former_organizations(
+    context: &mut ApplyContext<'_, '_>,
+    profile: &Profile,
+) -> Result<(), StorageError> {
+    for identity in context.list::<Identity>(profile.id)? {
+        if identity.has_ended(&context.view(), profile)? {
+            identity.unlink(context);
+        }
+    }
+    Ok(())
+}
+
+/// Removes the linked accounts of a user whose account ends.
+pub(super) fn erase(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyError> {
+    for identity in context.list::<Identity>(user.profile.id)? {
+        identity.delete(context);
+    }
+    Ok(())
+}

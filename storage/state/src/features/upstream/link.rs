@@ -1,0 +1,125 @@
+//! Linking an account at a provider to the current user.
+
+use janua_base::ids::{SessionId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::upstream_account::Account;
+use serde::{Deserialize, Serialize};
+
+use super::identity::IdentityOwner;
+use super::login::adopt_verification;
+use super::{CODE_TTL_MS, FlowOutcome, Identity};
+use crate::frame::command::{ApplyError, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
+use crate::frame::subject_index::Subject;
+use crate::identity::single_sign_on;
+use crate::identity::users::{Profile, Status};
+
+/// Links an account.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LinkIdentity {
+    pub account: Account,
+}
+
+/// Issues a code by which the page of the current session completes the link.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OfferLink {
+    pub account: Account,
+    pub code: SecretHash,
+}
+
+/// Completes a link by its code.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CompleteLink {
+    pub code: SecretHash,
+}
+
+/// Payload of such a code.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PendingLink {
+    pub user: UserId,
+    /// The session that has started the link.
+    pub session: SessionId,
+    pub account: Account,
+}
+
+impl TokenPayload for PendingLink {
+    const NAME: &'static str = "oauth.pending_link";
+
+    fn subject(&self) -> Option<Subject<'_>> {
+        Some(Subject::User(self.user))
+    }
+}
+
+/// A linked account and its user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LinkedIdentity {
+    /// The user.
+    pub profile: Profile,
+    /// The account.
+    pub identity: Identity,
+}
+
+impl Command for LinkIdentity {
+    const NAME: &'static str = "oauth.link";
+    type Reply = FlowOutcome;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
+        link(context, self.account)
+    }
+}
+
+impl Command for OfferLink {
+    const NAME: &'static str = "oauth.offer_link";
+    type Reply = FlowOutcome;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
+        let (user, session) = context.user_session()?;
+        let payload = PendingLink { user, session, account: self.account };
+        OneTimeToken::issue(context, self.code, &payload, CODE_TTL_MS)?;
+        Ok(FlowOutcome::CodeIssued)
+    }
+}
+
+impl Command for CompleteLink {
+    const NAME: &'static str = "oauth.complete_link";
+    type Reply = FlowOutcome;
+
+    /// Invariant: only the session that started a link completes it. If a browser is led to a page
+    /// with another person's code, nothing is linked.
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
+        let (code, pending) = OneTimeToken::find::<PendingLink>(context, self.code)?;
+        if (pending.user, pending.session) != context.user_session()? {
+            return Err(Rejection::InvalidToken.into());
+        }
+        code.consume(context, self.code)?;
+        link(context, pending.account)
+    }
+}
+
+fn link(
+    context: &mut ApplyContext<'_, '_>,
+    mut account: Account,
+) -> Result<FlowOutcome, ApplyError> {
+    let mut user = context.user()?;
+    if let Some(connection) = single_sign_on::enabled_connection(context, &mut account)? {
+        connection.require_linkable(&context.view(), user.profile.id)?;
+    }
+    if user.status == Status::Suspended {
+        return Err(Rejection::AccountSuspended.into());
+    }
+    let id = user.profile.id;
+    let present = match IdentityOwner::find(context, &account)? {
+        Some(owner) if owner != id => return Err(Rejection::IdentityAlreadyLinked.into()),
+        Some(_) => context.get::<Identity>((id, &account.provider))?,
+        None => None,
+    };
+    adopt_verification(context, &mut user, &account);
+    let identity = match present {
+        Some(unchanged) => unchanged,
+        None => Identity::save(context, &user.profile, account)?,
+    };
+    user.save(context)?;
+    let linked = LinkedIdentity { profile: user.profile, identity };
+    Ok(FlowOutcome::Linked(Box::new(linked)))
+}

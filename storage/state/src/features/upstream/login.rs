@@ -1,0 +1,138 @@
+//! Login with an account at a provider.
+//!
+//! Decision: an account is identified by the subject that the provider returns. Only a new subject
+//! is looked up by its address. A user with that address is linked if both the provider *and* this
+//! server have verified the address. Otherwise the user must link the provider
+//! (`account_link_required`), and nothing changes: the owner logs in with the password, or by a
+//! mail.
+//!
+//! An organization that has verified a domain decides about its addresses. Its connection therefore also logs in to an
+//! account whose address was not verified yet, and makes each user a member.
+
+use janua_base::ids::UserId;
+use janua_base::upstream_account::Account;
+use serde::{Deserialize, Serialize};
+
+use super::address_subjects::adopt_permanent_id;
+use super::identity::IdentityOwner;
+use super::{CompletedLogin, FlowOutcome, Identity, NextStep};
+use crate::frame::command::{ApplyError, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::PendingEvent;
+use crate::frame::outbox::OutgoingMessage;
+use crate::identity::sessions::Method;
+use crate::identity::users::{NewUser, Status, User};
+use crate::identity::{email_verification, single_sign_on, users};
+
+/// Logs in with an account at a provider.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CompleteProviderLogin {
+    pub account: Account,
+    /// Id of the new user, if there is none yet.
+    pub new_user: UserId,
+    /// True if the tenant accepts new accounts.
+    pub may_register: bool,
+    /// True if an address that the provider has not verified is ignored. If the tenant hides
+    /// accounts, it would reveal whether the address has one.
+    pub needs_verified_email: bool,
+    /// Reports to the owner of the address what their first login has removed.
+    pub notice: OutgoingMessage,
+    /// The continuation of the login.
+    pub next: NextStep,
+}
+
+impl Command for CompleteProviderLogin {
+    const NAME: &'static str = "oauth.complete_provider_login";
+    type Reply = FlowOutcome;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
+        let Self { mut account, new_user, may_register, needs_verified_email, notice, next } = self;
+        // First, because the next step marks the address of a guest as unverified.
+        adopt_permanent_id(context, &account)?;
+        let connection = single_sign_on::enabled_connection(context, &mut account)?;
+        let is_accepted = account.email_verified || !needs_verified_email || connection.is_some();
+        let email = account.email.as_deref().filter(|_| is_accepted);
+        let (mut user, is_new_user) = match find(context, &account, email, notice)? {
+            Some(user) => (user, false),
+            None if may_register => (register(context, &account, new_user)?, true),
+            None => return Err(Rejection::InsufficientPermissions.into()),
+        };
+        if user.status == Status::Suspended {
+            return Err(Rejection::AccountSuspended.into());
+        }
+        if let Some(connection) = connection {
+            user = connection.update_profile(context, user, &account)?;
+            connection.admit(context, &user, &account)?;
+        }
+        let (provider, auth_time) = (Some(account.provider.clone()), account.auth_time);
+        Identity::save(context, &user.profile, account)?;
+        let login = CompletedLogin { method: Method::Federated, is_new_user, provider, auth_time };
+        let outcome = next.run(context, &mut user, login)?;
+        user.save(context)?;
+        Ok(outcome)
+    }
+}
+
+/// Finds the user of an account, by the subject or else by the address.
+fn find(
+    context: &mut ApplyContext<'_, '_>,
+    account: &Account,
+    email: Option<&str>,
+    notice: OutgoingMessage,
+) -> Result<Option<User>, ApplyError> {
+    if let Some(owner) = IdentityOwner::find(context, account)?
+        && let Some(mut user) = context.get::<User>(owner)?
+    {
+        adopt_verification(context, &mut user, account);
+        return Ok(Some(user));
+    }
+    let email = email.ok_or(Rejection::EmailRequired)?;
+    let is_managed = account.connection().is_some();
+    if is_managed && !account.email_verified {
+        return Err(Rejection::AddressNotManaged.into());
+    }
+    let Some(mut user) = context.view().user_by_email(email)? else { return Ok(None) };
+    // The organization owns the domain, and so decides who has the address.
+    if !account.email_verified || !(user.profile.email_verified || is_managed) {
+        return Err(Rejection::AccountLinkRequired.into());
+    }
+    email_verification::claim(context, &mut user, notice)?;
+    Ok(Some(user))
+}
+
+fn register(
+    context: &mut ApplyContext<'_, '_>,
+    account: &Account,
+    id: UserId,
+) -> Result<User, ApplyError> {
+    let email = account.email.clone().ok_or(Rejection::EmailRequired)?;
+    let new = NewUser {
+        email_verified: account.email_verified,
+        first_name: account.first_name.clone(),
+        last_name: account.last_name.clone(),
+        avatar: account.avatar.clone(),
+        ..NewUser::with_email(id, email)
+    };
+    let user = new.create(context, Method::Federated.name())?;
+    context.add_detail(users::CREATED, "provider", &account.provider);
+    Ok(user)
+}
+
+/// Adopts the verification of a linked provider for the address of the user: one person uses the account and reads its
+/// mail. The caller saves the user.
+pub(super) fn adopt_verification(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    account: &Account,
+) {
+    let is_same = account.email.as_deref() == Some(user.profile.email.as_str());
+    if !is_same || !account.email_verified {
+        return;
+    }
+    user.owner_verified = true;
+    if !user.profile.email_verified {
+        user.verify_email();
+        let verified = PendingEvent::new(email_verification::VERIFIED, user.profile.id);
+        context.record(verified.with("provider", account.provider.as_str()));
+    }
+}

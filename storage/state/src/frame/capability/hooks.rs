@@ -1,0 +1,118 @@
+//! Lifecycle hooks. The core runs them without naming the capabilities that declare them.
+//!
+//! A hook runs in the log entry of its cause, and is as deterministic as `apply`. It has no loop without a limit: see
+//! [`ApplyContext::has_room`].
+
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+
+use super::registry;
+use crate::frame::command::ApplyError;
+use crate::frame::context::ApplyContext;
+use crate::frame::notice::Item;
+use crate::frame::view::View;
+use crate::identity::organizations::{Member, Withdrawal};
+use crate::identity::sessions::{EndReason, Session};
+use crate::identity::users;
+use crate::identity::users::User;
+
+/// The hooks of one capability.
+///
+/// Invariant: a capability with `erase_user` also declares `revoke_access`, or its registration fails. A login method
+/// stores records of users, and therefore cannot omit the second hook by mistake.
+pub struct Hooks {
+    /// Removes the records of a user whose account ends.
+    pub erase_user: Option<EraseUser>,
+    /// Removes every way into an account that passes to the owner of its address. A stranger may have used the account
+    /// until now. The caller saves the user.
+    pub revoke_access: Option<RevokeAccess>,
+    /// Runs after a command, for each account that it has changed.
+    pub update_user: Option<UpdateUser>,
+    /// Runs after a session has ended, for any reason.
+    pub end_session: Option<EndSession>,
+    /// Runs before a membership ends, for any reason.
+    pub end_membership: Option<EndMembership>,
+    /// Disables the things that such a stranger has set up in an organization, and lists them for the owner's mail.
+    /// Returns false if the entry has no room for all of them. It then runs again in a later entry.
+    pub disable_authored: Option<DisableAuthored>,
+    /// Lists the things that a member has set up and that outlast the membership, for a mail to the owners.
+    pub list_authored: Option<ListAuthored>,
+}
+
+type EraseUser = fn(&mut ApplyContext<'_, '_>, &User) -> Result<(), ApplyError>;
+type RevokeAccess = fn(&mut ApplyContext<'_, '_>, &mut User) -> Result<(), ApplyError>;
+type UpdateUser = fn(&mut ApplyContext<'_, '_>, UserId) -> Result<(), StorageError>;
+type EndSession = fn(&mut ApplyContext<'_, '_>, &Session, EndReason) -> Result<(), StorageError>;
+type EndMembership = fn(&mut ApplyContext<'_, '_>, &Member) -> Result<(), ApplyError>;
+type ListAuthored = fn(&View<'_>, &Member) -> Result<Vec<Item>, StorageError>;
+type DisableAuthored =
+    fn(&mut ApplyContext<'_, '_>, &Withdrawal, &mut Vec<Item>) -> Result<bool, StorageError>;
+
+impl Hooks {
+    /// No hooks, as the base of a partial declaration.
+    pub const NONE: Self = Self {
+        erase_user: None,
+        revoke_access: None,
+        update_user: None,
+        end_session: None,
+        end_membership: None,
+        disable_authored: None,
+        list_authored: None,
+    };
+}
+
+/// The declared hooks of one kind, in the order of registration.
+fn declared<H>(select: fn(&Hooks) -> Option<H>) -> impl Iterator<Item = H> {
+    registry().capabilities().filter_map(move |capability| select(&capability.hooks))
+}
+
+impl ApplyContext<'_, '_> {
+    pub(crate) fn erase_user(&mut self, user: &User) -> Result<(), ApplyError> {
+        declared(|hooks| hooks.erase_user).try_for_each(|hook| hook(self, user))
+    }
+
+    pub(crate) fn revoke_access(&mut self, user: &mut User) -> Result<(), ApplyError> {
+        declared(|hooks| hooks.revoke_access).try_for_each(|hook| hook(self, user))
+    }
+
+    pub(crate) fn update_users(&mut self) -> Result<(), StorageError> {
+        for user in self.subjects_of(users::UPDATED) {
+            declared(|hooks| hooks.update_user).try_for_each(|hook| hook(self, user))?;
+        }
+        Ok(())
+    }
+
+    pub(crate) fn end_session(
+        &mut self,
+        session: &Session,
+        reason: EndReason,
+    ) -> Result<(), StorageError> {
+        declared(|hooks| hooks.end_session).try_for_each(|hook| hook(self, session, reason))
+    }
+
+    pub(crate) fn end_membership(&mut self, member: &Member) -> Result<(), ApplyError> {
+        declared(|hooks| hooks.end_membership).try_for_each(|hook| hook(self, member))
+    }
+
+    pub(crate) fn list_authored(&self, author: &Member) -> Result<Vec<Item>, StorageError> {
+        let mut items = Vec::new();
+        for hook in declared(|hooks| hooks.list_authored) {
+            items.extend(hook(&self.view(), author)?);
+        }
+        Ok(items)
+    }
+
+    /// Returns true if all capabilities have finished.
+    pub(crate) fn disable_authored(
+        &mut self,
+        withdrawal: &Withdrawal,
+        disabled: &mut Vec<Item>,
+    ) -> Result<bool, StorageError> {
+        for hook in declared(|hooks| hooks.disable_authored) {
+            if !hook(self, withdrawal, disabled)? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+}

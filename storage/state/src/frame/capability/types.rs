@@ -1,0 +1,147 @@
+//! Declarations of commands, records and tokens, with their types erased.
+
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
+
+use crate::frame::command::{ApplyError, Charge, Command, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::one_time_token::TokenPayload;
+use crate::frame::priority::Priority;
+use crate::frame::record;
+use crate::frame::record::{Bound, QuotaShare, Record};
+#[cfg(any(test, feature = "testing"))]
+use crate::testing::golden;
+
+/// A registered command.
+pub struct CommandType {
+    /// Name of the command in the log.
+    pub name: &'static str,
+    /// The data version that introduced it.
+    pub since: u16,
+    pub(crate) priority: Option<Priority>,
+    /// True if a restricted session may propose it outside its organization.
+    pub(crate) allows_restricted_session: bool,
+    pub(crate) charge: Charge,
+    apply: fn(&mut ApplyContext<'_, '_>, &[u8]) -> Result<EncodedReply, ApplyError>,
+    #[cfg(any(test, feature = "testing"))]
+    pub(crate) format: golden::CommandFormat,
+}
+
+/// A reply, ready to be recorded and sent.
+pub struct EncodedReply {
+    pub content: Vec<u8>,
+    /// The user whose data it contains.
+    pub user: Option<UserId>,
+}
+
+impl CommandType {
+    /// Registers a command.
+    pub const fn of<C: Command>() -> Self {
+        Self {
+            name: C::NAME,
+            since: C::SINCE,
+            priority: C::PRIORITY,
+            allows_restricted_session: C::ALLOWS_RESTRICTED_SESSION,
+            charge: C::CHARGE,
+            apply: apply::<C>,
+            #[cfg(any(test, feature = "testing"))]
+            format: golden::CommandFormat::of::<C>(),
+        }
+    }
+
+    /// Decodes and applies the command.
+    pub(crate) fn apply(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        content: &[u8],
+    ) -> Result<EncodedReply, ApplyError> {
+        (self.apply)(context, content)
+    }
+}
+
+fn apply<C: Command>(
+    context: &mut ApplyContext<'_, '_>,
+    content: &[u8],
+) -> Result<EncodedReply, ApplyError> {
+    let command: C = codec::decode(content)?;
+    let reply = command.apply(context)?;
+    Ok(EncodedReply { content: codec::encode(&reply)?, user: reply.user() })
+}
+
+/// A registered type of record.
+pub struct RecordType {
+    /// Number of the type in keys.
+    pub kind: u8,
+    /// Returns the path of the Rust type.
+    pub name: fn() -> &'static str,
+    pub bound: Bound,
+    pub(crate) quota_share: ReadShare,
+    /// True if a restored cluster deletes its records.
+    pub single_use: bool,
+    /// True if its records belong to an organization, with which their keys begin.
+    pub of_organization: bool,
+    expires: fn(&[u8]) -> Result<Option<Timestamp>, StorageError>,
+    remove: RemoveRecord,
+    #[cfg(any(test, feature = "testing"))]
+    pub(crate) format: golden::Format,
+}
+
+/// Called with the key and the value of the record.
+type RemoveRecord = fn(&mut ApplyContext<'_, '_>, &[u8], &[u8]) -> Result<(), ApplyError>;
+
+/// Called with the key and the value of the record.
+type ReadShare = fn(&[u8], &[u8]) -> Result<Option<QuotaShare>, StorageError>;
+
+impl RecordType {
+    /// Registers a type of record.
+    pub const fn of<R: Record>() -> Self {
+        Self {
+            kind: R::KIND,
+            name: std::any::type_name::<R>,
+            bound: R::BOUND,
+            quota_share: R::quota_share,
+            single_use: R::SINGLE_USE,
+            of_organization: R::OF_ORGANIZATION,
+            expires: |value| Ok(record::decode::<R>(value)?.expires()),
+            remove: |context, key, value| record::decode::<R>(value)?.remove(context, key),
+            #[cfg(any(test, feature = "testing"))]
+            format: golden::Format::of_record::<R>(),
+        }
+    }
+
+    /// Time from which an encoded record may be removed.
+    pub(crate) fn expires(&self, value: &[u8]) -> Result<Option<Timestamp>, StorageError> {
+        (self.expires)(value)
+    }
+
+    /// Removes an encoded record and what depends on it.
+    pub(crate) fn remove(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        key: &[u8],
+        value: &[u8],
+    ) -> Result<(), ApplyError> {
+        (self.remove)(context, key, value)
+    }
+}
+
+/// A registered payload of one-time tokens.
+pub struct TokenType {
+    /// Name of the type in tokens.
+    pub name: &'static str,
+    #[cfg(any(test, feature = "testing"))]
+    pub(crate) format: golden::Format,
+}
+
+impl TokenType {
+    /// Registers a payload.
+    pub const fn of<P: TokenPayload>() -> Self {
+        Self {
+            name: P::NAME,
+            #[cfg(any(test, feature = "testing"))]
+            format: golden::Format::of_value::<P>(),
+        }
+    }
+}

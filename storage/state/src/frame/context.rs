@@ -1,0 +1,315 @@
+//! Access to the records for the command that is being applied.
+
+use std::net::IpAddr;
+use std::ops::ControlFlow;
+
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, SessionId, TenantNumber, UserId};
+use janua_base::key_part::KeyPart;
+use janua_base::rate::Rate;
+use janua_base::records::Records;
+use janua_base::timestamp::Timestamp;
+use janua_base::transaction::Transaction;
+
+use crate::features::administrators::AdministratorId;
+use crate::frame::authorization::{Authorization, Principal};
+use crate::frame::command::{ApplyError, Charge, Rejection};
+use crate::frame::effect::{Effect, Topic};
+use crate::frame::event::{EventType, PendingEvent};
+use crate::frame::outbox::{Channel, MessageAddress};
+use crate::frame::record::Record;
+use crate::frame::view::View;
+use crate::frame::{expiry, record};
+use crate::identity::audit;
+use crate::identity::audit::Relations;
+use crate::identity::growth::Growth;
+use crate::identity::organizations::access::SessionRequest;
+use crate::identity::organizations::{Features, Organization};
+use crate::identity::sessions::{LOGGED_IN, LOGIN_FAILED, Session};
+use crate::identity::users::User;
+
+/// The records of one tenant, the shard's time, and the principal.
+pub struct ApplyContext<'c, 't> {
+    pub(crate) transaction: &'c mut Transaction<'t>,
+    /// The tenant whose records the command changes.
+    pub tenant: TenantNumber,
+    /// Time of the shard.
+    pub now: Timestamp,
+    pub principal: Principal,
+    /// The budget in which the command counts. `apply` sets it if it depends on the content of the command.
+    pub charge: Charge,
+    /// The way in which a full disk and the quota of the tenant apply to the command.
+    pub growth: Growth,
+    /// True if a voter of the shard has only its reserve of disk space.
+    pub(crate) is_space_low: bool,
+    /// The setting `limits.account_changes`.
+    pub(crate) account_changes: Rate,
+    /// IP address of the client.
+    pub(crate) address: Option<IpAddr>,
+    /// The way of the mails that the command writes itself.
+    pub(crate) mail_channel: Channel,
+    /// The features of all organizations, unless the tenant has its own setting.
+    pub(crate) default_self_service: Features,
+    /// Randomness of the proposal.
+    pub(crate) seed: [u8; 32],
+    /// The organizations of the users whom the command has deleted. They receive its events.
+    pub(crate) deleted_users: Vec<(UserId, Relations)>,
+    /// The organization in which the party acts.
+    organization: Option<OrganizationId>,
+    /// Events of the command, each with its tenant.
+    pub(crate) events: Vec<(TenantNumber, PendingEvent)>,
+    /// Reads of loops that may change little. They count for the cost of the entry.
+    pub(crate) reads: usize,
+    /// In a dry run, the cost of the earlier parts of the command.
+    pub(crate) earlier_cost: usize,
+}
+
+impl<'c, 't> ApplyContext<'c, 't> {
+    pub(crate) fn new(
+        transaction: &'c mut Transaction<'t>,
+        tenant: TenantNumber,
+        now: Timestamp,
+        authorization: &Authorization,
+    ) -> Self {
+        let Authorization { principal, organization, .. } = *authorization;
+        Self {
+            transaction,
+            tenant,
+            now,
+            principal,
+            charge: Charge::Shared,
+            growth: Growth::Measured,
+            is_space_low: false,
+            account_changes: Rate::OFF,
+            address: None,
+            mail_channel: Channel::Mail,
+            default_self_service: Features::default(),
+            seed: [0; 32],
+            deleted_users: Vec::new(),
+            organization,
+            events: Vec::new(),
+            reads: 0,
+            earlier_cost: 0,
+        }
+    }
+
+    /// The records of the tenant, with the changes of this command.
+    pub fn view(&self) -> View<'_> {
+        View::new(self.transaction, self.tenant)
+    }
+
+    /// All records of the shard, with the changes of this command.
+    pub(crate) fn records(&self) -> &dyn Records {
+        self.transaction
+    }
+
+    /// Reads a record.
+    pub fn get<R: Record>(&self, key: R::Key<'_>) -> Result<Option<R>, StorageError> {
+        self.view().get(key)
+    }
+
+    /// True if there is a record with this key.
+    pub fn contains<R: Record>(&self, key: R::Key<'_>) -> Result<bool, StorageError> {
+        self.view().contains::<R>(key)
+    }
+
+    /// Reads all records whose keys begin with these parts.
+    pub fn list<R: Record>(&self, parts: impl KeyPart) -> Result<Vec<R>, StorageError> {
+        self.view().list(parts)
+    }
+
+    /// The first complete keys that begin with this prefix.
+    pub fn first_keys(&self, prefix: &[u8], max: usize) -> Result<Vec<Vec<u8>>, StorageError> {
+        let mut found = Vec::new();
+        if max > 0 {
+            self.transaction.scan(prefix, None, &mut |key, _| {
+                found.push(key.to_vec());
+                if found.len() < max { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+            })?;
+        }
+        Ok(found)
+    }
+
+    /// The size of all records whose keys begin with these parts, in bytes.
+    pub fn size_of<R: Record>(&self, parts: impl KeyPart) -> Result<usize, StorageError> {
+        let mut size = 0;
+        self.transaction.scan(
+            &record::range::<R>(self.tenant, parts),
+            None,
+            &mut |key, value| {
+                size += key.len() + value.len();
+                ControlFlow::Continue(())
+            },
+        )?;
+        Ok(size)
+    }
+
+    /// The current user, and their session.
+    pub fn user_session(&self) -> Result<(UserId, SessionId), Rejection> {
+        match self.principal {
+            Principal::User { user, session } => Ok((user, session)),
+            _ => Err(Rejection::AuthenticationRequired),
+        }
+    }
+
+    /// The record of the current user's session.
+    pub fn session(&self) -> Result<Session, ApplyError> {
+        Ok(self.get::<Session>(self.user_session()?)?.ok_or(Rejection::SessionRevoked)?)
+    }
+
+    /// The current request, as one of this session.
+    pub(crate) fn request_of<'s>(&self, session: &'s Session) -> SessionRequest<'s> {
+        SessionRequest { session, address: self.address, now: self.now }
+    }
+
+    /// Id of the organization in which the party acts, if there is one.
+    pub fn organization_id(&self) -> Option<OrganizationId> {
+        self.organization
+    }
+
+    /// The organization in which the party acts. The authorization of the proposal has checked that it may.
+    pub fn organization(&self) -> Result<Organization, ApplyError> {
+        let id = self.organization.ok_or(Rejection::OrganizationNotFound)?;
+        Ok(self.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?)
+    }
+
+    /// The record of the current user.
+    pub fn user(&self) -> Result<User, ApplyError> {
+        let (user, _) = self.user_session()?;
+        Ok(self.get::<User>(user)?.ok_or(Rejection::NotFound)?)
+    }
+
+    /// Writes a record.
+    pub fn put<R: Record>(&mut self, key: R::Key<'_>, record: &R) -> Result<(), StorageError> {
+        let key = record::key::<R>(self.tenant, key);
+        expiry::add_to_index(self.transaction, &key, record)?;
+        self.transaction.put(key, record.encode()?);
+        Ok(())
+    }
+
+    /// Removes a record, if there is one.
+    pub fn delete<R: Record>(&mut self, key: R::Key<'_>) {
+        self.delete_key(record::key::<R>(self.tenant, key));
+    }
+
+    /// Removes the record with this complete key, if there is one.
+    pub fn delete_key(&mut self, key: Vec<u8>) {
+        self.transaction.delete(key);
+    }
+
+    /// Adds the record with this complete key to the index of expiring records.
+    pub(crate) fn add_expiry(&mut self, at: Timestamp, key: &[u8]) -> Result<(), StorageError> {
+        expiry::add_entry(self.transaction, at, key)
+    }
+
+    /// The number of records and events that the command has changed so far.
+    pub(super) fn changes(&self) -> usize {
+        self.transaction.changes() + self.events.len()
+    }
+
+    /// Writes an event together with the changes of the command.
+    ///
+    /// Invariant: an event names the party that has caused it, unless the event is about that party.
+    pub fn record(&mut self, event: PendingEvent) {
+        let event = match self.actor(&event) {
+            Some(actor) => event.with(crate::frame::event::ACTOR, actor.as_str()),
+            None => event,
+        };
+        self.events.push((self.tenant, event));
+    }
+
+    /// Returns the name of the party that has caused an event. The log of the console names an administrator also in
+    /// their own events.
+    fn actor(&self, event: &PendingEvent) -> Option<String> {
+        let user = match self.principal {
+            Principal::User { user, .. } => Some(user),
+            Principal::Anonymous if event.event_type == LOGGED_IN => event.user,
+            principal => return principal.name(),
+        };
+        if self.tenant == TenantNumber::CLUSTER {
+            return user.map(|user| AdministratorId::from(user).to_string());
+        }
+        self.principal.name().filter(|_| event.user != user)
+    }
+
+    /// Adds a detail to the last event of a type, if the command has caused one.
+    pub(crate) fn add_detail(&mut self, event_type: EventType, name: &str, text: &str) {
+        if let Some(event) = self.last_event(|event| event.event_type == event_type) {
+            event.details.push((name.into(), text.into()));
+        }
+    }
+
+    /// The last event of the command that meets a condition.
+    pub(crate) fn last_event(
+        &mut self,
+        is_wanted: impl Fn(&PendingEvent) -> bool,
+    ) -> Option<&mut PendingEvent> {
+        self.events.iter_mut().rev().map(|(_, event)| event).find(|event| is_wanted(event))
+    }
+
+    /// The users whom the command's events of a type are about.
+    pub(crate) fn subjects_of(&self, event_type: EventType) -> Vec<UserId> {
+        let events = self.events.iter().filter(|(tenant, _)| *tenant == self.tenant);
+        let events = events.filter(|(_, event)| event.event_type == event_type);
+        events.filter_map(|(_, event)| event.user).collect()
+    }
+
+    /// Sequence of the tenant's last event, with those of this command.
+    pub fn last_sequence(&self) -> Result<u64, StorageError> {
+        let head = self.get::<audit::Head>(())?.unwrap_or_default();
+        let pending = self.events.iter().filter(|(tenant, _)| *tenant == self.tenant);
+        Ok(head.sequence + pending.count() as u64)
+    }
+
+    pub(super) fn take_events(&mut self) -> Vec<(TenantNumber, PendingEvent)> {
+        std::mem::take(&mut self.events)
+    }
+
+    /// Invalidates the caches of the tenant's settings and keys.
+    pub(crate) fn tenant_changed(&mut self) {
+        self.transaction.effect(Effect::Tenant(self.tenant));
+    }
+
+    /// Notifies the actor of a session.
+    pub(crate) fn session_ended(&mut self, session: SessionId) {
+        self.transaction.effect(Effect::SessionEnded(session));
+    }
+
+    /// Reports the event of a login to the metrics of the leader.
+    pub(crate) fn report_login(&mut self, event_type: &EventType) {
+        let is_success = event_type.name == LOGGED_IN.name;
+        if is_success || event_type.name == LOGIN_FAILED.name {
+            self.transaction.effect(Effect::Login { is_success });
+        }
+    }
+
+    /// Notifies the sender of the outbox.
+    pub(crate) fn message_added(&mut self, message: MessageAddress) {
+        self.transaction.effect(Effect::Message(message));
+    }
+
+    /// Notifies the actors of an extension that its records have changed: those of an organization, or of the tenant itself.
+    pub fn records_changed<R: Record>(&mut self, organization: Option<OrganizationId>) {
+        self.transaction.effect(Effect::Records {
+            tenant: self.tenant,
+            kind: R::KIND,
+            organization,
+        });
+    }
+
+    /// Notifies the readers of a list of events.
+    pub(crate) fn events_written(&mut self, topic: Topic) {
+        self.transaction.effect(Effect::Events(self.tenant, topic));
+    }
+
+    /// Accepts the changes so far.
+    pub(super) fn accept(&mut self) {
+        self.transaction.accept();
+    }
+
+    /// Drops the changes of the command and its events.
+    pub(super) fn discard(&mut self) {
+        self.transaction.discard();
+        self.events.clear();
+    }
+}

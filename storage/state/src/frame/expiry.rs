@@ -1,0 +1,160 @@
+//! Index of the records that expire, ordered by time; one per shard. Records that do not expire cost nothing.
+//!
+//! Invariant: until its removal starts, a record has an entry for its expiry or an earlier time. A record whose expiry
+//! moves to a later time keeps its entry; when the entry is due, it is replaced.
+//!
+//! Decision: an unfinished removal moves behind the other due entries. It can take hours, and must not delay them.
+
+use std::ops::ControlFlow;
+
+use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
+use janua_base::records::Records;
+use janua_base::timestamp::Timestamp;
+use janua_base::transaction::Transaction;
+use serde::{Deserialize, Serialize};
+
+use crate::frame::capability::{Capability, CommandType, RecordType};
+use crate::frame::command::{ApplyError, Command};
+use crate::frame::context::ApplyContext;
+use crate::frame::priority::Priority;
+use crate::frame::record::{Bound, Record};
+use crate::frame::{capability, record};
+
+/// Registration of the index.
+pub const CAPABILITY: Capability = Capability {
+    commands: &[CommandType::of::<RemoveExpired>()],
+    records: &[RecordType::of::<Entry>()],
+    ..Capability::EMPTY
+};
+
+/// The cost at which a command removes no further record. It leaves room for a step of the last one.
+const MAX_COST: usize = 1000;
+
+/// An entry of the index. Its key contains the time and the complete key of the record.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Entry;
+
+impl Record for Entry {
+    const KIND: u8 = 2;
+    const BOUND: Bound = Bound::Index;
+    type Key<'a> = (Timestamp, &'a [u8]);
+}
+
+/// Removes records that have expired. The time of the shard decides whether they have.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RemoveExpired {
+    /// Entries of the index: time, and key of the record.
+    pub entries: Vec<(Timestamp, Vec<u8>)>,
+}
+
+/// Adds a record to the index, unless it has an entry that is early enough.
+pub(crate) fn add_to_index<R: Record>(
+    transaction: &mut Transaction<'_>,
+    key: &[u8],
+    record: &R,
+) -> Result<(), StorageError> {
+    let Some(expires) = record.expires() else { return Ok(()) };
+    let previous = transaction.get(key)?.map(|value| record::decode::<R>(&value));
+    let indexed = previous.transpose()?.and_then(|previous| previous.expires());
+    match indexed {
+        Some(indexed) if indexed <= expires => Ok(()),
+        _ => add_entry(transaction, expires, key),
+    }
+}
+
+/// Adds an entry.
+pub(crate) fn add_entry(
+    transaction: &mut Transaction<'_>,
+    at: Timestamp,
+    key: &[u8],
+) -> Result<(), StorageError> {
+    transaction.put(entry_key(at, key), Entry.encode()?);
+    Ok(())
+}
+
+fn entry_key(at: Timestamp, key: &[u8]) -> Vec<u8> {
+    record::key::<Entry>(TenantNumber::CLUSTER, (at, key))
+}
+
+/// The time of the first entry, if there is one.
+pub fn earliest(records: &dyn Records) -> Result<Option<Timestamp>, StorageError> {
+    let first = due_entries(records, Timestamp(u64::MAX), 1, |_, _| false)?;
+    Ok(first.first().map(|(at, _)| *at))
+}
+
+/// The first entries that are due, without those that `is_kept` selects by their kind and time.
+pub fn due_entries(
+    records: &dyn Records,
+    now: Timestamp,
+    max: usize,
+    is_kept: impl Fn(u8, Timestamp) -> bool,
+) -> Result<Vec<(Timestamp, Vec<u8>)>, StorageError> {
+    let mut due = Vec::new();
+    let index = record::range::<Entry>(TenantNumber::CLUSTER, ());
+    records.scan(&index, None, &mut |entry, _| {
+        let Some((time, key)) = entry[index.len()..].split_first_chunk() else {
+            return ControlFlow::Continue(());
+        };
+        let at = Timestamp(u64::from_be_bytes(*time));
+        if at > now || due.len() >= max {
+            return ControlFlow::Break(());
+        }
+        if !record::type_of(key).is_some_and(|(_, kind)| is_kept(kind, at)) {
+            due.push((at, key.to_vec()));
+        }
+        ControlFlow::Continue(())
+    })?;
+    Ok(due)
+}
+
+impl Command for RemoveExpired {
+    const NAME: &'static str = "expiry.remove_expired";
+    const PRIORITY: Option<Priority> = Some(Priority::Bulk);
+    /// True for each record that was removed. The last entries may be missing.
+    type Reply = Vec<bool>;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Vec<bool>, ApplyError> {
+        let mut removed = Vec::with_capacity(self.entries.len());
+        for (at, key) in self.entries {
+            if context.cost() >= MAX_COST || !context.has_room() {
+                break;
+            }
+            removed.push(remove(context, at, &key)?);
+        }
+        Ok(removed)
+    }
+}
+
+/// Removes the record of an entry if it has expired. Returns true if it has.
+fn remove(
+    context: &mut ApplyContext<'_, '_>,
+    at: Timestamp,
+    key: &[u8],
+) -> Result<bool, ApplyError> {
+    let mut is_removed = false;
+    if let Some((tenant, kind)) = record::type_of(key)
+        && !context.is_tenant_erased(tenant)?
+        && let Some(value) = context.records().get(key)?
+    {
+        let record_type = capability::registry().record(kind)?;
+        match record_type.expires(&value)? {
+            Some(expires) if expires > context.now && expires == at => return Ok(false),
+            Some(expires) if expires > context.now => context.add_expiry(expires, key)?,
+            Some(_) => {
+                context.tenant = tenant;
+                record_type.remove(context, key, &value)?;
+                // A record with many dependent records is removed in several steps.
+                if context.records().get(key)?.is_some() {
+                    context.delete_key(entry_key(at, key));
+                    context.add_expiry(context.now, key)?;
+                    return Ok(false);
+                }
+                is_removed = true;
+            }
+            None => {}
+        }
+    }
+    context.delete_key(entry_key(at, key));
+    Ok(is_removed)
+}

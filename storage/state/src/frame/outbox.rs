@@ -1,0 +1,391 @@
+//! The outbox of a tenant: mails and text messages that wait to be sent. A message is written in the entry of its
+//! cause. It is sent if and only if its cause has happened. It is encrypted, and removed once it was sent.
+//!
+//! Without a mail server, a mail is stored for a while so that the operator can read it.
+//!
+//! Invariant: a message counts for the party whose request has caused it, and waits behind urgent mails. A command that
+//! declares nothing therefore cannot delay a password reset, or let a user send without a limit.
+
+use std::net::IpAddr;
+
+use janua_base::encryption::Encrypted;
+use janua_base::error::StorageError;
+use janua_base::ids::{MessageId, OrganizationId, TenantNumber, UserId};
+use janua_base::key_part::KeyPart;
+use janua_base::rate::Rate;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::features::magic_links::MagicLinkId;
+use crate::frame::authorization::Principal;
+use crate::frame::capability::{Capability, CommandType, RecordType};
+use crate::frame::command::{ApplyError, Command, Rejection, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::limits::{ActionLimit, Bucket, Level};
+use crate::frame::notice::Notice;
+use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
+use crate::frame::record::{Bound, Record};
+use crate::frame::subject_index::Subject;
+use crate::frame::{record, subject_index};
+
+/// Registration of the outbox.
+pub const CAPABILITY: Capability = Capability {
+    commands: &[CommandType::of::<Remove>()],
+    records: &[
+        RecordType::of::<Message>(),
+        RecordType::of::<Length>(),
+        RecordType::of::<OrganizationLength>(),
+    ],
+    ..Capability::EMPTY
+};
+
+/// Maximum number of messages of a tenant that may wait for one channel.
+pub const MAX_WAITING: u32 = 10_000;
+
+/// The part of the outbox that messages may fill unless they are urgent.
+pub const MAX_WAITING_ORDINARY: u32 = 9_000;
+
+/// The part of the outbox that mails of organizations may fill.
+pub const MAX_WAITING_OF_ORGANIZATIONS: u32 = 8_000;
+
+/// Maximum number of mails of a tenant that are stored to be read. The oldest one is removed first.
+pub const MAX_STORED: u32 = 500;
+
+/// Time for which a mail is stored to be read, in milliseconds.
+const STORED_MS: u64 = 7 * 24 * 3_600_000;
+
+/// The way of a message to its recipient. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum Channel {
+    /// The mail server.
+    Mail,
+    /// The webhook that sends the text messages of the tenant.
+    Sms,
+    /// None: there is no mail server, and the operator reads the mail.
+    Stored,
+}
+
+impl KeyPart for Channel {
+    fn append(&self, key: &mut Vec<u8>) {
+        key.push(*self as u8);
+    }
+}
+
+/// Recipient and content of a message. Append-only.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Content {
+    /// Content of the proposer, encrypted with the tenant's key.
+    Encrypted(Encrypted),
+    /// A mail that the state machine has written.
+    Notice(Notice),
+}
+
+/// The party whose request has caused a message.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum MessagePayer {
+    /// A server or a background job.
+    Tenant,
+    /// An anonymous client.
+    Visitor(IpAddr),
+    User(UserId),
+    /// Any principal that acts in this organization.
+    Organization(OrganizationId),
+}
+
+impl MessagePayer {
+    fn of(context: &ApplyContext<'_, '_>) -> Self {
+        match (context.organization_id(), context.principal, context.address) {
+            (Some(organization), ..) => Self::Organization(organization),
+            (_, Principal::User { user, .. }, _) => Self::User(user),
+            (_, Principal::Anonymous, Some(address)) => Self::Visitor(address),
+            _ => Self::Tenant,
+        }
+    }
+}
+
+/// Rank of a message among those of its tenant.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum Urgency {
+    /// The mail protects or recovers an account. It counts in no limit of a user.
+    Urgent,
+    Ordinary,
+}
+
+/// A message in the outbox.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Message {
+    /// Id of the message. It is the same for all attempts, so that the recipient can ignore duplicates.
+    pub id: MessageId,
+    /// The way to its recipient.
+    pub channel: Channel,
+    /// Recipient and content.
+    pub content: Content,
+    pub payer: MessagePayer,
+    pub urgency: Urgency,
+    /// Time at which it was written.
+    pub created: Timestamp,
+    /// Time after which the message is no longer needed.
+    pub expires: Timestamp,
+}
+
+impl Message {
+    /// Address of the message in the outbox of a tenant.
+    pub fn address(&self, tenant: TenantNumber) -> MessageAddress {
+        let Self { channel, id, payer, urgency, .. } = *self;
+        MessageAddress { tenant, channel, id, payer, urgency }
+    }
+}
+
+impl Record for Message {
+    const KIND: u8 = 67;
+    const BOUND: Bound = Bound::Expiry(&["authentication", "account_changes"]);
+    const SINGLE_USE: bool = true;
+    type Key<'a> = (Channel, MessageId);
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.expires)
+    }
+
+    fn remove(self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
+        let Length(length) = length(context, self.channel)?;
+        context.put::<Length>(self.channel, &Length(length.saturating_sub(1)))?;
+        if let MessagePayer::Organization(organization) = self.payer {
+            match length_of(context, organization)? {
+                0 | 1 => context.delete::<OrganizationLength>(organization),
+                length => context.put(organization, &OrganizationLength(length - 1))?,
+            }
+        }
+        context.delete_key(key.to_vec());
+        Ok(())
+    }
+}
+
+/// The number of messages for a channel.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Length(pub u32);
+
+impl Record for Length {
+    const KIND: u8 = 68;
+    const BOUND: Bound = Bound::Per("Message");
+    const SINGLE_USE: bool = true;
+    type Key<'a> = Channel;
+}
+
+/// The number of messages that an organization has caused. The record ends with the last of them.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OrganizationLength(pub u32);
+
+impl Record for OrganizationLength {
+    const KIND: u8 = 130;
+    const BOUND: Bound = Bound::Per("Message");
+    const SINGLE_USE: bool = true;
+    type Key<'a> = OrganizationId;
+}
+
+/// Address of a message in the outboxes of all tenants.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct MessageAddress {
+    pub tenant: TenantNumber,
+    /// The way to its recipient.
+    pub channel: Channel,
+    pub id: MessageId,
+    pub payer: MessagePayer,
+    pub urgency: Urgency,
+}
+
+/// A message that a command may send.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OutgoingMessage {
+    pub id: MessageId,
+    /// The way to its recipient.
+    pub channel: Channel,
+    /// Recipient and content, encrypted with the tenant's key.
+    pub content: Encrypted,
+    /// Time for which it is worth sending, in milliseconds.
+    pub ttl_ms: u64,
+    /// Limit of the messages that one user causes.
+    pub user_rate: Rate,
+}
+
+/// A mail that contains a single-use token. The token expires with the mail.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TokenMail {
+    pub token: SecretHash,
+    pub mail: OutgoingMessage,
+}
+
+/// Reply to a request for a mail. It does not depend on whether the address has an account.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MailRequested {
+    /// State of the limit of the address, if there is one.
+    pub level: Option<Level>,
+    /// Id and expiry of the magic link, if one was requested.
+    pub link: Option<(MagicLinkId, Timestamp)>,
+}
+
+impl Reply for MailRequested {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+/// Removes a message that was sent, or that will never be.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Remove {
+    /// The way to its recipient.
+    pub channel: Channel,
+    pub id: MessageId,
+}
+
+impl Command for Remove {
+    const NAME: &'static str = "outbox.remove";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let key = (self.channel, self.id);
+        let Some(message) = context.get::<Message>(key)? else { return Ok(()) };
+        message.remove(context, &record::key::<Message>(context.tenant, key))
+    }
+}
+
+impl OutgoingMessage {
+    /// Writes a mail into the outbox. `to` is the normalized address of its recipient.
+    pub(crate) fn send(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        to: &str,
+    ) -> Result<(), ApplyError> {
+        self.send_to(context, Subject::Address(to), Urgency::Ordinary)
+    }
+
+    /// Writes the message into the outbox. It is removed with its recipient.
+    pub(crate) fn send_to(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        to: Subject<'_>,
+        urgency: Urgency,
+    ) -> Result<(), ApplyError> {
+        let Self { id, channel, content, ttl_ms, user_rate: rate } = self;
+        if let (MessagePayer::User(user), Urgency::Ordinary) = (MessagePayer::of(context), urgency)
+        {
+            ActionLimit { bucket: Bucket::UserMessages, rate }.take(context, &user.to_string())?;
+        }
+        add(context, to, (channel, id), Content::Encrypted(content), ttl_ms, urgency)
+    }
+}
+
+/// Writes a message into the outbox.
+pub(crate) fn add(
+    context: &mut ApplyContext<'_, '_>,
+    to: Subject<'_>,
+    (channel, id): (Channel, MessageId),
+    content: Content,
+    ttl_ms: u64,
+    urgency: Urgency,
+) -> Result<(), ApplyError> {
+    let ttl_ms = if channel == Channel::Stored {
+        remove_oldest_stored(context)?;
+        STORED_MS
+    } else {
+        require_space_for(context, channel, urgency)?;
+        ttl_ms
+    };
+    let (key, created) = ((channel, id), context.now);
+    let expires = Timestamp(created.0.saturating_add(ttl_ms));
+    subject_index::add::<Message>(context, to, key, expires)?;
+    let payer = MessagePayer::of(context);
+    let message = Message { id, channel, content, payer, urgency, created, expires };
+    context.put::<Message>(key, &message)?;
+    if let MessagePayer::Organization(organization) = payer {
+        let length = OrganizationLength(length_of(context, organization)? + 1);
+        context.put(organization, &length)?;
+    }
+    let Length(length) = length(context, channel)?;
+    context.put::<Length>(channel, &Length(length + 1))?;
+    context.message_added(message.address(context.tenant));
+    Ok(())
+}
+
+impl TokenMail {
+    /// Issues the token and writes the mail into the outbox.
+    pub(crate) fn send<P: TokenPayload>(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        to: &str,
+        payload: &P,
+    ) -> Result<(), ApplyError> {
+        self.send_to(context, Subject::Address(to), payload, Urgency::Ordinary)
+    }
+
+    /// Issues the token and writes the mail into the outbox. The mail is removed with the subject.
+    pub(crate) fn send_to<P: TokenPayload>(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        to: Subject<'_>,
+        payload: &P,
+        urgency: Urgency,
+    ) -> Result<(), ApplyError> {
+        OneTimeToken::issue(context, self.token, payload, self.mail.ttl_ms)?;
+        self.mail.send_to(context, to, urgency)
+    }
+}
+
+/// Rejects a request while too many mails wait. Commands check this before they look for an account,
+/// so that the rejection is the same for every address.
+pub(crate) fn require_space(context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+    require_space_for(context, Channel::Mail, Urgency::Ordinary)
+}
+
+/// Rejects a request while too many messages wait for one with this urgency.
+pub(crate) fn require_space_for(
+    context: &ApplyContext<'_, '_>,
+    channel: Channel,
+    urgency: Urgency,
+) -> Result<(), ApplyError> {
+    if has_space_in(context, channel, urgency)? {
+        Ok(())
+    } else {
+        Err(Rejection::OutboxFull.into())
+    }
+}
+
+/// True if one more mail may wait to be sent.
+pub(crate) fn has_space(
+    context: &ApplyContext<'_, '_>,
+    urgency: Urgency,
+) -> Result<bool, StorageError> {
+    has_space_in(context, Channel::Mail, urgency)
+}
+
+/// True if the principal may add a message. An organization has at most as many as its part has free places, so it
+/// leaves space for other organizations.
+fn has_space_in(
+    context: &ApplyContext<'_, '_>,
+    channel: Channel,
+    urgency: Urgency,
+) -> Result<bool, StorageError> {
+    let Length(length) = length(context, channel)?;
+    Ok(match context.organization_id() {
+        Some(id) => length + length_of(context, id)? < MAX_WAITING_OF_ORGANIZATIONS,
+        None if urgency == Urgency::Urgent => length < MAX_WAITING,
+        None => length < MAX_WAITING_ORDINARY,
+    })
+}
+
+fn length_of(context: &ApplyContext<'_, '_>, id: OrganizationId) -> Result<u32, StorageError> {
+    Ok(context.get::<OrganizationLength>(id)?.unwrap_or_default().0)
+}
+
+fn length(context: &ApplyContext<'_, '_>, channel: Channel) -> Result<Length, StorageError> {
+    Ok(context.get::<Length>(channel)?.unwrap_or_default())
+}
+
+/// Removes the oldest mail that is stored to be read, if there is no space for another one.
+fn remove_oldest_stored(context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+    if length(context, Channel::Stored)?.0 < MAX_STORED {
+        return Ok(());
+    }
+    let oldest = context.view().first::<Message>(Channel::Stored, 1)?;
+    oldest.into_iter().try_for_each(|(key, message)| message.remove(context, &key))
+}

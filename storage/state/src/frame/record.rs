@@ -1,0 +1,239 @@
+//! Types of records, and the keys under which a shard stores them.
+//!
+//! A key is `tenant number · kind · rest`. A tenant is one range of its shard, and the records of one type
+//! are one range of the tenant.
+
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, TenantNumber};
+use janua_base::key_part::KeyPart;
+use janua_base::timestamp::Timestamp;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::frame::command::ApplyError;
+use crate::frame::context::ApplyContext;
+
+/// The limit of the records of one type. A name of a rate limit is a key of `[limits]` in `cluster.toml`.
+///
+/// Invariant: nobody but a server adds records without a limit. `testing/bound_checks.rs` checks the declarations.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Bound {
+    /// Only servers add records.
+    Servers,
+    /// A tenant has one record.
+    Single,
+    /// An owner has at most this number of records. Their keys begin with its id.
+    Count(usize),
+    /// This setting limits the number of records of an owner.
+    Setting(&'static str),
+    /// Each record of the type with this name causes a small, fixed number of records.
+    Per(&'static str),
+    /// The records count for the storage quota of an organization.
+    Quota,
+    /// The records expire, and one of these rate limits counts the request that adds one.
+    Expiry(&'static [&'static str]),
+    /// The records remain, and one of these rate limits counts the request that adds one.
+    Rate(&'static [&'static str]),
+    /// A record describes unfinished work on other records, and expires at once.
+    Step,
+    /// A record lists an expiring record of any type, and ends at its time.
+    Index,
+}
+
+impl Bound {
+    /// True if the records accumulate. Others expire, or follow from a lasting record.
+    pub const fn is_lasting(self) -> bool {
+        match self {
+            Self::Servers | Self::Count(_) | Self::Quota | Self::Rate(_) => true,
+            Self::Single
+            | Self::Setting(_)
+            | Self::Per(_)
+            | Self::Expiry(_)
+            | Self::Step
+            | Self::Index => false,
+        }
+    }
+}
+
+/// The part of an organization's storage quota that one record takes.
+#[derive(Debug, Clone, Copy)]
+pub struct QuotaShare {
+    pub organization: OrganizationId,
+    pub bytes: usize,
+}
+
+/// A type of record.
+pub trait Record: Serialize + DeserializeOwned {
+    /// Number of the type in keys. A released number is never reused.
+    ///
+    /// The erasure of a tenant follows the order of keys: records that grant access to it have the
+    /// lowest numbers.
+    const KIND: u8;
+
+    /// The limit of these records. It has no default, so that no type can omit it.
+    const BOUND: Bound;
+
+    /// Version of the encoding. A released type that gains a field gets the next one.
+    const VERSION: u8 = 1;
+
+    /// True for single-use records, and for the messages that contain them. A restored cluster may
+    /// have lost the record of their use, and therefore deletes them.
+    const SINGLE_USE: bool = false;
+
+    /// True if the key begins with the organization to which the record belongs. The record is removed with it.
+    const OF_ORGANIZATION: bool = false;
+
+    /// Identifies a record among those of its type and tenant.
+    type Key<'a>: KeyPart;
+
+    /// Encodes the record.
+    ///
+    /// Invariant: nodes of two program versions write the same bytes for the same entry. A record whose new
+    /// fields are empty is therefore encoded as its previous version.
+    fn encode(&self) -> Result<Vec<u8>, StorageError> {
+        codec::encode_version(Self::VERSION, self)
+    }
+
+    /// Decodes the content of an earlier version.
+    fn decode_previous(version: u8, _content: &[u8]) -> Result<Self, StorageError> {
+        Err(codec::newer("a record", version, Self::VERSION))
+    }
+
+    /// The share of an encoded record with [`Bound::Quota`]. By default, its key begins with the organization.
+    fn quota_share(key: &[u8], value: &[u8]) -> Result<Option<QuotaShare>, StorageError> {
+        let organization = rest_of(key).first_chunk().copied().map(OrganizationId::from_bytes);
+        Ok(organization
+            .map(|organization| QuotaShare { organization, bytes: key.len() + value.len() }))
+    }
+
+    /// Time from which the record may be removed.
+    fn expires(&self) -> Option<Timestamp> {
+        None
+    }
+
+    /// Removes the record and its dependent data: after its expiry, or with the person to whom it
+    /// belongs. A record that remains afterwards is removed in several steps.
+    fn remove(self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
+        context.delete_key(key.to_vec());
+        Ok(())
+    }
+}
+
+/// Decodes a record of any version.
+pub fn decode<R: Record>(bytes: &[u8]) -> Result<R, StorageError> {
+    let (version, content) = codec::split_version(bytes)?;
+    if version == R::VERSION {
+        codec::decode_content(content)
+    } else {
+        R::decode_previous(version, content)
+    }
+}
+
+/// Key of one record.
+pub fn key<R: Record>(tenant: TenantNumber, key: R::Key<'_>) -> Vec<u8> {
+    range::<R>(tenant, key)
+}
+
+/// Prefix of the keys of all records of a type that begin with these parts.
+pub fn range<R: Record>(tenant: TenantNumber, parts: impl KeyPart) -> Vec<u8> {
+    let mut key = kind_range(tenant, R::KIND);
+    parts.append(&mut key);
+    key
+}
+
+/// Prefix of the keys of all records of a type.
+pub fn kind_range(tenant: TenantNumber, kind: u8) -> Vec<u8> {
+    let mut key = Vec::with_capacity(48);
+    key.extend_from_slice(&tenant.0.to_be_bytes());
+    key.push(kind);
+    key
+}
+
+/// Prefix of the keys of all records of a tenant.
+pub fn all_of(tenant: TenantNumber) -> Vec<u8> {
+    tenant.0.to_be_bytes().to_vec()
+}
+
+/// Tenant and kind of a record, by its key.
+pub fn type_of(key: &[u8]) -> Option<(TenantNumber, u8)> {
+    let (number, rest) = key.split_first_chunk()?;
+    Some((TenantNumber(u32::from_be_bytes(*number)), *rest.first()?))
+}
+
+/// Part of a key behind tenant and kind.
+pub fn rest_of(key: &[u8]) -> &[u8] {
+    key.get(size_of::<u32>() + 1..).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde::Deserialize;
+
+    use super::*;
+
+    /// A type as the first release has written it.
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    struct FirstNote {
+        text: String,
+    }
+
+    impl Record for FirstNote {
+        const KIND: u8 = 255;
+        const BOUND: Bound = Bound::Servers;
+        type Key<'a> = u64;
+    }
+
+    /// The same type with a new field.
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    struct Note {
+        text: String,
+        color: Option<u32>,
+    }
+
+    impl Record for Note {
+        const KIND: u8 = 255;
+        const BOUND: Bound = Bound::Servers;
+        const VERSION: u8 = 2;
+        type Key<'a> = u64;
+
+        fn encode(&self) -> Result<Vec<u8>, StorageError> {
+            match self.color {
+                Some(_) => codec::encode_version(Self::VERSION, self),
+                None => FirstNote { text: self.text.clone() }.encode(),
+            }
+        }
+
+        fn decode_previous(_: u8, content: &[u8]) -> Result<Self, StorageError> {
+            let FirstNote { text } = codec::decode_content(content)?;
+            Ok(Self { text, color: None })
+        }
+    }
+
+    #[test]
+    fn a_record_that_gains_a_field_reads_what_the_previous_version_has_written() {
+        let first = FirstNote { text: "text".into() }.encode().expect("encodes");
+        let note: Note = decode(&first).expect("decodes");
+        assert_eq!(note, Note { text: "text".into(), color: None });
+        assert_eq!(note.encode().expect("encodes"), first, "nodes of both versions agree");
+        let colored = Note { color: Some(3), ..note };
+        let bytes = colored.encode().expect("encodes");
+        assert_eq!(decode::<Note>(&bytes).expect("decodes"), colored);
+        assert!(matches!(
+            decode::<FirstNote>(&bytes),
+            Err(StorageError::Newer { found: 2, known: 1, .. })
+        ));
+    }
+
+    #[test]
+    fn keys_sort_like_the_values_in_them() {
+        let tenants = [TenantNumber(1), TenantNumber(256)];
+        let keys: Vec<_> = tenants
+            .into_iter()
+            .flat_map(|tenant| [1, 255, 256].map(|number| key::<Note>(tenant, number)))
+            .collect();
+        assert!(keys.is_sorted());
+        assert_eq!(type_of(&keys[0]), Some((TenantNumber(1), 255)));
+        assert_eq!(rest_of(&keys[0]), 1_u64.to_be_bytes());
+    }
+}

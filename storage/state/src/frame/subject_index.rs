@@ -1,0 +1,236 @@
+//! Index of tokens and messages by the person to whom they belong. Their keys are digests or ids,
+//! so that no other key leads from a person to them.
+//!
+//! Invariant: every token and message for a person has an entry, which is written in the same
+//! batch.
+
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::frame::capability::{Capability, Hooks, RecordType};
+use crate::frame::command::ApplyError;
+use crate::frame::context::ApplyContext;
+use crate::frame::one_time_token::OneTimeToken;
+use crate::frame::outbox::Message;
+use crate::frame::record::{Bound, Record};
+use crate::frame::{capability, record};
+use crate::identity::users::{Profile, User};
+
+/// Registration of the index.
+pub const CAPABILITY: Capability = Capability {
+    records: &[RecordType::of::<SubjectEntry>(), RecordType::of::<PendingRemoval>()],
+    hooks: Hooks {
+        revoke_access: Some(|context, user| revoke_tokens(context, user)),
+        ..Hooks::NONE
+    },
+    ..Capability::EMPTY
+};
+
+/// An entry of the index. Its key contains the subject, and the record's key without its tenant.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SubjectEntry {
+    expires: Timestamp,
+}
+
+impl Record for SubjectEntry {
+    const KIND: u8 = 72;
+    const BOUND: Bound = Bound::Expiry(&["authentication", "account_changes"]);
+    const SINGLE_USE: bool = true;
+    type Key<'a> = ([u8; 17], &'a [u8]);
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.expires)
+    }
+}
+
+/// Revoked records of a subject that did not fit into their entry. The record expires at once: each removal is one step,
+/// and the last one removes the record.
+///
+/// Invariant: a listed token cannot be used.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PendingRemoval {
+    subject: [u8; 17],
+    /// Keys of the records, without their tenant.
+    targets: BTreeSet<Vec<u8>>,
+    since: Timestamp,
+}
+
+impl Record for PendingRemoval {
+    const KIND: u8 = 122;
+    const BOUND: Bound = Bound::Step;
+    type Key<'a> = [u8; 17];
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.since)
+    }
+
+    fn remove(mut self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
+        while context.has_room()
+            && let Some(target) = self.targets.pop_first()
+        {
+            remove_target(context, self.subject, &target)?;
+        }
+        if self.targets.is_empty() {
+            context.delete_key(key.to_vec());
+            return Ok(());
+        }
+        Ok(context.put::<Self>(self.subject, &self)?)
+    }
+}
+
+/// True if a token was revoked, and its record is not removed yet.
+pub(crate) fn is_revoked(
+    context: &ApplyContext<'_, '_>,
+    token: SecretHash,
+) -> Result<bool, StorageError> {
+    let key = record::key::<OneTimeToken>(context.tenant, token);
+    let pending = context.list::<PendingRemoval>(())?;
+    Ok(pending.iter().any(|pending| pending.targets.contains(&key[size_of::<u32>()..])))
+}
+
+/// The person to whom a record belongs.
+#[derive(Debug, Clone, Copy)]
+pub enum Subject<'a> {
+    User(UserId),
+    /// The owner of this normalized address.
+    Address(&'a str),
+    /// A user, for records that grant no access. Anyone can cause any number of them, and they must
+    /// not delay a change of the password.
+    UserChallenge(UserId),
+    /// The owner of this normalized address, for invitations and setup links. They outlive an account that has
+    /// registered the address and never verified it.
+    Invitee(&'a str),
+}
+
+impl Subject<'_> {
+    /// The subject in keys. An address is represented by its digest.
+    pub(crate) fn to_bytes(self) -> [u8; 17] {
+        let mut bytes = [0; 17];
+        match self {
+            Self::User(id) => bytes[1..].copy_from_slice(id.as_bytes()),
+            Self::UserChallenge(id) => {
+                bytes[0] = 2;
+                bytes[1..].copy_from_slice(id.as_bytes());
+            }
+            Self::Address(address) | Self::Invitee(address) => {
+                bytes[0] = if matches!(self, Self::Address(_)) { 1 } else { 3 };
+                bytes[1..].copy_from_slice(&SecretHash::of(address).0[..16]);
+            }
+        }
+        bytes
+    }
+}
+
+/// Adds a record to the index.
+pub(crate) fn add<R: Record>(
+    context: &mut ApplyContext<'_, '_>,
+    subject: Subject<'_>,
+    key: R::Key<'_>,
+    expires: Timestamp,
+) -> Result<(), StorageError> {
+    let key = record::key::<R>(context.tenant, key);
+    let target = &key[size_of::<u32>()..];
+    context.put::<SubjectEntry>((subject.to_bytes(), target), &SubjectEntry { expires })
+}
+
+/// Removes all tokens and messages of a deleted user, or of an address that is no longer in use.
+pub(crate) fn erase(
+    context: &mut ApplyContext<'_, '_>,
+    subject: Subject<'_>,
+) -> Result<(), ApplyError> {
+    if let Subject::User(id) = subject {
+        remove(context, Subject::UserChallenge(id), |_, _| Ok(true))?;
+    }
+    remove(context, subject, |_, _| Ok(true))
+}
+
+/// Revokes the tokens that grant access because of an earlier proof.
+///
+/// Invariant: a proof is valid only while nothing about the user has changed. A first factor, a
+/// code or a link ends with a new password, a suspension, or the end of all sessions. It also ends
+/// with a change of the login methods, or when the owner of the address takes over the account.
+pub(crate) fn revoke_tokens(
+    context: &mut ApplyContext<'_, '_>,
+    user: &User,
+) -> Result<(), ApplyError> {
+    let Profile { id, email, .. } = &user.profile;
+    for subject in [Subject::User(*id), Subject::Address(email)] {
+        remove_tokens(context, subject, |context, token| {
+            Ok(token.used.is_none() && token.grant.is_live(context)?)
+        })?;
+    }
+    Ok(())
+}
+
+/// Removes the text messages to a user that were not sent yet. Mails are listed under their address.
+pub(crate) fn withdraw_text_messages(
+    context: &mut ApplyContext<'_, '_>,
+    user: UserId,
+) -> Result<(), ApplyError> {
+    remove(context, Subject::User(user), |_, (kind, _)| Ok(kind == Message::KIND))
+}
+
+/// Removes the tokens of a subject that `selects` accepts.
+pub(crate) fn remove_tokens(
+    context: &mut ApplyContext<'_, '_>,
+    subject: Subject<'_>,
+    selects: impl Fn(&ApplyContext<'_, '_>, &OneTimeToken) -> Result<bool, StorageError>,
+) -> Result<(), ApplyError> {
+    remove(context, subject, |context, (kind, value)| {
+        Ok(kind == OneTimeToken::KIND && selects(context, &record::decode(value)?)?)
+    })
+}
+
+/// Removes the records of a subject that `selects` accepts by their kind and value.
+fn remove(
+    context: &mut ApplyContext<'_, '_>,
+    subject: Subject<'_>,
+    selects: impl Fn(&ApplyContext<'_, '_>, (u8, &[u8])) -> Result<bool, StorageError>,
+) -> Result<(), ApplyError> {
+    let subject = subject.to_bytes();
+    let prefix = record::range::<SubjectEntry>(context.tenant, subject);
+    let mut targets = Vec::new();
+    context.records().scan(&prefix, None, &mut |entry, _| {
+        targets.push(entry[prefix.len()..].to_vec());
+        ControlFlow::Continue(())
+    })?;
+    let mut later = BTreeSet::new();
+    for target in targets {
+        let key = [record::all_of(context.tenant).as_slice(), &target].concat();
+        let kind = target.first().copied().unwrap_or_default();
+        match context.records().get(&key)? {
+            Some(value) if !selects(context, (kind, &value))? => {}
+            _ if context.has_room() => remove_target(context, subject, &target)?,
+            Some(_) => drop(later.insert(target)),
+            // The entry expires by itself.
+            None => {}
+        }
+    }
+    if later.is_empty() {
+        return Ok(());
+    }
+    let earlier = context.get::<PendingRemoval>(subject)?;
+    later.extend(earlier.into_iter().flat_map(|earlier| earlier.targets));
+    let pending = PendingRemoval { subject, targets: later, since: context.now };
+    Ok(context.put::<PendingRemoval>(subject, &pending)?)
+}
+
+/// Removes a record and its entry.
+fn remove_target(
+    context: &mut ApplyContext<'_, '_>,
+    subject: [u8; 17],
+    target: &[u8],
+) -> Result<(), ApplyError> {
+    let key = [record::all_of(context.tenant).as_slice(), target].concat();
+    if let (Some(kind), Some(value)) = (target.first(), context.records().get(&key)?) {
+        capability::registry().record(*kind)?.remove(context, &key, &value)?;
+    }
+    context.delete::<SubjectEntry>((subject, target));
+    Ok(())
+}

@@ -1,0 +1,98 @@
+//! Read access to the records of one tenant. Capabilities add their own queries.
+
+use std::ops::ControlFlow;
+
+use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
+use janua_base::key_part::KeyPart;
+use janua_base::records::Records;
+
+use crate::frame::record;
+use crate::frame::record::Record;
+
+/// The records of one tenant.
+#[derive(Clone, Copy)]
+pub struct View<'a> {
+    pub(crate) records: &'a dyn Records,
+    pub(crate) tenant: TenantNumber,
+}
+
+impl<'a> View<'a> {
+    /// Restricts the records of a shard to those of `tenant`.
+    pub fn new(records: &'a dyn Records, tenant: TenantNumber) -> Self {
+        Self { records, tenant }
+    }
+
+    /// Reads a record.
+    pub fn get<R: Record>(&self, key: R::Key<'_>) -> Result<Option<R>, StorageError> {
+        let value = self.records.get(&record::key::<R>(self.tenant, key))?;
+        value.map(|value| record::decode(&value)).transpose()
+    }
+
+    /// True if there is a record with this key.
+    pub fn contains<R: Record>(&self, key: R::Key<'_>) -> Result<bool, StorageError> {
+        Ok(self.records.get(&record::key::<R>(self.tenant, key))?.is_some())
+    }
+
+    /// Reads all records whose keys begin with these parts, in the order of their keys.
+    pub fn list<R: Record>(&self, parts: impl KeyPart) -> Result<Vec<R>, StorageError> {
+        let mut found = Vec::new();
+        self.scan(parts, None, |record| {
+            found.push(record);
+            ControlFlow::Continue(())
+        })?;
+        Ok(found)
+    }
+
+    /// Reads the first records whose keys begin with these parts, with their complete keys.
+    pub fn first<R: Record>(
+        &self,
+        parts: impl KeyPart,
+        max: usize,
+    ) -> Result<Vec<(Vec<u8>, R)>, StorageError> {
+        self.next(parts, None, max)
+    }
+
+    /// Does the same as `first`, behind the complete key `after`.
+    pub fn next<R: Record>(
+        &self,
+        parts: impl KeyPart,
+        after: Option<&[u8]>,
+        max: usize,
+    ) -> Result<Vec<(Vec<u8>, R)>, StorageError> {
+        let range = record::range::<R>(self.tenant, parts);
+        let mut found = Vec::new();
+        if max > 0 {
+            self.records.scan(&range, after, &mut |key, value| {
+                found.push((key.to_vec(), value.to_vec()));
+                if found.len() < max { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+            })?;
+        }
+        found.into_iter().map(|(key, value)| Ok((key, record::decode(&value)?))).collect()
+    }
+
+    /// Visits the records whose keys begin with these parts, in the order of their keys. Starts
+    /// after the key `after`, if there is one.
+    pub fn scan<R: Record>(
+        &self,
+        parts: impl KeyPart,
+        after: Option<R::Key<'_>>,
+        mut visit: impl FnMut(R) -> ControlFlow<()>,
+    ) -> Result<(), StorageError> {
+        let after = after.map(|after| record::key::<R>(self.tenant, after));
+        let range = record::range::<R>(self.tenant, parts);
+        let mut failure = None;
+        self.records.scan(
+            &range,
+            after.as_deref(),
+            &mut |_, value| match record::decode(value) {
+                Ok(record) => visit(record),
+                Err(error) => {
+                    failure = Some(error);
+                    ControlFlow::Break(())
+                }
+            },
+        )?;
+        failure.map_or(Ok(()), Err)
+    }
+}

@@ -1,0 +1,399 @@
+//! API keys: publishable keys identify a tenant to its applications, secret keys authorize servers.
+
+use std::ops::ControlFlow;
+
+use janua_base::error::StorageError;
+use janua_base::ids::{ApiKeyId, UserId};
+use janua_base::rate::Rate;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::features::administrators::Ending;
+use crate::frame::authorization::Principal;
+use crate::frame::capability::{Capability, CommandType, RecordType};
+use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::{EventType, PendingEvent};
+use crate::frame::event_type::{DetailType, Resource};
+use crate::frame::pagination::{Page, PageRequest};
+use crate::frame::permission::Permissions;
+use crate::frame::priority::Priority;
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+use crate::identity::tenants::Tenant;
+
+/// Registration of the capability.
+pub const CAPABILITY: Capability = Capability {
+    commands: &[
+        CommandType::of::<Create>(),
+        CommandType::of::<Update>(),
+        CommandType::of::<Rotate>(),
+        CommandType::of::<Revoke>(),
+        CommandType::of::<RecordUse>(),
+    ],
+    records: &[
+        RecordType::of::<ApiKey>(),
+        RecordType::of::<CurrentSecret>(),
+        RecordType::of::<Usage>(),
+    ],
+    events: &[CREATED, UPDATED, REVOKED],
+    ..Capability::EMPTY
+};
+
+/// Maximum number of API keys of a tenant.
+pub(crate) const MAX_KEYS: usize = 10_000;
+
+const API_KEY_ID: DetailType =
+    DetailType::text("apiKeyId", "Id of the API key", "key_01jhmvcca0000000000000000k");
+
+/// An API key was created.
+pub const CREATED: EventType = EventType::new("api_key.created", "API key created")
+    .about("apiKeyId")
+    .with(&[API_KEY_ID])
+    .showing(Resource::ApiKey);
+/// An API key was changed or rotated.
+pub const UPDATED: EventType = EventType::new("api_key.updated", "API key changed or rotated")
+    .about("apiKeyId")
+    .with(&[API_KEY_ID])
+    .showing(Resource::ApiKey);
+/// An API key was revoked.
+pub const REVOKED: EventType =
+    EventType::new("api_key.revoked", "API key revoked").about("apiKeyId").with(&[API_KEY_ID]);
+
+/// The kind of an API key. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ApiKeyKind {
+    /// Identifies the tenant; safe in a browser.
+    Publishable,
+    /// Authorizes a server.
+    Secret,
+}
+
+/// An API key with one of its secrets.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ApiKey {
+    pub id: ApiKeyId,
+    pub kind: ApiKeyKind,
+    pub name: String,
+    /// Permissions of a secret key.
+    pub scopes: Permissions,
+    pub hash: SecretHash,
+    pub created: Timestamp,
+    /// Expiry of the secret.
+    pub expires: Option<Timestamp>,
+    /// Own rate limit of the key.
+    pub rate_limit: Option<Rate>,
+}
+
+impl Record for ApiKey {
+    const KIND: u8 = 18;
+    const BOUND: Bound = Bound::Servers;
+    type Key<'a> = SecretHash;
+}
+
+/// Hash of the current secret of a key, by the id of the key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CurrentSecret(pub SecretHash);
+
+impl Record for CurrentSecret {
+    const KIND: u8 = 19;
+    const BOUND: Bound = Bound::Per("ApiKey");
+    type Key<'a> = ApiKeyId;
+}
+
+/// Prefix and last use of a key.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Usage {
+    /// The first characters of the current secret, by which people recognize the key.
+    pub prefix: String,
+    /// Time of its last use, accurate to some minutes.
+    pub last_used: Option<Timestamp>,
+}
+
+impl Record for Usage {
+    const KIND: u8 = 24;
+    const BOUND: Bound = Bound::Per("ApiKey");
+    type Key<'a> = ApiKeyId;
+}
+
+impl Reply for ApiKey {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+/// Creates a key.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Create {
+    pub key: ApiKey,
+    /// The first characters of its secret.
+    pub prefix: String,
+}
+
+/// Changes a key. `None` leaves a value unchanged.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Update {
+    pub id: ApiKeyId,
+    pub name: Option<String>,
+    /// Permissions of a secret key.
+    pub scopes: Option<Permissions>,
+    /// Expiry of the key; `Some(None)` for never.
+    pub expires: Option<Option<Timestamp>>,
+    /// Own rate limit of the key; `Some(None)` for that of all keys.
+    pub rate_limit: Option<Option<Rate>>,
+}
+
+/// Replaces the secret of a key. The old one remains valid for a while.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rotate {
+    pub id: ApiKeyId,
+    /// Hash of the new secret.
+    pub hash: SecretHash,
+    /// The first characters of the new secret.
+    pub prefix: String,
+    /// Time for which the old secret remains valid, in milliseconds.
+    pub grace_ms: u64,
+}
+
+/// Revokes a key with all its secrets.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Revoke {
+    pub id: ApiKeyId,
+}
+
+/// Records the last use of some keys.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordUse {
+    /// The keys, with the time of their last use.
+    pub keys: Vec<(ApiKeyId, Timestamp)>,
+}
+
+impl ApiKey {
+    /// The permissions of the key. A publishable key has none.
+    pub fn permissions(&self) -> Permissions {
+        match self.kind {
+            ApiKeyKind::Publishable => Permissions::default(),
+            ApiKeyKind::Secret => self.scopes.clone(),
+        }
+    }
+
+    fn is_live(&self, now: Timestamp) -> bool {
+        self.expires.is_none_or(|expires| expires > now)
+    }
+
+    /// Rejects a secret that is revoked or has expired.
+    pub(crate) fn require_live(
+        context: &ApplyContext<'_, '_>,
+        id: ApiKeyId,
+        secret: &SecretHash,
+    ) -> Result<(), ApplyError> {
+        let key = context.get::<Self>(*secret)?;
+        let is_live = key.is_some_and(|key| key.id == id && key.is_live(context.now));
+        if is_live { Ok(()) } else { Err(Rejection::InvalidToken.into()) }
+    }
+
+    /// Finds a key that the principal may change, with its current secret.
+    fn managed(context: &ApplyContext<'_, '_>, id: ApiKeyId) -> Result<Self, ApplyError> {
+        let current = context.get::<CurrentSecret>(id)?;
+        let key = current.map(|CurrentSecret(hash)| context.get::<Self>(hash)).transpose()?;
+        let key = key.flatten().ok_or(Rejection::NotFound)?;
+        key.require_permissions(context)?;
+        Ok(key)
+    }
+
+    /// Rejects a principal that lacks a permission of the key.
+    ///
+    /// Invariant: no principal gains a permission through a key, neither by its scopes nor by its
+    /// secret.
+    fn require_permissions(&self, context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        acting_key(context)?;
+        let holds_all = context.principal.permissions(context)?.cover_all(&self.scopes);
+        if holds_all { Ok(()) } else { Err(Rejection::InsufficientPermissions.into()) }
+    }
+
+    /// Rejects a key that has more than the key that creates, changes or rotates it.
+    ///
+    /// Invariant: no key gives another key, or itself, a later expiry or a higher rate limit than its own.
+    fn require_limits(&self, context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let Some(acting) = acting_key(context)? else { return Ok(()) };
+        let has_later_expiry =
+            acting.expires.is_some_and(|end| self.expires.is_none_or(|expires| expires > end));
+        let has_higher_rate = acting
+            .rate_limit
+            .is_some_and(|max| self.rate_limit.is_none_or(|rate| rate.allows_more_than(max)));
+        let exceeds = has_later_expiry || has_higher_rate;
+        if exceeds { Err(Rejection::ExceedsOwnKey.into()) } else { Ok(()) }
+    }
+
+    /// Writes a new key.
+    pub(super) fn create(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        self.save(context)?;
+        record(context, CREATED, self.id);
+        context.record_author::<Self>(self.hash, Ending::listed("api_key", self.id))
+    }
+
+    fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        context.put::<Self>(self.hash, self)?;
+        context.put::<CurrentSecret>(self.id, &CurrentSecret(self.hash))
+    }
+
+    /// The other secret of the key, which a rotation has replaced.
+    fn replaced(&self, context: &ApplyContext<'_, '_>) -> Result<Option<Self>, StorageError> {
+        let all = context.list::<Self>(())?;
+        Ok(all.into_iter().find(|other| other.id == self.id && other.hash != self.hash))
+    }
+}
+
+/// Returns the API key that makes the request, if there is one.
+///
+/// Invariant: the replaced secret of a key cannot manage keys. Its holder therefore never receives
+/// a new secret.
+fn acting_key(context: &ApplyContext<'_, '_>) -> Result<Option<ApiKey>, ApplyError> {
+    let Principal::ApiKey { key, secret } = context.principal else { return Ok(None) };
+    if context.get::<CurrentSecret>(key)? != Some(CurrentSecret(secret)) {
+        return Err(Rejection::SecretReplaced.into());
+    }
+    Ok(context.get::<ApiKey>(secret)?)
+}
+
+/// Rejects an API key that expires or was replaced, for a credential that would outlive it.
+pub(crate) fn require_permanent_key(context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+    match acting_key(context)? {
+        Some(ApiKey { expires: Some(_), .. }) => Err(Rejection::ExceedsOwnKey.into()),
+        _ => Ok(()),
+    }
+}
+
+impl Command for Create {
+    const NAME: &'static str = "api_keys.create";
+    type Reply = ApiKey;
+
+    /// A missing expiry or rate limit is that of the key that acts.
+    fn apply(mut self, context: &mut ApplyContext<'_, '_>) -> Result<ApiKey, ApplyError> {
+        if !context.contains::<Tenant>(())? {
+            return Err(Rejection::NotFound.into());
+        }
+        if let Some(acting) = acting_key(context)? {
+            self.key.expires = self.key.expires.or(acting.expires);
+            self.key.rate_limit = self.key.rate_limit.or(acting.rate_limit);
+        }
+        self.key.require_permissions(context)?;
+        self.key.require_limits(context)?;
+        if context.list::<CurrentSecret>(())?.len() >= MAX_KEYS {
+            return Err(Rejection::TooMany.into());
+        }
+        self.key.create(context)?;
+        let usage = Usage { prefix: self.prefix, last_used: None };
+        context.put::<Usage>(self.key.id, &usage)?;
+        Ok(self.key)
+    }
+}
+
+impl Command for Update {
+    const NAME: &'static str = "api_keys.update";
+    type Reply = ApiKey;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ApiKey, ApplyError> {
+        let mut key = ApiKey::managed(context, self.id)?;
+        key.name = self.name.unwrap_or(key.name);
+        key.scopes = self.scopes.unwrap_or(key.scopes);
+        key.expires = self.expires.unwrap_or(key.expires);
+        key.rate_limit = self.rate_limit.unwrap_or(key.rate_limit);
+        key.require_permissions(context)?;
+        key.require_limits(context)?;
+        // A replaced secret may not do more than its key.
+        if let Some(replaced) = key.replaced(context)? {
+            let (hash, end) = (replaced.hash, replaced.expires);
+            let replaced = ApiKey { hash, expires: key.expires.min(end).or(end), ..key.clone() };
+            context.put::<ApiKey>(hash, &replaced)?;
+        }
+        key.save(context)?;
+        record(context, UPDATED, key.id);
+        context.tenant_changed();
+        Ok(key)
+    }
+}
+
+impl Command for Rotate {
+    const NAME: &'static str = "api_keys.rotate";
+    type Reply = ApiKey;
+
+    /// Only one replaced secret remains valid.
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ApiKey, ApplyError> {
+        context.charge = Charge::Separate;
+        let mut key = ApiKey::managed(context, self.id)?;
+        key.require_limits(context)?;
+        if let Some(replaced) = key.replaced(context)? {
+            context.delete::<ApiKey>(replaced.hash);
+        }
+        let end = Timestamp(context.now.0.saturating_add(self.grace_ms));
+        let end = key.expires.map_or(end, |expires| expires.min(end));
+        context.put::<ApiKey>(key.hash, &ApiKey { expires: Some(end), ..key.clone() })?;
+        key.hash = self.hash;
+        context.record_author::<ApiKey>(key.hash, Ending::listed("api_key", key.id))?;
+        key.save(context)?;
+        let usage = context.get::<Usage>(self.id)?.unwrap_or_default();
+        context.put::<Usage>(self.id, &Usage { prefix: self.prefix, ..usage })?;
+        record(context, UPDATED, key.id);
+        context.tenant_changed();
+        Ok(key)
+    }
+}
+
+impl Command for Revoke {
+    const NAME: &'static str = "api_keys.revoke";
+    const PRIORITY: Option<Priority> = Some(Priority::Revocation);
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let key = ApiKey::managed(context, self.id)?;
+        if let Some(replaced) = key.replaced(context)? {
+            context.delete::<ApiKey>(replaced.hash);
+        }
+        context.delete::<ApiKey>(key.hash);
+        context.delete::<CurrentSecret>(self.id);
+        context.delete::<Usage>(self.id);
+        record(context, REVOKED, self.id);
+        context.tenant_changed();
+        Ok(())
+    }
+}
+
+impl Command for RecordUse {
+    const NAME: &'static str = "api_keys.record_use";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        for (id, at) in self.keys {
+            let mut usage = context.get::<Usage>(id)?.unwrap_or_default();
+            let exists = context.contains::<CurrentSecret>(id)?;
+            if exists && usage.last_used.is_none_or(|last| last < at) {
+                usage.last_used = Some(at);
+                context.put::<Usage>(id, &usage)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+fn record(context: &mut ApplyContext<'_, '_>, event_type: EventType, id: ApiKeyId) {
+    let event = PendingEvent::new(event_type, None);
+    context.record(event.with("apiKeyId", id.to_string().as_str()));
+}
+
+impl View<'_> {
+    /// The API key with this id and its current secret.
+    pub fn api_key_by_id(&self, id: ApiKeyId) -> Result<Option<ApiKey>, StorageError> {
+        match self.get::<CurrentSecret>(id)? {
+            Some(CurrentSecret(hash)) => self.get(hash),
+            None => Ok(None),
+        }
+    }
+
+    /// One page of the API keys, oldest first.
+    pub fn api_keys(&self, request: &PageRequest) -> Result<Page<ApiKey>, StorageError> {
+        let current = self.page((), request, |_: &CurrentSecret| ControlFlow::Continue(true))?;
+        current.try_filter_map(|CurrentSecret(hash)| self.get(hash))
+    }
+}

@@ -1,0 +1,263 @@
+//! The fields of each resource in the snapshot of an event.
+//!
+//! Invariant: they equal those of the resource's `GET`. `tests/api/event_objects.rs` compares them.
+
+use std::collections::BTreeMap;
+use std::str::FromStr;
+
+use janua_base::error::StorageError;
+use janua_base::timestamp::Timestamp;
+
+use super::Snapshot;
+use crate::frame::event::PendingEvent;
+use crate::frame::event_type::Resource;
+use crate::frame::permission::{Permission, Permissions};
+use crate::frame::view::View;
+use crate::identity::api_keys::{ApiKeyKind, Usage};
+use crate::identity::organizations::{Invitation, Member, Organization};
+use crate::identity::roles::{PermissionDefinition, RoleId};
+use crate::identity::scim::ScimGroup;
+use crate::identity::single_sign_on::{Connection, Domain};
+use crate::identity::tenants::Tenant;
+use crate::identity::users::{ManagedUser, Status, User};
+
+/// The result of a read: `None` if the command has also deleted the resource.
+type Found = Result<Option<Snapshot>, StorageError>;
+
+/// Reads the resource that the type of an event declares.
+pub(super) fn read(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
+    let Some(resource) = event.event_type.resource else { return Ok(event.snapshot.clone()) };
+    match resource {
+        Resource::User => user(view, event, now),
+        Resource::Member => member(view, event),
+        Resource::Organization => organization(view, event),
+        Resource::Role => role(view, event),
+        Resource::Permission => permission(view, event),
+        Resource::Invitation => invitation(view, event),
+        Resource::Group => group(view, event),
+        Resource::Domain => domain(view, event),
+        Resource::Connection => connection(view, event),
+        Resource::ApiKey => api_key(view, event),
+        Resource::Tenant => Ok(view
+            .get::<Tenant>(())?
+            // The log of the console has events about other tenants.
+            .filter(|tenant| event.text("tenantId") == Some(tenant.id.as_str()))
+            .map(|tenant| Snapshot::default().with("name", tenant.name).with("slug", tenant.slug))),
+    }
+}
+
+/// The id in the detail that identifies the object of an event.
+fn object_id<I: FromStr>(event: &PendingEvent) -> Option<I> {
+    event.text(event.event_type.object)?.parse().ok()
+}
+
+fn names(permissions: &Permissions) -> Vec<&str> {
+    permissions.iter().map(Permission::as_str).collect()
+}
+
+fn status(is_suspended: bool) -> &'static str {
+    if is_suspended { "suspended" } else { "active" }
+}
+
+fn user(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
+    let Some(id) = event.user else { return Ok(None) };
+    let Some(user) = view.get::<User>(id)? else { return Ok(None) };
+    let snapshot = Snapshot::default().with_external_id(&user, |_| true);
+    let user = ManagedUser::new(view, user, now)?;
+    let profile = user.profile;
+    let snapshot = snapshot
+        .with("email", profile.email)
+        .with("firstName", profile.first_name)
+        .with("lastName", profile.last_name)
+        .with("emailVerified", profile.email_verified)
+        .with("phoneNumber", profile.phone_number)
+        .with("phoneVerified", profile.phone_verified)
+        .with("avatar", profile.avatar)
+        .with("hasPassword", user.has_password)
+        .with("mfaEnabled", profile.mfa_enabled)
+        .with("createdAt", profile.created.to_string())
+        .with("lastActiveAt", profile.last_active.to_string())
+        .with_json("metadata", profile.metadata)
+        .with_json("appMetadata", user.app_metadata)
+        .with("status", status(user.status == Status::Suspended))
+        .with("lockedUntil", user.locked_until.map(|until| until.to_string()))
+        .with("sessionCount", user.sessions)
+        .with("deviceCount", user.devices)
+        .with("identityCount", user.providers.len())
+        .with("providers", &user.providers)
+        .with("passkeyCount", user.passkeys);
+    Ok(Some(match profile.pending_email {
+        Some(pending) => snapshot.with("pendingEmail", pending.address),
+        None => snapshot,
+    }))
+}
+
+/// `roles` and `directPermissions` are additional. A copy computes `permissions` from them after a role has changed.
+fn member(view: &View<'_>, event: &PendingEvent) -> Found {
+    let Some(key) = event.organization.zip(event.user) else { return Ok(None) };
+    let Some(member) = view.get::<Member>(key)? else { return Ok(None) };
+    let Some(account) = view.account_of(&member)? else { return Ok(None) };
+    let snapshot = Snapshot::default()
+        .with("email", account.profile.email)
+        .with("firstName", account.profile.first_name)
+        .with("lastName", account.profile.last_name)
+        .with("avatar", account.profile.avatar)
+        .with("role", member.role.name())
+        .with("permissions", view.grants(&member)?.expand(&view.known_permissions()?))
+        .with("status", status(member.is_suspended || account.status == Status::Suspended))
+        .with("joinedAt", member.joined.to_string())
+        .with("lastActiveAt", account.profile.last_active.to_string())
+        .with("roles", member.roles().map(RoleId::name).collect::<Vec<_>>())
+        .with("directPermissions", names(&view.definitions()?.effective(member.permissions)));
+    Ok(Some(snapshot))
+}
+
+fn organization(view: &View<'_>, event: &PendingEvent) -> Found {
+    let Some(id) = event.organization else { return Ok(None) };
+    let Some(organization) = view.get::<Organization>(id)? else { return Ok(None) };
+    let storage = view.storage_of(id)?.unwrap_or_default();
+    let settings = serde_json::json!({
+        "allowedDomains": organization.settings.allowed_domains,
+        "ssoRequired": organization.settings.sso_required,
+        "mfaRequired": organization.settings.mfa_required,
+        "sessionTimeout": organization.settings.session_timeout,
+        "allowedIpRanges": organization.settings.allowed_ip_ranges,
+    });
+    let snapshot = Snapshot::default()
+        .with("name", organization.name)
+        .with("slug", organization.slug)
+        .with("domain", organization.domain)
+        .with("logo", organization.logo)
+        .with("plan", organization.plan)
+        .with("settings", settings)
+        .with("createdAt", organization.created.to_string())
+        .with("memberCount", view.member_counts(id)?.total)
+        .with("storageQuota", storage.quota)
+        .with("storageUsed", storage.used)
+        .with("subscriptionStatus", organization.subscription_status)
+        .with("externalId", organization.external_id)
+        .with("features", organization.features.iter().collect::<Vec<_>>())
+        .with_json("metadata", organization.metadata)
+        .with("maxMembers", organization.max_members);
+    Ok(Some(snapshot))
+}
+
+fn role(view: &View<'_>, event: &PendingEvent) -> Found {
+    let Some((organization, id)) = event.organization.zip(object_id(event)) else {
+        return Ok(None);
+    };
+    let counts = view.member_counts(organization)?;
+    Ok(view.role(organization, RoleId::Custom(id))?.map(|role| {
+        Snapshot::default()
+            .with("name", role.name)
+            .with("description", role.description)
+            .with("permissions", names(&role.permissions))
+            .with("isSystem", false)
+            .with("memberCount", counts.with_role(RoleId::Custom(role.id)))
+    }))
+}
+
+fn permission(view: &View<'_>, event: &PendingEvent) -> Found {
+    let Some(id) = object_id::<String>(event) else { return Ok(None) };
+    Ok(view.get::<PermissionDefinition>(&id)?.map(|definition| {
+        Snapshot::default()
+            .with("name", definition.name)
+            .with("description", definition.description)
+            .with("category", definition.category)
+            .with("roles", definition.roles.iter().map(|role| role.name()).collect::<Vec<_>>())
+    }))
+}
+
+/// The address is a detail of the event.
+fn invitation(view: &View<'_>, event: &PendingEvent) -> Found {
+    let Some(key) = event.organization.zip(object_id(event)) else { return Ok(None) };
+    Ok(view.get::<Invitation>(key)?.map(|invitation| {
+        Snapshot::default()
+            .with("inviteId", invitation.id.to_string())
+            .with("role", invitation.role.name())
+            .with("permissions", names(&invitation.permissions))
+            .with("message", invitation.message)
+            .with("invitedBy", invitation.invited_by.map(|user| user.to_string()))
+            .with("createdAt", invitation.created.to_string())
+            .with("expiresAt", invitation.expires.to_string())
+    }))
+}
+
+/// A group can have any number of members. The details of the event list their changes.
+fn group(view: &View<'_>, event: &PendingEvent) -> Found {
+    let Some(id) = object_id(event) else { return Ok(None) };
+    Ok(view.get::<ScimGroup>((event.organization.into(), id))?.map(|group| {
+        Snapshot::default()
+            .with("displayName", group.name)
+            .with("externalId", group.indexed.group_external_id())
+    }))
+}
+
+fn domain(view: &View<'_>, event: &PendingEvent) -> Found {
+    let Some(key) = event.organization.zip(event.text("domain")) else { return Ok(None) };
+    Ok(view.get::<Domain>(key)?.map(|domain| {
+        Snapshot::default()
+            .with("domain", domain.domain)
+            .with("txtValue", domain.txt_value)
+            .with("verified", domain.verified.is_some())
+    }))
+}
+
+fn connection(view: &View<'_>, event: &PendingEvent) -> Found {
+    let Some(key) = event.organization.zip(object_id(event)) else { return Ok(None) };
+    Ok(view.get::<Connection>(key)?.map(|connection| {
+        let mapping = connection.role_mapping.iter().map(|(group, role)| (group, role.name()));
+        protocol(&connection)
+            .with("defaultRole", connection.default_role.name())
+            .with("roleMapping", mapping.collect::<BTreeMap<_, _>>())
+            .with("jitProvisioning", connection.allows_jit_provisioning)
+            .with("enabled", connection.is_enabled)
+            .with("createdAt", connection.created.to_string())
+    }))
+}
+
+/// The fields of both protocols. Those of the other one are null or empty.
+fn protocol(connection: &Connection) -> Snapshot {
+    let (oidc, saml, idp) = (connection.oidc(), connection.saml(), connection.metadata());
+    let certificates = idp.iter().flat_map(|idp| &idp.certificates).map(|one| {
+        BTreeMap::from([("fingerprint", one.fingerprint()), ("expiresAt", one.expires.to_string())])
+    });
+    let mapping = saml.map(|saml| &saml.attribute_mapping).map(|names| {
+        let mut mapping = BTreeMap::from([
+            ("email", &names.email),
+            ("firstName", &names.first_name),
+            ("lastName", &names.last_name),
+            ("groups", &names.groups),
+        ]);
+        mapping.retain(|_, name| name.is_some());
+        mapping
+    });
+    Snapshot::default()
+        .with("type", if saml.is_some() { "saml" } else { "oidc" })
+        .with("issuer", oidc.map(|oidc| &oidc.issuer).filter(|issuer| !issuer.is_empty()))
+        .with("clientId", oidc.map(|oidc| &oidc.client_id).filter(|id| !id.is_empty()))
+        .with("trustedAudiences", oidc.map(|oidc| &oidc.trusted_audiences[..]).unwrap_or_default())
+        .with("groupsClaim", oidc.and_then(|oidc| oidc.groups_claim.as_ref()))
+        .with("metadataUrl", idp.and_then(|idp| idp.url.as_ref()))
+        .with("idpEntityId", idp.map(|idp| &idp.entity_id))
+        .with("ssoUrl", idp.map(|idp| &idp.sso_url))
+        .with("certificates", certificates.collect::<Vec<_>>())
+        .with("attributeMapping", mapping)
+        .with("idpInitiatedRedirectUri", saml.and_then(|saml| saml.idp_initiated_page.as_ref()))
+}
+
+fn api_key(view: &View<'_>, event: &PendingEvent) -> Found {
+    let Some(id) = object_id(event) else { return Ok(None) };
+    let usage = view.get::<Usage>(id)?.unwrap_or_default();
+    Ok(view.api_key_by_id(id)?.map(|key| {
+        Snapshot::default()
+            .with("name", key.name)
+            .with("type", if key.kind == ApiKeyKind::Secret { "secret" } else { "publishable" })
+            .with("scopes", names(&key.scopes))
+            .with("prefix", usage.prefix)
+            .with("rateLimit", key.rate_limit)
+            .with("createdAt", key.created.to_string())
+            .with("lastUsedAt", usage.last_used.map(|at| at.to_string()))
+            .with("expiresAt", key.expires.map(|at| at.to_string()))
+    }))
+}

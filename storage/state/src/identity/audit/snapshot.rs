@@ -1,0 +1,99 @@
+//! Snapshots: the resource of an event, as its `GET` returns it at the end of the command.
+//!
+//! Decision: the chain does not cover snapshots, and the audit log does not show them. Their erasure therefore needs no
+//! digests, and exports contain no profiles.
+
+use janua_base::ids::OrganizationId;
+use serde::{Deserialize, Serialize};
+
+use crate::identity::users::User;
+
+/// The fields of an account that the list of members has.
+pub(super) const LISTED_FIELDS: [&str; 6] =
+    ["email", "firstName", "lastName", "avatar", "status", "lastActiveAt"];
+
+/// Maximum size of a value as JSON, unless a server has chosen it. The longest URL fits, with its quotes.
+const MAX_VALUE_BYTES: usize = 2050;
+
+/// The fields of a resource at the time of an event.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Snapshot {
+    /// Each name with its value as JSON text. `apply` thus never parses a value.
+    pub(super) fields: Vec<(String, String)>,
+    /// The organizations that may not read the whole account.
+    pub(super) restrictions: Vec<(OrganizationId, Restriction)>,
+    /// The id that the directory of an organization has chosen. Only that organization reads it, as `externalId`.
+    directory_id: Option<(OrganizationId, String)>,
+}
+
+/// The part of an account that an organization reads if it does not manage the user. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum Restriction {
+    /// The fields that the list of members has.
+    Guest,
+    /// The same fields, with the status of the suspended membership.
+    SuspendedGuest,
+    /// Nothing.
+    Hidden,
+}
+
+impl Snapshot {
+    /// Adds a field.
+    pub fn with(self, name: &str, value: impl Serialize) -> Self {
+        // Texts, numbers and their lists always have a JSON form.
+        self.with_json(name, serde_json::to_string(&value).unwrap_or_default())
+    }
+
+    /// Adds a field that is stored as JSON text.
+    pub(super) fn with_json(mut self, name: &str, json: String) -> Self {
+        self.fields.push((name.into(), json));
+        self
+    }
+
+    /// Adds the `externalId` of an account, if it meets a condition.
+    pub(crate) fn with_external_id(self, user: &User, is_kept: fn(&str) -> bool) -> Self {
+        let kept = user.id_in_organization().filter(|(_, id)| is_kept(id));
+        let directory_id = kept.map(|(organization, id)| (organization, id.to_owned()));
+        Self { directory_id, ..self }
+            .with("externalId", user.shown_external_id().filter(|id| is_kept(id)))
+    }
+
+    /// Removes the large values that are not trusted, and lists their names in `omittedFields`.
+    pub(super) fn without_large_values(mut self, is_trusted: impl Fn(&str) -> bool) -> Self {
+        let large = self
+            .fields
+            .extract_if(.., |(name, json)| json.len() > MAX_VALUE_BYTES && !is_trusted(name));
+        let omitted: Vec<_> = large.map(|(name, _)| name).collect();
+        if omitted.is_empty() { self } else { self.with("omittedFields", omitted) }
+    }
+
+    /// Replaces every value by null.
+    pub(super) fn erase(&mut self) {
+        self.directory_id = None;
+        self.fields.iter_mut().for_each(|(_, value)| *value = "null".into());
+    }
+
+    pub(super) fn is_erased(&self) -> bool {
+        self.directory_id.is_none() && self.fields.iter().all(|(_, value)| value == "null")
+    }
+
+    /// Removes the fields that an organization may not read.
+    pub(super) fn restrict_to(&mut self, reader: OrganizationId, is_guest: bool) {
+        self.fields.retain(|(name, _)| name != "appMetadata");
+        self.directory_id.take_if(|(owner, _)| *owner != reader);
+        if let Some((_, id)) = &self.directory_id {
+            let ids = self.fields.iter_mut().filter(|(name, _)| name == "externalId");
+            ids.for_each(|(_, value)| *value = serde_json::json!(id).to_string());
+        }
+        // Only a deletion has no stored restriction for a guest, and it has no other field.
+        let is_guest = is_guest && self.directory_id.is_none();
+        let stored = self.restrictions.iter().find(|(id, _)| *id == reader).map(|(_, one)| *one);
+        let Some(restriction) = stored.or(is_guest.then_some(Restriction::Guest)) else { return };
+        self.fields.retain_mut(|(name, value)| {
+            if restriction == Restriction::SuspendedGuest && name == "status" {
+                *value = "\"suspended\"".into();
+            }
+            restriction != Restriction::Hidden && LISTED_FIELDS.contains(&name.as_str())
+        });
+    }
+}

@@ -1,0 +1,166 @@
+//! Device tokens. A completed login issues one. Later logins with it have their own counters of failed attempts, so a
+//! stranger who locks an account does not lock out its owner. A token grants no access.
+
+use janua_base::error::StorageError;
+use janua_base::ids::{DeviceId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::organizations::access;
+use super::passwords::Lockout;
+use super::sessions::Session;
+use crate::frame::capability::{Capability, Hooks, RecordType};
+use crate::frame::context::ApplyContext;
+use crate::frame::record;
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+
+/// Registration of the capability.
+pub const CAPABILITY: Capability = Capability {
+    records: &[RecordType::of::<DeviceTokens>()],
+    hooks: Hooks {
+        erase_user: Some(|context, user| {
+            end_all(context, user.profile.id);
+            Ok(())
+        }),
+        revoke_access: Some(|context, user| {
+            end_all(context, user.profile.id);
+            Ok(())
+        }),
+        ..Hooks::NONE
+    },
+    ..Capability::EMPTY
+};
+
+/// Maximum number of a user's devices with a token.
+const MAX_DEVICES: usize = 20;
+
+/// Maximum number of a user's devices that count wrong passwords at the same time.
+const MAX_COUNTERS: usize = 3;
+
+/// The device tokens of a user, in the order of their logins.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeviceTokens(Vec<DeviceToken>);
+
+impl Record for DeviceTokens {
+    const KIND: u8 = 73;
+    const BOUND: Bound = Bound::Per("User");
+    type Key<'a> = UserId;
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct DeviceToken {
+    /// Identifies the counters, which outlast a replacement of the token.
+    device: DeviceId,
+    hashes: DeviceTokenHashes,
+    /// Time of the login.
+    issued: Timestamp,
+}
+
+/// The device tokens of one login.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeviceTokenHashes {
+    pub new: SecretHash,
+    /// The token that the client has sent. It stays valid until a login with the new one, because a response may be lost.
+    pub presented: Option<SecretHash>,
+}
+
+impl DeviceToken {
+    fn matches(&self, hash: SecretHash) -> bool {
+        self.hashes.new == hash || self.hashes.presented == Some(hash)
+    }
+}
+
+/// Issues the token of a login. `new_device` is the id for a device without a valid token. Returns false for a
+/// restricted login, which receives none.
+///
+/// Invariant: the identity provider of an organization neither obtains nor displaces the tokens of a guest.
+pub(super) fn issue(
+    context: &mut ApplyContext<'_, '_>,
+    session: &Session,
+    new_device: DeviceId,
+    mut hashes: DeviceTokenHashes,
+) -> Result<bool, StorageError> {
+    if access::restriction(&context.view(), session.user, session.connection)?.is_some() {
+        return Ok(false);
+    }
+    let DeviceTokens(mut tokens) = context.get(session.user)?.unwrap_or_default();
+    let known = hashes.presented.and_then(|hash| tokens.iter().position(|one| one.matches(hash)));
+    let device = known.map_or(new_device, |position| tokens.remove(position).device);
+    hashes.presented = known.and(hashes.presented);
+    if tokens.len() >= MAX_DEVICES {
+        tokens.remove(0);
+    }
+    tokens.push(DeviceToken { device, hashes, issued: session.authenticated });
+    context.put(session.user, &DeviceTokens(tokens))?;
+    Ok(true)
+}
+
+/// Ends all tokens of a user. Their counters remain until they expire.
+pub(super) fn end_all(context: &mut ApplyContext<'_, '_>, user: UserId) {
+    context.delete::<DeviceTokens>(user);
+}
+
+/// Ends all tokens of a user, except that from the login of `session`.
+pub(super) fn end_others(
+    context: &mut ApplyContext<'_, '_>,
+    session: &Session,
+) -> Result<(), StorageError> {
+    let Some(DeviceTokens(mut tokens)) = context.get(session.user)? else { return Ok(()) };
+    tokens.retain(|token| token.issued == session.authenticated);
+    context.put(session.user, &DeviceTokens(tokens))
+}
+
+/// Removes the wrong passwords of a user's devices. Returns true if there were any.
+pub(super) fn unlock(
+    context: &mut ApplyContext<'_, '_>,
+    user: UserId,
+) -> Result<bool, StorageError> {
+    let range = record::range::<Lockout>(context.tenant, counter_prefix(user).as_str());
+    let keys = context.first_keys(&range, MAX_COUNTERS)?;
+    let had_any = !keys.is_empty();
+    keys.into_iter().for_each(|key| context.delete_key(key));
+    Ok(had_any)
+}
+
+/// Prefix of the counters of a user's devices. No email address has this form.
+fn counter_prefix(user: UserId) -> String {
+    format!("@{user}/")
+}
+
+impl View<'_> {
+    /// The device of a token, if the token is valid for this user.
+    pub(super) fn device_of_token(
+        &self,
+        user: UserId,
+        token: Option<SecretHash>,
+    ) -> Result<Option<DeviceId>, StorageError> {
+        let Some(hash) = token else { return Ok(None) };
+        let DeviceTokens(tokens) = self.get(user)?.unwrap_or_default();
+        Ok(tokens.iter().find(|token| token.matches(hash)).map(|token| token.device))
+    }
+
+    /// The key of the [`Lockout`] that applies to a login with a password: that of the device, else the email address.
+    ///
+    /// Invariant: more tokens bring no more guesses. Beyond `MAX_COUNTERS`, a device counts for the email address.
+    pub fn login_counter(
+        &self,
+        email: &str,
+        user: Option<UserId>,
+        token: Option<SecretHash>,
+    ) -> Result<String, StorageError> {
+        if let Some(user) = user
+            && let Some(device) = self.device_of_token(user, token)?
+        {
+            let prefix = counter_prefix(user);
+            let name = format!("{prefix}{device}");
+            if self.lockout(&name)?.is_some()
+                || self.list::<Lockout>(prefix.as_str())?.len() < MAX_COUNTERS
+            {
+                return Ok(name);
+            }
+        }
+        Ok(email.into())
+    }
+}

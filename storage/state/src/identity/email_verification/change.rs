@@ -1,0 +1,150 @@
+//! Change of a user's address. The reader of the new address confirms it in a session of the account, and
+//! the reader of the old one can undo it.
+
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{VERIFIED, Verification, ownership};
+use crate::frame::command::{ApplyError, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::PendingEvent;
+use crate::frame::limits::ActionLimit;
+use crate::frame::one_time_token::TokenPayload;
+use crate::frame::outbox::{OutgoingMessage, TokenMail, Urgency};
+use crate::frame::subject_index::Subject;
+use crate::frame::{outbox, subject_index};
+use crate::identity::organizations::search;
+use crate::identity::users::{EmailOwner, PendingEmail, Profile, User};
+use crate::identity::{organizations, users};
+
+/// Payload of the token that restores an earlier address of a user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EarlierEmail {
+    pub user: UserId,
+    /// The normalized address, to which the token was sent.
+    pub email: String,
+    /// Time of the change, if the account had a verified owner before it.
+    pub owned_until: Option<Timestamp>,
+}
+
+impl TokenPayload for EarlierEmail {
+    const NAME: &'static str = "email_verification.earlier_email";
+
+    fn subject(&self) -> Option<Subject<'_>> {
+        Some(Subject::User(self.user))
+    }
+}
+
+/// Requests another address for the current user. The reply does not depend on whether the address
+/// has an account.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RequestChange {
+    /// Normalized new address.
+    pub email: String,
+    /// Asks the reader of the new address to confirm it.
+    pub mail: TokenMail,
+    /// Notifies the owner of an existing account with this address.
+    pub notice: OutgoingMessage,
+    /// Limit of these mails for one address.
+    pub limit: ActionLimit,
+}
+
+impl Command for RequestChange {
+    const NAME: &'static str = "email_verification.request_change";
+    type Reply = Profile;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Profile, ApplyError> {
+        let mut user = context.user()?;
+        if user.profile.email == self.email {
+            return Ok(user.profile);
+        }
+        context.view().require_no_directory(&user.profile)?;
+        self.limit.take(context, &self.email)?;
+        outbox::require_space(context)?;
+        let expires = Timestamp(context.now.0.saturating_add(self.mail.mail.ttl_ms));
+        if context.contains::<EmailOwner>(&self.email)? {
+            self.notice.send(context, &self.email)?;
+        } else {
+            let payload = Verification { user: user.profile.id, email: self.email.clone() };
+            self.mail.send(context, &self.email, &payload)?;
+        }
+        user.profile.pending_email = Some(PendingEmail { address: self.email, expires });
+        let updated = PendingEvent::new(users::UPDATED, user.profile.id);
+        context.record(updated.with("fields", "pendingEmail"));
+        user.save(context)?;
+        Ok(user.profile)
+    }
+}
+
+/// Replaces the address of a user by the one that its reader has confirmed. `undo` is sent to the old
+/// address. The caller saves the user.
+pub(super) fn complete(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    email: String,
+    undo: TokenMail,
+) -> Result<(), ApplyError> {
+    let id = user.profile.id;
+    let old = user.profile.email.clone();
+    let owned_until = user.owner_verified.then_some(context.now);
+    replace(context, user, email)?;
+    let payload = EarlierEmail { user: id, email: old, owned_until };
+    // Under the old address, the mail would end with any account that registers it.
+    undo.send_to(context, Subject::UserChallenge(id), &payload, Urgency::Urgent)
+}
+
+/// Ends the links that undo changes of a user's address. A server or a directory has decided about it since.
+pub(crate) fn end_undo_links(
+    context: &mut ApplyContext<'_, '_>,
+    user: UserId,
+) -> Result<(), ApplyError> {
+    subject_index::remove_tokens(context, Subject::User(user), |_, token| {
+        Ok(token.is::<EarlierEmail>() && token.used.is_none())
+    })
+}
+
+/// Restores an earlier address, because its reader did not request the change. The caller saves the
+/// user.
+///
+/// Invariant: the party that has changed the address loses all access. So does a party that has
+/// registered the old address since, unless it reads the mail there.
+pub(super) fn undo(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    EarlierEmail { email, owned_until, .. }: EarlierEmail,
+) -> Result<(), ApplyError> {
+    if let Some(EmailOwner(other)) = context.get::<EmailOwner>(&email)?
+        && other != user.profile.id
+        && let Some(other) = context.get::<User>(other)?
+    {
+        if other.owner_verified || context.view().directory_of(&other.profile)?.is_some() {
+            return Err(Rejection::InvalidToken.into());
+        }
+        users::delete(context, other)?;
+    }
+    // First, so that the organizations of a stranger do not learn the address.
+    organizations::mark_earlier_memberships(context, user.profile.id, &email, owned_until)?;
+    if user.profile.email != email {
+        replace(context, user, email)?;
+    }
+    user.owner_verified = true;
+    ownership::end_access(context, user)
+}
+
+fn replace(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    email: String,
+) -> Result<(), ApplyError> {
+    context.view().require_no_directory(&user.profile)?;
+    organizations::demotions::retain_for_address(context, &user.profile)?;
+    let before = user.profile.clone();
+    users::change_email(context, user, email)?;
+    user.verify_email();
+    search::update(context, &before, &user.profile)?;
+    let id = user.profile.id;
+    context.record(PendingEvent::new(users::UPDATED, id).with("fields", "email"));
+    context.record(PendingEvent::new(VERIFIED, id).with_personal("email", &user.profile.email));
+    Ok(())
+}

@@ -1,0 +1,103 @@
+//! Impacts: the effects of commands that need more authority than the permission of an endpoint.
+//!
+//! Invariant: authority follows the effect, by whatever route. The code that causes an effect states it with
+//! [`ApplyContext::require`], and only this file decides what it needs. An unchanged value has no impact.
+
+use crate::frame::authorization::Principal;
+use crate::frame::command::{ApplyError, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::permission::{Permission, Permissions};
+use crate::identity::scim::ScimToken;
+use crate::identity::single_sign_on::SetupLink;
+
+/// An effect that needs a scope of a secret key, or a recent login of an administrator.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Impact {
+    /// Decides where logins, tokens or codes go, or whose claims about a user count.
+    RouteLogins,
+    /// Sets the password or the email address of an account.
+    SetCredentials,
+    /// Sends the data of users to a URL.
+    ReceiveUserData,
+    /// Ends a suspension that has another author.
+    LiftSuspension,
+    AddMembers,
+    DeleteAccount,
+    /// Changes the time for which the audit log keeps its events.
+    ChangeRetention,
+    /// Deletes any other resource.
+    Delete,
+    /// Lets a rule accept requests that it has rejected.
+    WeakenRule,
+}
+
+impl Impact {
+    /// The scopes of which a server needs one, if there are any.
+    const fn scopes(self) -> &'static [&'static str] {
+        match self {
+            Self::RouteLogins | Self::SetCredentials => &["users:write"],
+            Self::ReceiveUserData => &["users:read", "audit:read"],
+            Self::LiftSuspension => &["users:support"],
+            Self::AddMembers => &["members:write"],
+            Self::DeleteAccount => &["users:delete"],
+            Self::ChangeRetention => &["*"],
+            Self::Delete | Self::WeakenRule => &[],
+        }
+    }
+
+    const fn needs_recent_login(self) -> bool {
+        !matches!(self, Self::SetCredentials | Self::LiftSuspension | Self::AddMembers)
+    }
+}
+
+impl ApplyContext<'_, '_> {
+    /// Rejects a principal whose scopes or login do not cover an impact of the command.
+    pub fn require(&self, impact: Impact) -> Result<(), ApplyError> {
+        if let needed @ [first, ..] = impact.scopes() {
+            let held = self.scopes()?;
+            if !needed.iter().any(|scope| held.covers(&Permission::new(scope))) {
+                return Err(Rejection::MissingPermission(Permission::new(first)).into());
+            }
+        }
+        if impact.needs_recent_login() && self.has_old_login() {
+            return Err(Rejection::OldConsoleLogin.into());
+        }
+        Ok(())
+    }
+
+    /// True if the principal is a server with the authority for an impact.
+    pub(crate) fn is_server_for(&self, impact: Impact) -> Result<bool, ApplyError> {
+        match self.require(impact) {
+            Err(ApplyError::Rejected(_)) => Ok(false),
+            checked => checked.map(|()| self.principal.is_server()),
+        }
+    }
+
+    /// Treats each event of a deletion as [`Impact::Delete`], so that no command can omit it.
+    pub(crate) fn require_recorded_impacts(&mut self) -> Result<(), ApplyError> {
+        if self.has_old_login()
+            && self.last_event(|event| event.event_type.name.ends_with("deleted")).is_some()
+        {
+            self.require(Impact::Delete)?;
+        }
+        Ok(())
+    }
+
+    /// The scopes that limit the principal and everything that it issues. A setup link and a SCIM token have those of
+    /// their issuer. Users have no such limit: their roles decide.
+    pub(crate) fn scopes(&self) -> Result<Permissions, ApplyError> {
+        let scopes = match self.principal {
+            Principal::ScimClient { token } => self.get::<ScimToken>(token)?.map(|it| it.scopes),
+            Principal::SetupLink(token) => {
+                self.get::<SetupLink>((self.organization()?.id, token))?.map(|link| link.scopes)
+            }
+            Principal::User { .. } | Principal::Anonymous => Some(Permissions::all()),
+            server => Some(server.permissions(self)?),
+        };
+        Ok(scopes.ok_or(Rejection::InvalidToken)?)
+    }
+
+    fn has_old_login(&self) -> bool {
+        matches!(self.principal, Principal::Administrator { has_recent_login: false, .. })
+    }
+}

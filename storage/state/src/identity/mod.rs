@@ -1,0 +1,20 @@
+//! The second floor: users, sessions, organizations, connections, API keys, and the rules of trust between them.
+//! These modules use the frame and each other.
+
+pub mod api_keys;
+pub mod audit;
+pub mod budget;
+pub mod cluster;
+pub mod device_tokens;
+pub mod email_verification;
+pub mod growth;
+pub mod impact;
+pub mod organizations;
+pub mod passwords;
+pub mod roles;
+pub mod scim;
+pub mod sessions;
+pub mod single_sign_on;
+pub mod statistics;
+pub mod tenants;
+pub mod users;

@@ -1,0 +1,242 @@
+//! The rules of organizations for the sessions of their members.
+//!
+//! Invariant: each place where a session starts, continues or acts calls one of these functions. They read the
+//! current records, so that a changed rule applies to the next request.
+//!
+//! Invariant: only a verified domain reaches an account. The rules for a managed member apply to logins and sessions.
+//! The rules for a guest apply to requests in the organization.
+
+use std::net::IpAddr;
+
+use ipnet::IpNet;
+use janua_base::codec::SkippedText;
+use janua_base::error::StorageError;
+use janua_base::ids::{ConnectionId, OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
+
+use super::timeouts::Timeout;
+use super::{Member, Memberships, Organization};
+use crate::frame::command::{ApplyError, Rejection};
+use crate::frame::permission::Permission;
+use crate::frame::view::View;
+use crate::identity::sessions::{Method, Session};
+use crate::identity::single_sign_on::Connection;
+use crate::identity::users::User;
+
+/// The part of a login that the rules of organizations concern.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Authentication<'a> {
+    pub user: UserId,
+    pub methods: &'a [Method],
+    /// The connection of a single sign-on, with its organization.
+    pub connection: Option<(OrganizationId, ConnectionId)>,
+}
+
+impl<'a> From<&'a Session> for Authentication<'a> {
+    fn from(session: &'a Session) -> Self {
+        Self { user: session.user, methods: &session.methods, connection: session.connection }
+    }
+}
+
+/// A request of a session.
+#[derive(Debug, Clone, Copy)]
+pub struct SessionRequest<'a> {
+    pub session: &'a Session,
+    /// IP address of the client.
+    pub address: Option<IpAddr>,
+    /// Time of the request.
+    pub now: Timestamp,
+}
+
+impl View<'_> {
+    /// True if a normalized address is in a verified domain of the organization. A member with such an address is a
+    /// managed member; every other member is a guest.
+    pub fn manages(&self, organization: OrganizationId, email: &str) -> Result<bool, StorageError> {
+        Ok(self.organization_by_address(email)? == Some(organization))
+    }
+
+    /// True if the address of a user is in a verified domain of the organization.
+    pub fn manages_user(
+        &self,
+        organization: OrganizationId,
+        user: UserId,
+    ) -> Result<bool, StorageError> {
+        Ok(self.manager_of(user)? == Some(organization))
+    }
+
+    /// The organization that has verified the domain of a user's address.
+    pub(super) fn manager_of(&self, user: UserId) -> Result<Option<OrganizationId>, StorageError> {
+        let Some(user) = self.get::<User>(user)? else { return Ok(None) };
+        self.organization_by_address(&user.profile.email)
+    }
+}
+
+/// The only organization in which a session can act; `None` for an ordinary session.
+///
+/// Invariant: an identity provider gives access to an account only while its organization manages the address. Anybody
+/// can connect a provider, and its operator can sign in as everybody who has linked it.
+pub fn restriction(
+    view: &View<'_>,
+    user: UserId,
+    connection: Option<(OrganizationId, ConnectionId)>,
+) -> Result<Option<OrganizationId>, StorageError> {
+    match connection {
+        Some((organization, _)) if !view.manages_user(organization, user)? => {
+            Ok(Some(organization))
+        }
+        _ => Ok(None),
+    }
+}
+
+/// Checks that a session may act in an organization now: the user is a member and meets its rules. If a permission is
+/// required, the member has it.
+///
+/// A user who is no member learns nothing about the organization.
+pub fn authorize(
+    view: &View<'_>,
+    organization: OrganizationId,
+    request: SessionRequest<'_>,
+    permission: Option<&Permission>,
+) -> Result<Member, ApplyError> {
+    let Session { user, connection, .. } = *request.session;
+    if restriction(view, user, connection)?.is_some_and(|only| only != organization) {
+        return Err(Rejection::RestrictedSession.into());
+    }
+    let found = view.get::<Organization>(organization)?;
+    let (Some(organization), Some(member)) = (found, view.get::<Member>((organization, user))?)
+    else {
+        return Err(Rejection::OrganizationNotFound.into());
+    };
+    require_rules(view, &organization, &member, request)?;
+    match permission {
+        Some(permission) if !view.grants(&member)?.include(permission) => {
+            Err(Rejection::MissingPermission(permission.clone()).into())
+        }
+        _ => Ok(member),
+    }
+}
+
+/// True if a session meets the rules of one of its user's organizations.
+pub fn meets_rules(
+    view: &View<'_>,
+    organization: &Organization,
+    member: &Member,
+    request: SessionRequest<'_>,
+) -> Result<bool, ApplyError> {
+    match require_rules(view, organization, member, request) {
+        Err(ApplyError::Rejected(_)) => Ok(false),
+        checked => checked.map(|()| true),
+    }
+}
+
+fn require_rules(
+    view: &View<'_>,
+    organization: &Organization,
+    member: &Member,
+    request: SessionRequest<'_>,
+) -> Result<(), ApplyError> {
+    let SessionRequest { session, address, now } = request;
+    if member.is_suspended {
+        return Err(Rejection::AccountSuspended.into());
+    }
+    require_address(organization, address)?;
+    require_single_sign_on(view, organization, member, session.into())?;
+    if organization.settings.mfa_required && !has_second_factor(organization.id, session) {
+        return Err(Rejection::MfaRequired.into());
+    }
+    match Timeout::of(view, organization, member)? {
+        Some(timeout) => Ok(timeout.require_active(session, now)?),
+        None => Ok(()),
+    }
+}
+
+/// The membership that the next access token of a session describes.
+///
+/// Invariant: a token grants what the server would grant. It names no organization that would reject the request. A
+/// restricted session receives no token instead: an application would take it for an ordinary one.
+pub(crate) fn membership_of_token(
+    view: &View<'_>,
+    request: SessionRequest<'_>,
+) -> Result<Option<Member>, ApplyError> {
+    let session = request.session;
+    if let Some(only) = restriction(view, session.user, session.connection)? {
+        return match authorize(view, only, request, None) {
+            Err(ApplyError::Rejected(Rejection::OrganizationNotFound)) => {
+                Err(Rejection::RestrictedSession.into())
+            }
+            authorized => authorized.map(Some),
+        };
+    }
+    let Some(id) = view.default_organization(session.user, session.organization)? else {
+        return Ok(None);
+    };
+    match (view.get::<Organization>(id)?, view.get::<Member>((id, session.user))?) {
+        (Some(organization), Some(member))
+            if meets_rules(view, &organization, &member, request)? =>
+        {
+            Ok(Some(member))
+        }
+        _ => Ok(None),
+    }
+}
+
+/// Checks that the organization which manages a user accepts a login, or the refresh of a session.
+pub(crate) fn accept_login(view: &View<'_>, login: Authentication<'_>) -> Result<(), ApplyError> {
+    if !view.contains::<Memberships>(login.user)? {
+        return Ok(());
+    }
+    let Some(id) = view.manager_of(login.user)? else { return Ok(()) };
+    if let Some(organization) = view.get::<Organization<SkippedText>>(id)?
+        && organization.settings.sso_required
+        && let Some(member) = view.get::<Member>((id, login.user))?
+    {
+        return require_single_sign_on(view, &organization, &member, login);
+    }
+    Ok(())
+}
+
+fn require_address(organization: &Organization, address: Option<IpAddr>) -> Result<(), Rejection> {
+    let ranges = &organization.settings.allowed_ip_ranges;
+    let is_allowed = ranges.is_empty()
+        || address.is_some_and(|address| {
+            let address = address.to_canonical();
+            let ranges = ranges.iter().filter_map(|range| range.parse::<IpNet>().ok());
+            ranges.into_iter().any(|range| range.contains(&address))
+        });
+    if is_allowed { Ok(()) } else { Err(Rejection::IpNotAllowed) }
+}
+
+/// Single sign-on is a login by a connection of the organization. While it has none, it is a login by a provider of
+/// the tenant. A managed owner may also use a passkey, so that a broken connection does not lock the account for ever.
+fn require_single_sign_on<Text>(
+    view: &View<'_>,
+    organization: &Organization<Text>,
+    member: &Member,
+    login: Authentication<'_>,
+) -> Result<(), ApplyError> {
+    if !organization.settings.sso_required {
+        return Ok(());
+    }
+    let has_passkey = login.methods.contains(&Method::Passkey);
+    if member.is_owner() && has_passkey && view.manages_user(organization.id, member.user)? {
+        return Ok(());
+    }
+    if let Some((_, used)) = login.connection
+        && view.get::<Connection>((organization.id, used))?.is_some_and(|used| used.is_enabled)
+    {
+        return Ok(());
+    }
+    let is_federated = match login.connection {
+        Some((owner, _)) => owner == organization.id,
+        None => login.methods.contains(&Method::Federated),
+    };
+    let is_accepted = is_federated && view.enabled_connections(organization.id)?.is_empty();
+    if is_accepted { Ok(()) } else { Err(Rejection::SsoRequired.into()) }
+}
+
+/// The identity provider of the organization decides about the factors of a single sign-on. That of another one does
+/// not: every user can create an organization and connect a provider of their own.
+fn has_second_factor(organization: OrganizationId, session: &Session) -> bool {
+    session.methods.iter().any(|method| method.is_second_factor())
+        || session.connection.is_some_and(|(owner, _)| owner == organization)
+}

@@ -1,0 +1,132 @@
+//! Demotions that outlast a membership in an organization with single sign-on.
+//!
+//! Invariant: a member cannot undo a demotion, although a login makes the person a member again. It survives leaving,
+//! a change of the email address, and the deletion of the account.
+
+use janua_base::encryption::mac;
+use janua_base::error::StorageError;
+use janua_base::ids::OrganizationId;
+use serde::{Deserialize, Serialize};
+
+use super::role_sources::rank;
+use super::{LoginGroup, Member};
+use crate::frame::context::ApplyContext;
+use crate::frame::record::{Bound, Record};
+use crate::identity::roles::{RoleId, SystemRole};
+use crate::identity::users::Profile;
+
+/// The demotion of a former member.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RetainedDemotion {
+    by_hand: Option<RoleId>,
+    /// The groups whose roles were taken away.
+    overruled: Vec<LoginGroup>,
+}
+
+impl Record for RetainedDemotion {
+    const KIND: u8 = 126;
+    const BOUND: Bound = Bound::Quota;
+    const OF_ORGANIZATION: bool = true;
+    /// The organization, and the keyed digest of an email address or a user id.
+    type Key<'a> = (OrganizationId, [u8; 32]);
+}
+
+/// The random key of an organization's digests. No response contains it, and it ends with the organization.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DemotionKey([u8; 32]);
+
+impl Record for DemotionKey {
+    const KIND: u8 = 143;
+    const BOUND: Bound = Bound::Per("Organization");
+    const OF_ORGANIZATION: bool = true;
+    type Key<'a> = OrganizationId;
+}
+
+impl DemotionKey {
+    fn find_or_create(
+        context: &mut ApplyContext<'_, '_>,
+        organization: OrganizationId,
+    ) -> Result<Self, StorageError> {
+        if let Some(key) = context.get(organization)? {
+            return Ok(key);
+        }
+        let key = Self(mac(&context.seed, format!("demotions of {organization}").as_bytes()));
+        context.put::<Self>(organization, &key)?;
+        Ok(key)
+    }
+}
+
+/// The values by which a returning member is recognized. The identity provider may have changed the email address.
+pub(super) fn identifiers(profile: &Profile) -> [&[u8]; 2] {
+    [profile.id.as_bytes(), profile.email.as_bytes()]
+}
+
+/// Keeps the demotion of a managed member who gives up the email address. A login could create another account with it.
+pub(crate) fn retain_for_address(
+    context: &mut ApplyContext<'_, '_>,
+    profile: &Profile,
+) -> Result<(), StorageError> {
+    if let Some(manager) = context.view().organization_by_address(&profile.email)?
+        && let Some(member) = context.get::<Member>((manager, profile.id))?
+    {
+        member.retain_demotion(context, &[profile.email.as_bytes()])?;
+    }
+    Ok(())
+}
+
+impl Member {
+    /// Keeps the demotion of the member, if there is one, under the digest of each identifier.
+    pub(super) fn retain_demotion(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        identifiers: &[&[u8]],
+    ) -> Result<(), StorageError> {
+        let by_hand = self.sources.by_hand.filter(|_| !self.is_owner());
+        let mut overruled = self.sources.logins.clone();
+        overruled.retain(|group| self.sources.overruled.contains(&group.role));
+        if (by_hand.is_none() && overruled.is_empty())
+            || context.view().connections_of(self.organization)?.is_empty()
+        {
+            return Ok(());
+        }
+        let DemotionKey(key) = DemotionKey::find_or_create(context, self.organization)?;
+        let retained = RetainedDemotion { by_hand, overruled };
+        for identifier in identifiers {
+            context
+                .put::<RetainedDemotion>((self.organization, mac(&key, identifier)), &retained)?;
+        }
+        Ok(())
+    }
+
+    /// Continues the demotion of an earlier membership. The role from then returns only instead of a higher one.
+    pub(super) fn resume_demotion(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+        profile: &Profile,
+    ) -> Result<(), StorageError> {
+        let Some(DemotionKey(key)) = context.get(self.organization)? else { return Ok(()) };
+        let mut found = None;
+        for identifier in identifiers(profile) {
+            let key = (self.organization, mac(&key, identifier));
+            if let Some(retained) = context.get::<RetainedDemotion>(key)? {
+                context.delete::<RetainedDemotion>(key);
+                found = found.or(Some(retained));
+            }
+        }
+        let Some(retained) = found else { return Ok(()) };
+        let mut sources = self.sources.clone();
+        if let Some(role) = retained.by_hand.filter(|role| rank(*role) < rank(self.role))
+            && sources.by_hand.or(sources.invitation).is_none()
+        {
+            let exists = context.view().has_role(self.organization, role)?;
+            sources.by_hand = Some(if exists { role } else { RoleId::System(SystemRole::Viewer) });
+        }
+        sources.overruled.extend(retained.overruled.iter().map(|group| group.role));
+        sources.logins.extend(
+            retained.overruled.into_iter().filter(|one| !self.sources.logins.contains(one)),
+        );
+        sources.logins.sort_by_key(|group| group.connection);
+        *self = self.with_sources(sources);
+        Ok(())
+    }
+}

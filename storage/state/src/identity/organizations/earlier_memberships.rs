@@ -1,0 +1,142 @@
+//! Memberships from before the first proof of an address. A stranger may have caused them.
+//!
+//! Decision: they stay, because most are the owner's own. An organization with other members keeps the account as it was
+//! before the proof, until the user selects the organization. Its lists and counts therefore do not change.
+
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{Member, Memberships, event, search};
+use crate::frame::context::ApplyContext;
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+use crate::identity::users;
+use crate::identity::users::{Profile, Status, User};
+
+/// Origin of a membership, as far as a proof of the address concerns it. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Admission {
+    /// The account has joined, or its organization has added it.
+    Ordinary,
+    /// A server has added the member. No proof changes the membership.
+    ByServer,
+    /// The membership precedes the proof. It counts for no limit.
+    BeforeProof,
+    /// As `BeforeProof`, and the user has not selected the organization since. The organization has other members.
+    Hidden,
+}
+
+impl Admission {
+    /// True if the membership counts for the limit of a user's organizations.
+    pub(super) fn is_counted(self) -> bool {
+        matches!(self, Self::Ordinary | Self::ByServer)
+    }
+}
+
+/// The account of a hidden member, as it was before the proof.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FrozenAccount {
+    profile: Profile,
+    status: Status,
+}
+
+impl Record for FrozenAccount {
+    const KIND: u8 = 110;
+    const BOUND: Bound = Bound::Quota;
+    const OF_ORGANIZATION: bool = true;
+    type Key<'a> = (OrganizationId, UserId);
+}
+
+/// Marks the memberships of a user who proves `email`. The stored account is still that before the proof. Memberships
+/// from before `owned_until` are the user's own.
+pub(crate) fn mark_earlier_memberships(
+    context: &mut ApplyContext<'_, '_>,
+    id: UserId,
+    email: &str,
+    owned_until: Option<Timestamp>,
+) -> Result<(), StorageError> {
+    context.lift_read_limit();
+    let Some(User { profile, status, .. }) = context.get::<User>(id)? else { return Ok(()) };
+    let frozen = FrozenAccount { profile, status };
+    for (organization, member) in context.view().organizations_of(id)? {
+        let is_exempt = owned_until.is_some_and(|until| member.joined < until)
+            || matches!(member.admission, Admission::ByServer | Admission::Hidden)
+            || context.view().manages(organization.id, email)?;
+        if is_exempt {
+            continue;
+        }
+        let mut admission = Admission::BeforeProof;
+        if context.view().member_counts(organization.id)?.total > 1 {
+            admission = Admission::Hidden;
+            context.put::<FrozenAccount>((organization.id, id), &frozen)?;
+        }
+        let member = Member { admission, ..member };
+        Memberships::update(context, &member)?;
+        context.put::<Member>((organization.id, id), &member)?;
+    }
+    Ok(())
+}
+
+/// Shows the current account to an organization that its user has selected.
+pub(crate) fn reveal_membership(
+    context: &mut ApplyContext<'_, '_>,
+    organization: OrganizationId,
+    user: UserId,
+) -> Result<(), StorageError> {
+    let key = (organization, user);
+    let Some(frozen) = context.get::<FrozenAccount>(key)? else { return Ok(()) };
+    let (Some(member), Some(account)) = (context.get::<Member>(key)?, context.get::<User>(user)?)
+    else {
+        return Ok(());
+    };
+    context.delete::<FrozenAccount>(key);
+    search::remove(context, organization, &frozen.profile)?;
+    search::add(context, organization, &account.profile)?;
+    let updated = event(users::UPDATED, user, organization).without_origin();
+    context.record(updated.with("fields", "email,firstName,lastName,avatar"));
+    let member = Member { admission: Admission::BeforeProof, ..member };
+    Memberships::update(context, &member)?;
+    context.put::<Member>(key, &member)
+}
+
+/// Removes a member from the search index of the organization, with the frozen account.
+pub(super) fn forget_account(
+    context: &mut ApplyContext<'_, '_>,
+    member: &Member,
+) -> Result<(), StorageError> {
+    let key = (member.organization, member.user);
+    if let Some(frozen) = context.get::<FrozenAccount>(key)? {
+        context.delete::<FrozenAccount>(key);
+        search::remove(context, member.organization, &frozen.profile)
+    } else if let Some(user) = context.get::<User>(member.user)? {
+        search::remove(context, member.organization, &user.profile)
+    } else {
+        Ok(())
+    }
+}
+
+impl View<'_> {
+    /// True if the organization learns nothing about the account of a member. It may have verified the domain of the
+    /// address since the proof.
+    pub fn is_hidden(&self, member: &Member) -> Result<bool, StorageError> {
+        if member.admission != Admission::Hidden {
+            return Ok(false);
+        }
+        let Some(user) = self.get::<User>(member.user)? else { return Ok(true) };
+        Ok(!self.manages(member.organization, &user.profile.email)?)
+    }
+
+    /// The account of a member, as the organization may see it.
+    ///
+    /// Invariant: every response that shows a member to an organization takes the account from here. It is never saved.
+    pub fn account_of(&self, member: &Member) -> Result<Option<User>, StorageError> {
+        let Some(user) = self.get::<User>(member.user)? else { return Ok(None) };
+        if !self.is_hidden(member)? {
+            return Ok(Some(user));
+        }
+        let frozen = self.get::<FrozenAccount>((member.organization, member.user))?;
+        Ok(frozen.map(|FrozenAccount { profile, status }| User { profile, status, ..user }))
+    }
+}

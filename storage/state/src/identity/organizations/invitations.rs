@@ -1,0 +1,390 @@
+//! Invitations to organizations. A mailed token proves that its reader owns the address.
+//!
+//! Invariant: an invitation is accepted in one entry, together with the account, the membership and the session.
+
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::access::{self, Authentication};
+use super::authors::{self, AuthoredInvitation, Credential};
+use super::invitees::{self, Invitee};
+use super::{
+    INVITE_ACCEPTED, INVITE_CREATED, INVITE_REVOKED, InvitationId, InvitationLimits, Member,
+    MemberCounts, Organization, RoleSources, event, find, withdrawal,
+};
+use crate::features::administrators::Ending;
+use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::{EventType, PendingEvent};
+use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
+use crate::frame::outbox::{TokenMail, Urgency};
+use crate::frame::permission::Permissions;
+use crate::frame::record::{Bound, Record};
+use crate::frame::subject_index;
+use crate::frame::subject_index::Subject;
+use crate::identity::roles::RoleId;
+use crate::identity::sessions::{Method, NewSession, StartedSession};
+use crate::identity::users::{EmailOwner, NewUser, Profile};
+use crate::identity::{email_verification, roles, sessions};
+
+/// Maximum number of invitations of an organization that wait for an answer.
+const MAX_WAITING: u32 = 10_000;
+
+/// An invitation that was not accepted yet.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Invitation {
+    pub id: InvitationId,
+    pub organization: OrganizationId,
+    /// Normalized address of the invited person.
+    pub email: String,
+    /// The main role of the new member.
+    pub role: RoleId,
+    /// Permissions of the new member that no role grants.
+    pub permissions: Permissions,
+    /// A message of the inviting person.
+    pub message: Option<String>,
+    /// The member who invites; `None` if a server does.
+    pub invited_by: Option<UserId>,
+    /// Hash of the mailed token.
+    pub token: SecretHash,
+    /// Time of creation.
+    pub created: Timestamp,
+    /// Time of expiry.
+    pub expires: Timestamp,
+}
+
+impl Record for Invitation {
+    const KIND: u8 = 30;
+    const BOUND: Bound = Bound::Quota;
+    const OF_ORGANIZATION: bool = true;
+    type Key<'a> = (OrganizationId, InvitationId);
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.expires)
+    }
+
+    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+        context.delete::<OneTimeToken>(self.token);
+        Ok(self.end(context)?)
+    }
+}
+
+impl Reply for Invitation {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+/// Payload of a mailed invitation.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InvitationToken {
+    pub organization: OrganizationId,
+    pub invitation: InvitationId,
+    /// The normalized address to which it was sent.
+    pub email: String,
+}
+
+impl TokenPayload for InvitationToken {
+    const NAME: &'static str = "organizations.invitation";
+
+    fn subject(&self) -> Option<Subject<'_>> {
+        Some(Subject::Invitee(&self.email))
+    }
+}
+
+/// Invites an address to the organization of the request. It replaces an earlier invitation, and inherits nothing from it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Invite {
+    /// The invitation. Its times and the hash of its token follow from the mail.
+    pub invitation: Invitation,
+    /// The mail with the token.
+    pub mail: TokenMail,
+    /// Limits of these mails.
+    pub limit: InvitationLimits,
+}
+
+/// Sends an invitation again, with another token and a new expiry.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ResendInvitation {
+    pub id: InvitationId,
+    /// The mail with the token.
+    pub mail: TokenMail,
+    /// Limits of these mails.
+    pub limit: InvitationLimits,
+}
+
+/// Revokes an invitation.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RevokeInvitation {
+    pub id: InvitationId,
+}
+
+/// Accepts an invitation as the current user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AcceptInvitation {
+    /// Hash of the mailed token.
+    pub token: SecretHash,
+}
+
+/// Accepts an invitation as a new user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RegisterByInvitation {
+    /// Hash of the mailed token.
+    pub token: SecretHash,
+    /// The account, with the invited address.
+    pub user: NewUser,
+    /// First session of the user.
+    pub session: NewSession,
+}
+
+/// Reply to an accepted invitation.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AcceptedInvitation {
+    pub organization: Organization,
+    /// The new member.
+    pub member: Member,
+    /// The account.
+    pub profile: Profile,
+    /// The session of a new account.
+    pub session: Option<StartedSession>,
+}
+
+impl Reply for AcceptedInvitation {
+    fn user(&self) -> Option<UserId> {
+        Some(self.profile.id)
+    }
+}
+
+impl Invitation {
+    /// Sends the mail and writes the invitation.
+    fn send(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+        mail: TokenMail,
+        limit: InvitationLimits,
+    ) -> Result<(), ApplyError> {
+        limit.take(context, self.organization, &self.email)?;
+        let payload = InvitationToken {
+            organization: self.organization,
+            invitation: self.id,
+            email: self.email.clone(),
+        };
+        self.token = mail.token;
+        self.expires = Timestamp(context.now.0.saturating_add(mail.mail.ttl_ms));
+        let (key, subject) = ((self.organization, self.id), Subject::Invitee(&self.email));
+        mail.send_to(context, subject, &payload, Urgency::Ordinary)?;
+        subject_index::add::<Self>(context, subject, key, self.expires)?;
+        Ok(context.put::<Self>(key, self)?)
+    }
+
+    /// Removes the invitation, which is accepted or revoked. The used token remains until its expiry.
+    fn end(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        context.delete::<Self>((self.organization, self.id));
+        context.delete::<Invitee>(invitees::key(&self.email, self.organization));
+        if let Some(author) = self.invited_by {
+            context.delete::<AuthoredInvitation>((self.organization, (author, self.id)));
+        }
+        count(context, self.organization, -1).map(drop)
+    }
+
+    /// Removes the invitation with its token.
+    pub(super) fn revoke(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        context.delete::<OneTimeToken>(self.token);
+        context.record(self.event(INVITE_REVOKED, None));
+        self.end(context)
+    }
+
+    /// Revokes the invitation, because its author has lost the authority for it.
+    pub(crate) fn withdraw(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        context.delete::<OneTimeToken>(self.token);
+        let revoked = self.event(INVITE_REVOKED, None);
+        context.record(withdrawal::event(revoked, Credential::Invitation(self)));
+        self.end(context)
+    }
+
+    /// Accepts the invitation at a login with a connection, which has given the user these roles.
+    pub(crate) fn accept_at_login(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        profile: &Profile,
+        sources: RoleSources,
+    ) -> Result<(), ApplyError> {
+        let (_, organization) = redeem(context, self.token)?;
+        self.accept(context, &organization, profile, sources).map(drop)
+    }
+
+    /// Adds the user as a member, with the roles of the invitation and of other sources.
+    fn accept(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        organization: &Organization,
+        profile: &Profile,
+        sources: RoleSources,
+    ) -> Result<Member, ApplyError> {
+        organization.require_address(&profile.email)?;
+        let sources = RoleSources { invitation: Some(self.role), ..sources };
+        let mut member = Member::from_sources(self.organization, profile.id, sources, context.now);
+        member.permissions = self.permissions.clone();
+        match roles::require_role(context, self.organization, self.role) {
+            // The role was deleted after the invitation.
+            Err(ApplyError::Rejected(_)) => member = member.without(self.role),
+            checked => checked?,
+        }
+        self.end(context)?;
+        member.add(context, profile)?;
+        context.record(self.event(INVITE_ACCEPTED, profile.id));
+        Ok(member)
+    }
+
+    fn event(&self, event_type: EventType, user: impl Into<Option<UserId>>) -> PendingEvent {
+        event(event_type, user, self.organization)
+            .with("inviteId", self.id.to_string().as_str())
+            .with_personal("email", &self.email)
+    }
+}
+
+/// Counts an invitation that was added or has ended. Returns the new number.
+fn count(
+    context: &mut ApplyContext<'_, '_>,
+    organization: OrganizationId,
+    change: i32,
+) -> Result<u32, StorageError> {
+    let mut counts = context.get::<MemberCounts>(organization)?.unwrap_or_default();
+    counts.invitations = counts.invitations.saturating_add_signed(change);
+    context.put::<MemberCounts>(organization, &counts)?;
+    Ok(counts.invitations)
+}
+
+fn waiting(context: &ApplyContext<'_, '_>, id: InvitationId) -> Result<Invitation, ApplyError> {
+    let organization = context.organization()?.id;
+    Ok(context.view().invitation(organization, id)?.ok_or(Rejection::NotFound)?)
+}
+
+impl Command for Invite {
+    const NAME: &'static str = "organizations.invite";
+    type Reply = Invitation;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Invitation, ApplyError> {
+        let Self { mut invitation, mail, limit } = self;
+        let organization = context.organization()?;
+        organization.require_address(&invitation.email)?;
+        roles::require_role(context, organization.id, invitation.role)?;
+        roles::require_known(context, &mut invitation.permissions)?;
+        roles::require_grantable(
+            context,
+            organization.id,
+            [invitation.role],
+            &invitation.permissions,
+        )?;
+        if let Some(EmailOwner(user)) = context.get(&*invitation.email)?
+            && let Some(member) = context.get::<Member>((organization.id, user))?
+            // The organization does not learn the new address of a hidden member.
+            && let Some(account) = context.view().account_of(&member)?
+            && account.profile.email == invitation.email
+        {
+            return Err(Rejection::MemberAlreadyExists.into());
+        }
+        invitees::revoke(context, &invitation.email, organization.id)?;
+        let entry = Invitee(organization.id, invitation.id);
+        context.put::<Invitee>(invitees::key(&invitation.email, organization.id), &entry)?;
+        if count(context, organization.id, 1)? > MAX_WAITING {
+            return Err(Rejection::TooMany.into());
+        }
+        invitation.organization = organization.id;
+        invitation.created = context.now;
+        invitation.invited_by = authors::current(context)?;
+        if let Some(author) = invitation.invited_by {
+            let entry = AuthoredInvitation(author, invitation.id);
+            context
+                .put::<AuthoredInvitation>((organization.id, (author, invitation.id)), &entry)?;
+        }
+        context
+            .record_author::<Invitation>((organization.id, invitation.id), Ending::Invitation)?;
+        invitation.send(context, mail, limit)?;
+        context.record(invitation.event(INVITE_CREATED, None));
+        Ok(invitation)
+    }
+}
+
+impl Command for ResendInvitation {
+    const NAME: &'static str = "organizations.resend_invitation";
+    type Reply = Invitation;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Invitation, ApplyError> {
+        let mut invitation = waiting(context, self.id)?;
+        let Invitation { organization, role, .. } = invitation;
+        roles::require_grantable(context, organization, [role], &invitation.permissions)?;
+        context.delete::<OneTimeToken>(invitation.token);
+        invitation.send(context, self.mail, self.limit)?;
+        Ok(invitation)
+    }
+}
+
+impl Command for RevokeInvitation {
+    const NAME: &'static str = "organizations.revoke_invitation";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        Ok(waiting(context, self.id)?.revoke(context)?)
+    }
+}
+
+/// Uses up the token of an invitation that can be accepted.
+fn redeem(
+    context: &mut ApplyContext<'_, '_>,
+    hash: SecretHash,
+) -> Result<(Invitation, Organization), ApplyError> {
+    let (token, payload) = OneTimeToken::find::<InvitationToken>(context, hash)?;
+    let invitation = context.view().invitation(payload.organization, payload.invitation)?;
+    let invitation = invitation.ok_or(Rejection::InvalidToken)?;
+    let organization = find(context, payload.organization)?;
+    token.consume(context, hash)?;
+    Ok((invitation, organization))
+}
+
+impl Command for AcceptInvitation {
+    const NAME: &'static str = "organizations.accept_invitation";
+    type Reply = AcceptedInvitation;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<AcceptedInvitation, ApplyError> {
+        let mut user = context.user()?;
+        let session = context.session()?;
+        let (invitation, organization) = redeem(context, self.token)?;
+        if invitation.email != user.profile.email {
+            return Err(Rejection::InvitedAddressDiffers.into());
+        }
+        // The person uses the account and reads the mail of its address.
+        email_verification::verify(context, &mut user);
+        user.owner_verified = true;
+        user.save(context)?;
+        let member =
+            invitation.accept(context, &organization, &user.profile, Default::default())?;
+        // Otherwise the membership of a managed user would end the session at its next refresh.
+        access::accept_login(&context.view(), Authentication::from(&session))?;
+        Ok(AcceptedInvitation { organization, member, profile: user.profile, session: None })
+    }
+}
+
+impl Command for RegisterByInvitation {
+    const NAME: &'static str = "organizations.register_by_invitation";
+    type Reply = AcceptedInvitation;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<AcceptedInvitation, ApplyError> {
+        let (invitation, organization) = redeem(context, self.token)?;
+        if invitation.email != self.user.email {
+            return Err(Rejection::InvitedAddressDiffers.into());
+        }
+        let new = NewUser { email_verified: true, ..self.user };
+        let mut user = new.create(context, "invitation")?;
+        let member =
+            invitation.accept(context, &organization, &user.profile, Default::default())?;
+        let session = sessions::start(context, &mut user, self.session, vec![Method::Password])?;
+        user.save(context)?;
+        let profile = user.profile;
+        Ok(AcceptedInvitation { organization, member, profile, session: Some(session) })
+    }
+}

@@ -1,0 +1,103 @@
+//! Invitations by their address.
+//!
+//! Invariant: an address has at most one invitation to an organization. A later invitation and every way of joining end
+//! it, so no link outlives the membership for which it was sent.
+
+use std::ops::ControlFlow;
+
+use janua_base::error::StorageError;
+use janua_base::ids::OrganizationId;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{AcceptInvitation, AcceptedInvitation, Invitation, InvitationId, Member, Organization};
+use crate::frame::command::{ApplyError, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::one_time_token::OneTimeToken;
+use crate::frame::pagination::{Page, PageBuilder, PageRequest};
+use crate::frame::record;
+use crate::frame::record::{Bound, Record};
+use crate::frame::subject_index::Subject;
+use crate::frame::view::View;
+use crate::identity::users::User;
+
+/// Maximum number of invitations that one page reads. Strangers can send any number to an address.
+const MAX_READ: usize = 200;
+
+/// Entry of the index of invitations by the digest of their address.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Invitee(pub OrganizationId, pub InvitationId);
+
+impl Record for Invitee {
+    const KIND: u8 = 142;
+    const BOUND: Bound = Bound::Per("Invitation");
+    type Key<'a> = ([u8; 17], OrganizationId);
+}
+
+pub(super) fn key(email: &str, organization: OrganizationId) -> ([u8; 17], OrganizationId) {
+    (Subject::Invitee(email).to_bytes(), organization)
+}
+
+/// Revokes the invitation of an address, if it has one.
+pub(crate) fn revoke(
+    context: &mut ApplyContext<'_, '_>,
+    email: &str,
+    organization: OrganizationId,
+) -> Result<(), StorageError> {
+    let Some(Invitee(_, id)) = context.get(key(email, organization))? else { return Ok(()) };
+    context.get::<Invitation>((organization, id))?.map_or(Ok(()), |found| found.revoke(context))
+}
+
+impl View<'_> {
+    /// The invitation that a user can accept without its link. The user must be the verified owner of the address.
+    pub(crate) fn invitation_for(
+        &self,
+        user: &User,
+        organization: OrganizationId,
+        now: Timestamp,
+    ) -> Result<Option<Invitation>, StorageError> {
+        let entry = self.get::<Invitee>(key(&user.profile.email, organization))?;
+        let Some(Invitee(_, id)) = entry.filter(|_| user.owner_verified) else { return Ok(None) };
+        let Some(invitation) = self.invitation(organization, id)? else { return Ok(None) };
+        let token = self.get::<OneTimeToken>(invitation.token)?;
+        let is_open = token.is_some_and(|token| token.unused(now).is_ok())
+            && self.get::<Organization>(organization)?.is_some()
+            && self.get::<Member>((organization, user.profile.id))?.is_none();
+        Ok(is_open.then_some(invitation))
+    }
+
+    /// One page of the invitations that a user can accept without their links.
+    pub fn invitations_for(
+        &self,
+        user: &User,
+        request: &PageRequest,
+        now: Timestamp,
+    ) -> Result<Page<Invitation>, StorageError> {
+        let address = Subject::Invitee(&user.profile.email).to_bytes();
+        let range = record::range::<Invitee>(self.tenant, address);
+        self.page_of_range(&range, PageBuilder::new(request, MAX_READ), |value| {
+            let Invitee(organization, _) = record::decode(value)?;
+            Ok(ControlFlow::Continue(self.invitation_for(user, organization, now)?))
+        })
+    }
+}
+
+/// Accepts an invitation of the current user without its link.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AcceptListedInvitation {
+    pub organization: OrganizationId,
+    /// The invitation that the user has seen. One that has replaced it may have another role.
+    pub id: InvitationId,
+}
+
+impl Command for AcceptListedInvitation {
+    const NAME: &'static str = "organizations.accept_listed_invitation";
+    type Reply = AcceptedInvitation;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<AcceptedInvitation, ApplyError> {
+        let found =
+            context.view().invitation_for(&context.user()?, self.organization, context.now)?;
+        let invitation = found.filter(|found| found.id == self.id).ok_or(Rejection::NotFound)?;
+        AcceptInvitation { token: invitation.token }.apply(context)
+    }
+}

@@ -1,0 +1,352 @@
+//! Members of organizations, with their roles and direct permissions.
+//!
+//! Invariant: an organization has an owner, with three exceptions: a server has created it without one, its rules have
+//! locked out the last owner, or the account of the last owner has given way to the owner of its address.
+
+use janua_base::codec::SkippedText;
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use super::counts::{MemberCounts, RoleHolder};
+use super::earlier_memberships::{self, Admission};
+use super::lifecycle::MAX_PER_USER;
+use super::role_sources::RoleSources;
+use super::{
+    MEMBER_ADDED, MEMBER_REMOVED, Memberships, Organization, ROLE_CHANGED, authors, demotions,
+    event, invitees, search, withdrawal,
+};
+use crate::features::upstream;
+use crate::frame::command::{ApplyError, Rejection, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::PendingEvent;
+use crate::frame::permission::Permissions;
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+use crate::identity::roles::{Role, RoleId, SystemRole};
+use crate::identity::sessions;
+use crate::identity::users::{Profile, User};
+
+pub(super) const OWNER: RoleId = RoleId::System(SystemRole::Owner);
+
+/// A member of an organization.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Member {
+    pub organization: OrganizationId,
+    pub user: UserId,
+    /// The main role. It follows from `sources`, like the further roles.
+    pub role: RoleId,
+    pub further_roles: Vec<RoleId>,
+    pub sources: RoleSources,
+    /// Permissions that no role grants.
+    pub permissions: Permissions,
+    /// True if the directory of the organization has suspended the member.
+    pub is_suspended: bool,
+    /// Origin of the membership.
+    pub admission: Admission,
+    /// Time at which the user joined.
+    pub joined: Timestamp,
+}
+
+impl Record for Member {
+    const KIND: u8 = 22;
+    const BOUND: Bound = Bound::Quota;
+    const OF_ORGANIZATION: bool = true;
+    type Key<'a> = (OrganizationId, UserId);
+
+    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+        context.record(event(MEMBER_REMOVED, self.user, self.organization).without_origin());
+        self.delete(context)
+    }
+}
+
+impl Reply for Member {
+    fn user(&self) -> Option<UserId> {
+        Some(self.user)
+    }
+}
+
+impl Member {
+    /// Creates a member with a role that is set by hand.
+    pub fn new(
+        organization: OrganizationId,
+        user: UserId,
+        role: RoleId,
+        joined: Timestamp,
+    ) -> Self {
+        Self {
+            organization,
+            user,
+            role,
+            further_roles: Vec::new(),
+            sources: RoleSources { by_hand: Some(role), ..RoleSources::default() },
+            permissions: Permissions::default(),
+            is_suspended: false,
+            admission: Admission::Ordinary,
+            joined,
+        }
+    }
+
+    /// Creates a member with the roles of these sources.
+    pub(crate) fn from_sources(
+        organization: OrganizationId,
+        user: UserId,
+        sources: RoleSources,
+        joined: Timestamp,
+    ) -> Self {
+        Self::new(organization, user, RoleId::System(SystemRole::Viewer), joined)
+            .with_sources(sources)
+    }
+
+    /// True if the member owns the organization.
+    pub fn is_owner(&self) -> bool {
+        self.role == OWNER
+    }
+
+    /// All roles of the member.
+    pub fn roles(&self) -> impl Iterator<Item = RoleId> {
+        std::iter::once(self.role).chain(self.further_roles.iter().copied())
+    }
+
+    /// Adds the user to the organization, and ends an invitation of the address.
+    pub(crate) fn add(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+        profile: &Profile,
+    ) -> Result<(), ApplyError> {
+        let key = (self.organization, self.user);
+        if context.contains::<Self>(key)? {
+            return Err(Rejection::MemberAlreadyExists.into());
+        }
+        MemberCounts::require_seat(context, self.organization)?;
+        let present = context.view().organization_ids(self.user)?.len();
+        require_room(&context.view(), self.user, present)?;
+        Memberships::update(context, self)?;
+        search::add(context, self.organization, profile)?;
+        invitees::revoke(context, &profile.email, self.organization)?;
+        if context.principal.is_server() {
+            self.admission = Admission::ByServer;
+        }
+        self.resume_suspension(context)?;
+        self.resume_demotion(context, profile)?;
+        self.save(context, None)?;
+        let added = event(MEMBER_ADDED, self.user, self.organization);
+        context.record(added.with("role", self.role.name().as_str()));
+        if self.is_suspended || self.has_suspended_account(context)? {
+            self.record_suspension(context, true);
+        }
+        Ok(())
+    }
+
+    /// Writes the record, the index of its roles and their counts. Ends the credentials that the member can no longer
+    /// issue.
+    pub(crate) fn save(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        before: Option<&Self>,
+    ) -> Result<(), StorageError> {
+        context.put::<Self>((self.organization, self.user), self)?;
+        self.count(context, before, Some(self))?;
+        before.map_or(Ok(()), |before| withdrawal::after_member_change(context, before, Some(self)))
+    }
+
+    /// Removes the record with its entries of the indexes and the user's data in the directory.
+    pub(super) fn delete(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        context.end_membership(self)?;
+        context.delete::<Self>((self.organization, self.user));
+        Memberships::remove(context, self)?;
+        earlier_memberships::forget_account(context, self)?;
+        self.count(context, Some(self), None)?;
+        authors::report_remaining(context, self)?;
+        Ok(withdrawal::after_member_change(context, self, None)?)
+    }
+
+    /// Rejects a change of `before` into this member if it would leave the organization without an owner.
+    pub(crate) fn require_owner_besides(
+        &self,
+        context: &ApplyContext<'_, '_>,
+        before: &Self,
+    ) -> Result<(), ApplyError> {
+        if self.role == OWNER { Ok(()) } else { before.require_other_owner(context) }
+    }
+
+    /// Rejects the removal of the last owner.
+    pub(super) fn require_other_owner(
+        &self,
+        context: &ApplyContext<'_, '_>,
+    ) -> Result<(), ApplyError> {
+        let counts = context.get::<MemberCounts>(self.organization)?.unwrap_or_default();
+        let is_last = self.role == OWNER && counts.with_role(OWNER) <= 1;
+        if is_last { Err(Rejection::LastOwner.into()) } else { Ok(()) }
+    }
+
+    /// Ends the membership, unless it is that of the last owner.
+    pub(crate) fn end(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        self.require_other_owner(context)?;
+        self.end_regardless(context)
+    }
+
+    /// Ends the membership, also that of the last owner.
+    pub(super) fn end_regardless(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+    ) -> Result<(), ApplyError> {
+        let has_origin = !context.view().is_hidden(self)?;
+        self.delete(context)?;
+        self.retain_suspension(context)?;
+        let removed = event(MEMBER_REMOVED, self.user, self.organization);
+        context.record(PendingEvent { has_origin, ..removed });
+        if let Some(user) = context.get::<User>(self.user)? {
+            if context.user_session().is_ok_and(|(current, _)| current == self.user) {
+                self.retain_demotion(context, &demotions::identifiers(&user.profile))?;
+            }
+            // The member may have moved to an invited address. The organization does not learn that of a hidden one.
+            if has_origin && user.owner_verified {
+                invitees::revoke(context, &user.profile.email, self.organization)?;
+            }
+            upstream::unlink_former_organizations(context, &user.profile)?;
+            sessions::end_restricted(context, user, self.organization)?;
+        }
+        Ok(())
+    }
+}
+
+/// Rejects another membership of a user who has `present` ones. Those from before a proof of the address have a maximum
+/// of their own, which only repeated proofs can reach.
+fn require_room(view: &View<'_>, user: UserId, present: usize) -> Result<(), ApplyError> {
+    if present < MAX_PER_USER {
+        return Ok(());
+    }
+    let memberships = view.organizations_of(user)?;
+    let counted = memberships.iter().filter(|(_, member)| member.admission.is_counted()).count();
+    let has_room = counted < MAX_PER_USER && present < 2 * MAX_PER_USER;
+    if has_room { Ok(()) } else { Err(Rejection::TooMany.into()) }
+}
+
+/// Rejects a principal that is neither a server nor an owner of the organization of the request.
+pub(crate) fn require_owner(context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+    let is_allowed = match context.user_session() {
+        Ok((user, _)) => member(context, context.organization()?.id, user)?.is_owner(),
+        Err(_) => context.principal.is_server(),
+    };
+    if is_allowed { Ok(()) } else { Err(Rejection::OwnerRequired.into()) }
+}
+
+/// Reads a member who exists, without the direct permissions that were deleted.
+pub(crate) fn member(
+    context: &ApplyContext<'_, '_>,
+    organization: OrganizationId,
+    user: UserId,
+) -> Result<Member, ApplyError> {
+    let mut member = context.get::<Member>((organization, user))?.ok_or(Rejection::NotFound)?;
+    context.view().definitions()?.remove_deleted(&mut member.permissions);
+    Ok(member)
+}
+
+impl Member {
+    /// Replaces a member by the same one with other roles or permissions. Other sources of the same roles are no event.
+    pub(crate) fn replace(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        before: &Self,
+    ) -> Result<(), StorageError> {
+        if self == before {
+            return Ok(());
+        }
+        self.save(context, Some(before))?;
+        let (granted, revoked) = (self.grants_beyond(before), before.grants_beyond(self));
+        if self.role == before.role && granted.is_empty() && revoked.is_empty() {
+            return Ok(());
+        }
+        let mut changed = event(ROLE_CHANGED, self.user, self.organization)
+            .with("role", self.role.name().as_str())
+            .with("previousRole", before.role.name().as_str());
+        for (name, grants) in [("granted", granted), ("revoked", revoked)] {
+            if !grants.is_empty() {
+                changed = changed.with(name, grants.as_str());
+            }
+        }
+        context.record(changed);
+        Ok(())
+    }
+
+    /// Further roles and direct permissions that the other member lacks, separated by commas.
+    fn grants_beyond(&self, other: &Self) -> String {
+        let is_held = |role: RoleId| other.roles().any(|held| held == role);
+        let roles = self.further_roles.iter().filter(|role| !is_held(**role));
+        let mut grants: Vec<String> = roles.map(|role| role.name()).collect();
+        for permission in self.permissions.iter() {
+            if !other.permissions.iter().any(|held| held == permission) {
+                grants.push(permission.to_string());
+            }
+        }
+        grants.join(",")
+    }
+}
+
+impl View<'_> {
+    /// The owner of an organization with the lowest id.
+    pub fn first_owner(&self, id: OrganizationId) -> Result<Option<UserId>, StorageError> {
+        Ok(self.first::<RoleHolder>((id, OWNER), 1)?.pop().map(|(_, RoleHolder(user))| user))
+    }
+
+    /// The organizations of a user, each with the membership, in the order of their creation.
+    pub fn organizations_of(
+        &self,
+        user: UserId,
+    ) -> Result<Vec<(Organization, Member)>, StorageError> {
+        self.read_memberships(user)
+    }
+
+    /// The organizations of a user without their texts, each with the membership.
+    pub fn rules_of(
+        &self,
+        user: UserId,
+    ) -> Result<Vec<(Organization<SkippedText>, Member)>, StorageError> {
+        self.read_memberships(user)
+    }
+
+    fn read_memberships<Text: Serialize + DeserializeOwned>(
+        &self,
+        user: UserId,
+    ) -> Result<Vec<(Organization<Text>, Member)>, StorageError> {
+        let mut found = Vec::new();
+        for id in self.organization_ids(user)? {
+            let (organization, member) = (self.get(id)?, self.get::<Member>((id, user))?);
+            let (Some(organization), Some(mut member)) = (organization, member) else { continue };
+            if member.admission == Admission::Hidden && !self.is_hidden(&member)? {
+                member.admission = Admission::BeforeProof;
+            }
+            found.push((organization, member));
+        }
+        Ok(found)
+    }
+
+    /// The number of members of an organization.
+    pub fn member_counts(&self, id: OrganizationId) -> Result<MemberCounts, StorageError> {
+        Ok(self.get::<MemberCounts>(id)?.unwrap_or_default())
+    }
+
+    /// True if a role exists in an organization.
+    pub(crate) fn has_role(
+        &self,
+        organization: OrganizationId,
+        id: RoleId,
+    ) -> Result<bool, StorageError> {
+        Ok(matches!(id, RoleId::System(_)) || self.role(organization, id)?.is_some())
+    }
+
+    /// A custom role of an organization; `None` if it does not exist.
+    pub fn role(
+        &self,
+        organization: OrganizationId,
+        id: RoleId,
+    ) -> Result<Option<Role>, StorageError> {
+        let RoleId::Custom(id) = id else { return Ok(None) };
+        let Some(mut role) = self.get::<Role>((organization, id))? else { return Ok(None) };
+        self.definitions()?.remove_deleted(&mut role.permissions);
+        Ok(Some(role))
+    }
+}

@@ -1,0 +1,144 @@
+//! Sources of the roles of a member.
+//!
+//! Invariant: each writer changes only its own source, and [`Member::with_sources`] alone computes the roles. A login
+//! therefore takes no role away that a directory or a person has given.
+
+use janua_base::ids::ConnectionId;
+use serde::{Deserialize, Serialize};
+
+use super::Member;
+use crate::frame::command::{ApplyError, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::identity::roles::{RoleId, SystemRole};
+
+/// The roles of a member by their source.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RoleSources {
+    /// The main role that a member or a server has set.
+    pub by_hand: Option<RoleId>,
+    /// The further roles that a member or a server has added.
+    pub further: Vec<RoleId>,
+    /// The role of the invitation, until a role is set by hand.
+    pub invitation: Option<RoleId>,
+    /// The roles of the SCIM groups.
+    pub scim: Vec<RoleId>,
+    /// The mapped groups of the last login with each connection, by connection and in the order of its mapping.
+    pub logins: Vec<LoginGroup>,
+    /// Roles of groups that were taken away by hand. An entry ends when no group gives its role.
+    pub overruled: Vec<RoleId>,
+    /// The `defaultRole` of a connection, which applies without another main role.
+    pub default: Option<RoleId>,
+}
+
+/// A group of a login, with the role that its connection maps to it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LoginGroup {
+    pub connection: ConnectionId,
+    pub name: String,
+    pub role: RoleId,
+}
+
+impl RoleSources {
+    /// The roles of all groups, also of those that do not count.
+    fn of_groups(&self) -> impl Iterator<Item = RoleId> {
+        self.scim.iter().copied().chain(self.logins.iter().map(|group| group.role))
+    }
+
+    /// The role of the first group of each connection.
+    fn of_logins(&self) -> impl Iterator<Item = RoleId> {
+        let logins = self.logins.chunk_by(|one, next| one.connection == next.connection);
+        logins.filter_map(|groups| Some(groups.first()?.role))
+    }
+
+    /// The roles of groups that can be the main role. A custom role of a SCIM group is always a further one.
+    fn main_of_groups(&self) -> impl Iterator<Item = RoleId> {
+        let system = self.scim.iter().copied().filter(|role| matches!(role, RoleId::System(_)));
+        system.chain(self.of_logins())
+    }
+}
+
+/// The order of main roles. A custom role is between `member` and `admin`.
+pub(super) fn rank(role: RoleId) -> (SystemRole, bool) {
+    match role {
+        RoleId::System(role) => (role, false),
+        RoleId::Custom(_) => (SystemRole::Member, true),
+    }
+}
+
+impl Member {
+    /// The same member with the roles of these sources. The highest role is the main one; other custom roles are added.
+    pub(crate) fn with_sources(&self, mut sources: RoleSources) -> Self {
+        let overruled = sources.of_groups().filter(|role| sources.overruled.contains(role));
+        sources.overruled = overruled.collect();
+        let is_valid = |role: &RoleId| !sources.overruled.contains(role);
+        let assigned = sources.by_hand.or(sources.invitation);
+        // The last one of equal roles counts.
+        let candidates = sources.main_of_groups().filter(is_valid).chain(assigned);
+        let highest = candidates.max_by_key(|role| rank(*role));
+        let role = highest.or(sources.default).unwrap_or(RoleId::System(SystemRole::Member));
+        let mut further_roles = Vec::new();
+        let others = sources.further.iter().copied().chain(assigned);
+        let of_groups = sources.scim.iter().copied().chain(sources.of_logins());
+        for other in others.chain(of_groups.filter(is_valid)) {
+            let is_custom = matches!(other, RoleId::Custom(_));
+            if is_custom && other != role && !further_roles.contains(&other) {
+                further_roles.push(other);
+            }
+        }
+        Self { role, further_roles, sources, ..self.clone() }
+    }
+
+    /// The same member with a main role that is set by hand. It overrules the higher roles that groups give now.
+    pub(crate) fn with_main_role(&self, role: RoleId) -> Self {
+        let mut sources = self.sources.clone();
+        (sources.by_hand, sources.invitation) = (Some(role), None);
+        sources.further.retain(|other| *other != role);
+        let given =
+            self.sources.main_of_groups().chain(self.sources.logins.iter().map(|one| one.role));
+        sources.overruled.extend(given.filter(|one| rank(*one) > rank(role)));
+        self.with_sources(sources)
+    }
+
+    /// The same member with a further role that is added by hand.
+    pub(crate) fn with_further_role(&self, role: RoleId) -> Self {
+        let mut sources = self.sources.clone();
+        sources.further.push(role);
+        self.with_sources(sources)
+    }
+
+    /// The same member without a role, whatever its source. Without another source, a member who loses the main role
+    /// gets the lowest one, so that the loss of a role grants as little as possible.
+    pub(crate) fn without(&self, role: RoleId) -> Self {
+        let mut sources = self.sources.clone();
+        sources.further.retain(|other| *other != role);
+        sources.overruled.push(role);
+        for source in [&mut sources.by_hand, &mut sources.invitation, &mut sources.default] {
+            source.take_if(|held| *held == role);
+        }
+        if self.role == role && sources.by_hand.or(sources.invitation).is_none() {
+            sources.by_hand = Some(RoleId::System(SystemRole::Viewer));
+        }
+        self.with_sources(sources)
+    }
+
+    /// Stores other roles of groups. `default` is the present default role, if there is one.
+    ///
+    /// Invariant: the last owner keeps the role, or nobody could manage the organization.
+    pub(crate) fn set_group_roles(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        sources: RoleSources,
+        default: Option<RoleId>,
+    ) -> Result<(), ApplyError> {
+        if sources == self.sources {
+            return Ok(());
+        }
+        let changed =
+            self.with_sources(RoleSources { default: default.or(sources.default), ..sources });
+        match changed.require_owner_besides(context, self) {
+            Ok(()) => Ok(changed.replace(context, self)?),
+            Err(ApplyError::Rejected(Rejection::LastOwner)) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+}

@@ -1,0 +1,121 @@
+//! Suspension of guests by the directory of an organization.
+//!
+//! Invariant: a suspension outlives the membership. A guest who leaves and joins again is still suspended.
+
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use serde::{Deserialize, Serialize};
+
+use super::{MEMBER_REACTIVATED, MEMBER_SUSPENDED, Member, event};
+use crate::frame::command::ApplyError;
+use crate::frame::context::ApplyContext;
+use crate::frame::event::PendingEvent;
+use crate::frame::record::{Bound, Record};
+use crate::identity::impact::Impact;
+use crate::identity::users::{SuspendedBy, User};
+
+/// The suspension of a former member.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RetainedSuspension(OrganizationId);
+
+impl Record for RetainedSuspension {
+    const KIND: u8 = 150;
+    const BOUND: Bound = Bound::Per("Event");
+    type Key<'a> = (UserId, OrganizationId);
+}
+
+impl Member {
+    /// Suspends the membership or ends its suspension. Returns true if this is a change.
+    pub(crate) fn set_suspended(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        is_suspended: bool,
+    ) -> Result<bool, ApplyError> {
+        let is_change = self.is_suspended != is_suspended;
+        if is_change {
+            if !is_suspended && context.principal.is_server() {
+                context.require(Impact::LiftSuspension)?;
+            }
+            Self { is_suspended, ..self.clone() }.save(context, Some(self))?;
+            if !self.has_suspended_account(context)? {
+                self.record_suspension(context, is_suspended);
+            }
+        }
+        Ok(is_change)
+    }
+
+    /// True if the directory of the organization has suspended the account.
+    pub(super) fn has_suspended_account(
+        &self,
+        context: &ApplyContext<'_, '_>,
+    ) -> Result<bool, StorageError> {
+        let directory = SuspendedBy::ScimClient(self.organization);
+        let account = context.get::<User>(self.user)?;
+        Ok(account.is_some_and(|account| account.suspended_by.contains(&directory)))
+    }
+
+    /// Records the start or the end of a suspension. Only a request in the organization shows its origin there.
+    pub(super) fn record_suspension(&self, context: &mut ApplyContext<'_, '_>, is_suspended: bool) {
+        let event_type = if is_suspended { MEMBER_SUSPENDED } else { MEMBER_REACTIVATED };
+        let has_origin = context.organization_id() == Some(self.organization);
+        context
+            .record(PendingEvent { has_origin, ..event(event_type, self.user, self.organization) });
+    }
+
+    /// Keeps the suspension of a membership that ends.
+    pub(super) fn retain_suspension(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+    ) -> Result<(), StorageError> {
+        if self.is_suspended {
+            let retained = RetainedSuspension(self.organization);
+            context.put::<RetainedSuspension>((self.user, self.organization), &retained)?;
+        }
+        Ok(())
+    }
+
+    /// Continues the suspension of an earlier membership, unless a server that may lift it adds the user.
+    pub(super) fn resume_suspension(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+    ) -> Result<(), ApplyError> {
+        let key = (self.user, self.organization);
+        if context.contains::<RetainedSuspension>(key)? {
+            self.is_suspended = !context.is_server_for(Impact::LiftSuspension)?;
+            context.delete::<RetainedSuspension>(key);
+        }
+        Ok(())
+    }
+}
+
+/// Records that a directory's suspension of an account starts or ends. For its organization, this is one of the member.
+pub(crate) fn record_for_account(
+    context: &mut ApplyContext<'_, '_>,
+    user: UserId,
+    author: SuspendedBy,
+    is_suspended: bool,
+) -> Result<(), StorageError> {
+    if let SuspendedBy::ScimClient(organization) = author
+        && let Some(member) = context.get::<Member>((organization, user))?
+        && !member.is_suspended
+    {
+        member.record_suspension(context, is_suspended);
+    }
+    Ok(())
+}
+
+/// Ends the suspensions of a user in all organizations.
+pub(crate) fn lift_all(context: &mut ApplyContext<'_, '_>, user: UserId) -> Result<(), ApplyError> {
+    for (_, member) in context.view().organizations_of(user)? {
+        member.set_suspended(context, false)?;
+    }
+    Ok(erase(context, user)?)
+}
+
+/// Removes the suspensions of a user's former memberships.
+pub(super) fn erase(context: &mut ApplyContext<'_, '_>, user: UserId) -> Result<(), StorageError> {
+    for RetainedSuspension(organization) in context.list::<RetainedSuspension>(user)? {
+        context.delete::<RetainedSuspension>((user, organization));
+    }
+    Ok(())
+}

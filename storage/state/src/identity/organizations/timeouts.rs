@@ -1,0 +1,185 @@
+//! The setting `sessionTimeout`. It ends the session of a managed member. The session of a guest continues, and loses
+//! access to the organization.
+//!
+//! Invariant: an elapsed timeout stays elapsed after a change of the setting, also if no request has noticed it.
+
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{Member, Memberships, Organization, Settings};
+use crate::frame::command::Rejection;
+use crate::frame::view::View;
+use crate::identity::sessions::Session;
+
+/// Maximum age of the recorded activity of a session in use, in milliseconds.
+const MAX_RESOLUTION: u64 = 5 * 60 * 1000;
+
+/// Time until the leader has recorded an activity, in milliseconds.
+const RECORDING_DELAY: u64 = 2_000;
+
+fn resolution_of(duration_ms: u64) -> u64 {
+    MAX_RESOLUTION.min(duration_ms / 10)
+}
+
+/// The time from the recorded activity until a timeout elapses, in milliseconds.
+fn with_tolerance(duration_ms: u64) -> u64 {
+    duration_ms.saturating_add(resolution_of(duration_ms) + RECORDING_DELAY)
+}
+
+impl<Text> Settings<Text> {
+    fn timeout_ms(&self) -> Option<u64> {
+        self.session_timeout.map(|seconds| u64::from(seconds) * 1000)
+    }
+
+    /// The `idle_cutoff` after a change of the timeout at `now`.
+    pub(super) fn idle_cutoff_at(&self, now: Timestamp) -> Option<Timestamp> {
+        let Some(duration_ms) = self.timeout_ms() else { return self.idle_cutoff };
+        let mut cutoff = now.0.saturating_sub(with_tolerance(duration_ms));
+        if self.session_timeout_changed.is_some_and(|changed| changed.0 > cutoff) {
+            cutoff = cutoff.saturating_sub(MAX_RESOLUTION);
+        }
+        self.idle_cutoff.max(Some(Timestamp(cutoff)))
+    }
+}
+
+/// The setting of an organization, as it applies to one member.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct IdleLimit {
+    duration_ms: u64,
+    cutoff: Option<Timestamp>,
+    since: Timestamp,
+}
+
+impl IdleLimit {
+    pub(super) fn of<Text>(organization: &Organization<Text>, member: &Member) -> Option<Self> {
+        let changed = organization.settings.session_timeout_changed;
+        let cutoff = organization.settings.idle_cutoff.filter(|cutoff| member.joined <= *cutoff);
+        Some(Self {
+            duration_ms: organization.settings.timeout_ms().or(cutoff.map(|_| u64::MAX))?,
+            cutoff,
+            since: changed.map_or(member.joined, |changed| changed.max(member.joined)),
+        })
+    }
+}
+
+/// The timeout of one organization for one member.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Timeout {
+    organization: OrganizationId,
+    /// The maximum after the removal of the setting.
+    duration_ms: u64,
+    /// The `idle_cutoff`, if the user was a member then.
+    cutoff: Option<Timestamp>,
+    /// Time since which the timeout applies to the member. Earlier activity was recorded with a lower resolution.
+    since: Timestamp,
+    is_managed: bool,
+}
+
+impl Timeout {
+    pub(super) fn of(
+        view: &View<'_>,
+        organization: &Organization,
+        member: &Member,
+    ) -> Result<Option<Self>, StorageError> {
+        let Some(limit) = IdleLimit::of(organization, member) else { return Ok(None) };
+        Ok(Some(Self::new(
+            organization.id,
+            limit,
+            view.manages_user(organization.id, member.user)?,
+        )))
+    }
+
+    fn new(organization: OrganizationId, limit: IdleLimit, is_managed: bool) -> Self {
+        let IdleLimit { duration_ms, cutoff, since } = limit;
+        Self { organization, duration_ms, cutoff, since, is_managed }
+    }
+
+    fn resolution(&self) -> u64 {
+        resolution_of(self.duration_ms)
+    }
+
+    /// The time at which the timeout elapses without further activity. The recorded activity may be older than the last
+    /// one, so the timeout elapses somewhat late, and never early.
+    fn deadline(&self, session: &Session) -> Timestamp {
+        if let Some(cutoff) = self.cutoff.filter(|cutoff| session.last_active <= *cutoff) {
+            return cutoff;
+        }
+        let recorded = session.last_active.0;
+        let latest = self.since.0.clamp(recorded, recorded.saturating_add(MAX_RESOLUTION));
+        Timestamp(latest.saturating_add(with_tolerance(self.duration_ms)))
+    }
+
+    fn has_elapsed(&self, session: &Session, now: Timestamp) -> bool {
+        self.deadline(session) <= now
+    }
+
+    /// Rejects a request in the organization after the timeout.
+    pub(super) fn require_active(
+        &self,
+        session: &Session,
+        now: Timestamp,
+    ) -> Result<(), Rejection> {
+        let has_elapsed = self.has_elapsed(session, now);
+        if self.is_managed && has_elapsed {
+            return Err(Rejection::SessionExpired);
+        }
+        if has_elapsed || session.timed_out.contains(&self.organization) {
+            return Err(Rejection::SessionTimedOut);
+        }
+        Ok(())
+    }
+}
+
+/// The timeouts of all organizations of a user.
+#[derive(Debug, Clone, Default)]
+pub struct Timeouts(Vec<Timeout>);
+
+impl Timeouts {
+    /// Reads the timeouts of a user.
+    pub fn of(view: &View<'_>, user: UserId) -> Result<Self, StorageError> {
+        let Memberships(all) = view.get::<Memberships>(user)?.unwrap_or_default();
+        if all.iter().all(|summary| summary.idle_limit.is_none()) {
+            return Ok(Self::default());
+        }
+        let manager = view.manager_of(user)?;
+        let timeouts = all.iter().filter_map(|summary| {
+            let id = summary.organization;
+            Some(Timeout::new(id, summary.idle_limit?, manager == Some(id)))
+        });
+        Ok(Self(timeouts.collect()))
+    }
+
+    /// Maximum age of the recorded last activity, in milliseconds.
+    pub fn resolution(&self) -> u64 {
+        self.0.iter().map(Timeout::resolution).min().unwrap_or(MAX_RESOLUTION)
+    }
+
+    /// The time at which the session ends without further activity: by its expiry, or by the timeout of the organization
+    /// that manages the user.
+    pub fn end(&self, session: &Session) -> Timestamp {
+        let managed = self.0.iter().filter(|timeout| timeout.is_managed);
+        managed.map(|timeout| timeout.deadline(session)).fold(session.expires, Timestamp::min)
+    }
+
+    /// True if the session has reached its end.
+    pub fn has_ended(&self, session: &Session, now: Timestamp) -> bool {
+        self.end(session) <= now
+    }
+
+    /// True if no timeout elapses early, even if an activity at `now` is never recorded.
+    pub fn allows_lost_activity(&self, session: &Session, now: Timestamp) -> bool {
+        self.0.iter().all(|timeout| {
+            (!timeout.is_managed && session.timed_out.contains(&timeout.organization))
+                || timeout.deadline(session).0 >= now.0.saturating_add(timeout.duration_ms)
+        })
+    }
+
+    /// The organizations whose timeout has elapsed, and which the session does not list yet.
+    pub(crate) fn newly_elapsed(&self, session: &Session, now: Timestamp) -> Vec<OrganizationId> {
+        let elapsed = self.0.iter().filter(|timeout| timeout.has_elapsed(session, now));
+        let organizations = elapsed.map(|timeout| timeout.organization);
+        organizations.filter(|organization| !session.timed_out.contains(organization)).collect()
+    }
+}

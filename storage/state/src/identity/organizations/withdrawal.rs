@@ -1,0 +1,313 @@
+//! Withdrawal of the invitations, setup links and SCIM tokens of an author. After the first proof of an address, it also
+//! disables everything else that the author has set up, such as connections.
+//!
+//! Decision: the entry of the cause does the work, up to a limit. A record continues it in steps.
+
+use std::ops::ControlFlow;
+
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::authors::{AuthoredInvitation, Credential};
+use super::counts::RoleHolder;
+use super::members::OWNER;
+use super::{Invitation, InvitationId, Member, Organization};
+use crate::frame::command::ApplyError;
+use crate::frame::context::ApplyContext;
+use crate::frame::event::PendingEvent;
+use crate::frame::notice::{Item, Notice, NoticeKind};
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+use crate::identity::scim;
+use crate::identity::single_sign_on::SetupLink;
+use crate::identity::users::{Status, User};
+
+/// The number of invitations that one step reads.
+const READ_AT_ONCE: usize = 100;
+
+/// The number of owners who receive the mail about a SCIM token.
+const MAX_NOTIFIED_OWNERS: usize = 20;
+
+/// The notice that the directory of an organization no longer has access.
+pub(crate) const TOKEN_ENDED: (NoticeKind, &[Item]) =
+    (NoticeKind::ScimTokenEnded, &[Item::ScimToken]);
+
+/// The things that a withdrawal ends. Each variant includes those before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+enum Extent {
+    /// The credentials for which the author lacks the permissions.
+    Unauthorized,
+    /// All credentials.
+    Credentials,
+    /// Also the things that the hook `disable_authored` disables.
+    Everything,
+}
+
+/// An unfinished withdrawal. The record expires at once: each removal is one step, and the last one removes the record.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Withdrawal {
+    organization: OrganizationId,
+    /// The author; `None` for all authors.
+    author: Option<UserId>,
+    extent: Extent,
+    /// The last invitation that was read.
+    after: Option<(UserId, InvitationId)>,
+    since: Timestamp,
+}
+
+impl Record for Withdrawal {
+    const KIND: u8 = 112;
+    const BOUND: Bound = Bound::Step;
+    type Key<'a> = (OrganizationId, [u8; 16]);
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.since)
+    }
+
+    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+        self.proceed(context, &mut Vec::new())?;
+        Ok(())
+    }
+}
+
+/// Follows the change of a member. `after` is `None` if the membership has ended.
+pub(super) fn after_member_change(
+    context: &mut ApplyContext<'_, '_>,
+    before: &Member,
+    after: Option<&Member>,
+) -> Result<(), StorageError> {
+    let is_active = after.is_some_and(|member| !member.is_suspended);
+    let extent = if is_active { Extent::Unauthorized } else { Extent::Credentials };
+    start(context, before.organization, Some(before.user), extent, &mut Vec::new()).map(drop)
+}
+
+/// Follows the change or the deletion of a custom role, which any member may have.
+pub(crate) fn after_role_change(
+    context: &mut ApplyContext<'_, '_>,
+    organization: OrganizationId,
+) -> Result<(), StorageError> {
+    start(context, organization, None, Extent::Unauthorized, &mut Vec::new()).map(drop)
+}
+
+/// Follows the suspension of an account.
+pub(crate) fn after_suspension(
+    context: &mut ApplyContext<'_, '_>,
+    user: UserId,
+) -> Result<(), StorageError> {
+    for organization in context.view().organization_ids(user)? {
+        start(context, organization, Some(user), Extent::Credentials, &mut Vec::new())?;
+    }
+    Ok(())
+}
+
+/// Follows a proof of the address that has removed the access of others. A mail lists the things that have ended.
+pub(super) fn after_proof(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+) -> Result<(), ApplyError> {
+    let profile = &user.profile;
+    let mut notice = Notice::new(NoticeKind::AttachmentsEnded, &profile.email);
+    for (organization, _) in context.view().organizations_of(profile.id)? {
+        if context.view().manages(organization.id, &profile.email)? {
+            continue;
+        }
+        // The only member inherits the connections of former members, who may be the same stranger.
+        let has_others = context.view().member_counts(organization.id)?.total > 1;
+        let (author, mut ended) = (has_others.then_some(profile.id), Vec::new());
+        notice.has_more |=
+            !start(context, organization.id, author, Extent::Everything, &mut ended)?;
+        notice.list(&organization, ended);
+    }
+    if notice.is_empty() { Ok(()) } else { Ok(notice.send(context)?) }
+}
+
+/// Starts a withdrawal, together with an unfinished one for the same author. Returns true if it is finished.
+fn start(
+    context: &mut ApplyContext<'_, '_>,
+    organization: OrganizationId,
+    author: Option<UserId>,
+    extent: Extent,
+    ended: &mut Vec<Item>,
+) -> Result<bool, StorageError> {
+    let unfinished = context.get::<Withdrawal>(key(organization, author))?;
+    let extent = unfinished.map_or(extent, |unfinished| unfinished.extent.max(extent));
+    Withdrawal { organization, author, extent, after: None, since: context.now }
+        .proceed(context, ended)
+}
+
+/// No user has an id of zeros.
+fn key(organization: OrganizationId, author: Option<UserId>) -> (OrganizationId, [u8; 16]) {
+    (organization, author.map_or([0; 16], |author| *author.as_bytes()))
+}
+
+impl Withdrawal {
+    /// True if all credentials of an author have ended, and some still exist.
+    pub(super) fn is_pending_for(
+        view: &View<'_>,
+        organization: OrganizationId,
+        author: UserId,
+    ) -> Result<bool, StorageError> {
+        for author in [Some(author), None] {
+            let found = view.get::<Self>(key(organization, author))?;
+            if found.is_some_and(|found| found.extent >= Extent::Credentials) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Takes one step, and writes or removes the record. Returns true if the withdrawal is finished.
+    fn proceed(
+        mut self,
+        context: &mut ApplyContext<'_, '_>,
+        ended: &mut Vec<Item>,
+    ) -> Result<bool, StorageError> {
+        let is_finished = match context.get::<Organization>(self.organization)? {
+            Some(organization) => {
+                self.end_scim_tokens(context, &organization, ended)?
+                    && self.end_setup_links(context, ended)?
+                    && (self.extent < Extent::Everything
+                        || context.disable_authored(&self, ended)?)
+                    && self.end_invitations(context, ended)?
+            }
+            // The removal of the organization ends everything.
+            None => true,
+        };
+        let key = key(self.organization, self.author);
+        if !is_finished {
+            context.put::<Self>(key, &self)?;
+        } else if context.contains::<Self>(key)? {
+            context.delete::<Self>(key);
+        }
+        Ok(is_finished)
+    }
+
+    /// The organization in which the things of the author end.
+    pub fn organization(&self) -> OrganizationId {
+        self.organization
+    }
+
+    /// True if a thing with this author ends. `None` is a server, whose things never end.
+    pub fn concerns(&self, author: Option<UserId>) -> bool {
+        author.is_some() && (self.author.is_none() || self.author == author)
+    }
+
+    fn ends(&self, view: &View<'_>, credential: Credential<'_>) -> Result<bool, StorageError> {
+        let (_, author) = credential.source();
+        Ok(self.concerns(author)
+            && (self.extent >= Extent::Credentials || !view.is_backed(credential)?))
+    }
+
+    fn end_scim_tokens(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        organization: &Organization,
+        ended: &mut Vec<Item>,
+    ) -> Result<bool, StorageError> {
+        let mut has_ended = false;
+        for (hash, token) in context.view().scim_tokens(self.organization)? {
+            if !self.ends(&context.view(), Credential::ScimToken(&token))? {
+                continue;
+            }
+            if !has_ended && !context.has_room() {
+                return Ok(false);
+            }
+            scim::withdraw_token(context, hash, &token)?;
+            has_ended = true;
+        }
+        if has_ended {
+            ended.push(Item::ScimToken);
+            // After a proof, its own mail informs the user. Without an author, the user is the only member.
+            match (self.extent, self.author) {
+                (Extent::Everything, None) => {}
+                (Extent::Everything, informed) => {
+                    notify_owners(context, organization, TOKEN_ENDED, informed)?
+                }
+                _ => notify_owners(context, organization, TOKEN_ENDED, None)?,
+            }
+        }
+        Ok(true)
+    }
+
+    fn end_setup_links(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        ended: &mut Vec<Item>,
+    ) -> Result<bool, StorageError> {
+        for link in context.list::<SetupLink>(self.organization)? {
+            if !self.ends(&context.view(), Credential::SetupLink(&link))? {
+                continue;
+            }
+            if !context.has_room() {
+                return Ok(false);
+            }
+            link.withdraw(context);
+            ended.push(Item::SetupLink);
+        }
+        Ok(true)
+    }
+
+    fn end_invitations(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+        ended: &mut Vec<Item>,
+    ) -> Result<bool, StorageError> {
+        let organization = self.organization;
+        let author = self.author.as_ref().map_or(&[][..], |author| author.as_bytes());
+        let after = self.after.map(|after| (organization, after));
+        let mut entries = Vec::new();
+        context.view().scan((organization, author), after, |entry: AuthoredInvitation| {
+            entries.push(entry);
+            if entries.len() < READ_AT_ONCE {
+                ControlFlow::Continue(())
+            } else {
+                ControlFlow::Break(())
+            }
+        })?;
+        let is_last_step = entries.len() < READ_AT_ONCE;
+        for AuthoredInvitation(author, id) in entries {
+            if let Some(invitation) = context.get::<Invitation>((organization, id))?
+                && self.ends(&context.view(), Credential::Invitation(&invitation))?
+            {
+                if !context.has_room() {
+                    return Ok(false);
+                }
+                invitation.withdraw(context)?;
+                ended.push(Item::Invitation(invitation.email));
+            }
+            self.after = Some((author, id));
+        }
+        Ok(is_last_step)
+    }
+}
+
+/// Mails a notice to the active owners.
+pub(crate) fn notify_owners(
+    context: &mut ApplyContext<'_, '_>,
+    organization: &Organization,
+    (kind, items): (NoticeKind, &[Item]),
+    except: Option<UserId>,
+) -> Result<(), StorageError> {
+    let owners = (organization.id, OWNER);
+    for (_, RoleHolder(id)) in context.view().first::<RoleHolder>(owners, MAX_NOTIFIED_OWNERS)? {
+        let member = context.get::<Member>((organization.id, id))?;
+        let (Some(member), Some(owner)) = (member, context.get::<User>(id)?) else { continue };
+        let is_active = !member.is_suspended && owner.status == Status::Active;
+        if is_active && except != Some(id) && !context.view().is_hidden(&member)? {
+            let mut notice = Notice::new(kind, &owner.profile.email);
+            notice.list(organization, items.to_vec());
+            notice.send(context)?;
+        }
+    }
+    Ok(())
+}
+
+/// The event about a credential that has ended with the authority of its author.
+pub(crate) fn event(event: PendingEvent, credential: Credential<'_>) -> PendingEvent {
+    match credential.source() {
+        (_, Some(author)) => event.without_origin().with("authorId", author.to_string().as_str()),
+        (_, None) => event,
+    }
+}

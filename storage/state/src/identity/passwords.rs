@@ -1,0 +1,388 @@
+//! Passwords: login, failed attempts, and changes of the password. Nodes verify and hash passwords; the commands
+//! contain the result, with the generation of the password that was verified.
+
+use std::time::Duration;
+
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::password::Password;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::features::mfa;
+use crate::features::mfa::{LoginOutcome, NewLogin};
+use crate::frame::capability::{Capability, CommandType, Hooks, RecordType};
+use crate::frame::command::{ApplyError, Charge, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::{EventType, PendingEvent};
+use crate::frame::event_type::details::{EMAIL, METHOD, REASON};
+use crate::frame::event_type::{DetailType, Resource};
+use crate::frame::record::{Bound, Record};
+use crate::frame::subject_index;
+use crate::frame::view::View;
+use crate::identity::sessions::{EndReason, LOGIN_FAILED, Method, NewCookie};
+use crate::identity::users::{Status, User};
+use crate::identity::{device_tokens, sessions};
+
+/// Registration of the capability.
+pub const CAPABILITY: Capability = Capability {
+    commands: &[
+        CommandType::of::<LogIn>(),
+        CommandType::of::<RecordFailedLogin>(),
+        CommandType::of::<RecordFailedReauthentication>(),
+        CommandType::of::<SetPassword>(),
+    ],
+    records: &[RecordType::of::<Lockout>()],
+    events: &[CHANGED, REMOVED, ACCOUNT_LOCKED],
+    hooks: Hooks { revoke_access: Some(remove_password), ..Hooks::NONE },
+    ..Capability::EMPTY
+};
+
+/// A proof of the address has removed the password of an account.
+pub const REMOVED: EventType =
+    EventType::new("user.password_removed", "Password removed after a proof of the address")
+        .with(&[REASON])
+        .showing(Resource::User);
+/// A user has a new password.
+pub const CHANGED: EventType =
+    EventType::new("user.password_changed", "User password changed").showing(Resource::User);
+/// Too many failed attempts have locked an account.
+pub const ACCOUNT_LOCKED: EventType =
+    EventType::new("user.account_locked", "Account locked after failed attempts")
+        .published_as("auth.account_locked")
+        .with(&[
+            EMAIL,
+            METHOD,
+            DetailType::text("until", "End of the lockout", "2025-01-15T10:45:00Z"),
+        ]);
+
+/// The number of failed attempts after which an account is locked, and for how long.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LockoutPolicy {
+    /// Number of failed attempts that lock an account; 0 disables the lockout.
+    pub attempts: u32,
+    /// Time within which the failures are counted.
+    pub window: Duration,
+    pub duration: Duration,
+}
+
+/// Failed attempts for one address, whether it has an account or not.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Lockout {
+    /// Times of the failures, oldest first. For a locked address, the time of the failure that
+    /// locked it.
+    pub failures: Vec<Timestamp>,
+    /// End of the lockout.
+    pub locked_until: Option<Timestamp>,
+    /// Time at which the record expires.
+    pub expires: Timestamp,
+}
+
+impl Record for Lockout {
+    const KIND: u8 = 34;
+    const BOUND: Bound = Bound::Expiry(&["authentication"]);
+    /// The name of `View::login_counter` or of `in_session`.
+    type Key<'a> = &'a str;
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.expires)
+    }
+}
+
+/// Logs in with a password that was verified.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LogIn {
+    pub user: UserId,
+    /// Generation of the password.
+    pub verified: u32,
+    /// New hash of the same password with the current hashing parameters, as a PHC string.
+    pub rehashed: Option<String>,
+    /// The new session, or the token for the second factor.
+    pub new: NewLogin,
+}
+
+/// Counts a wrong password at a login.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordFailedLogin {
+    /// The normalized address.
+    pub email: String,
+    /// User of the address, if it has one.
+    pub user: Option<UserId>,
+    /// Hash of the device token that the client has sent.
+    pub device_token: Option<SecretHash>,
+    pub policy: LockoutPolicy,
+}
+
+/// Counts a wrong password in a session.
+///
+/// Decision: these are counted separately from failed logins, which anyone can cause. A stranger
+/// who locks an address does not keep its owner from their settings. The thief of a session has as
+/// few attempts as a stranger.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordFailedReauthentication {
+    pub policy: LockoutPolicy,
+}
+
+/// Sets a password for the current user, after they have confirmed their identity.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SetPassword {
+    /// Generation of the password that was verified; `None` for a user without one.
+    pub verified: Option<u32>,
+    /// The new password, as a PHC string.
+    pub password: String,
+    /// True if every other session ends.
+    pub log_out_others: bool,
+    pub cookie: NewCookie,
+}
+
+impl std::fmt::Debug for LogIn {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("LogIn").field("user", &self.user).finish_non_exhaustive()
+    }
+}
+
+impl std::fmt::Debug for SetPassword {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("SetPassword").field("verified", &self.verified).finish_non_exhaustive()
+    }
+}
+
+impl Lockout {
+    /// The end of the lockout, if the address is locked. A failure in the future, recorded before
+    /// the clock was set back, locks nothing.
+    pub fn closed(&self, now: Timestamp) -> Option<Timestamp> {
+        self.locked_until.filter(|until| *until > now && self.failures.iter().all(|at| *at <= now))
+    }
+
+    /// Rejects an attempt during the lockout.
+    pub fn require_open(&self, now: Timestamp) -> Result<(), Rejection> {
+        match self.closed(now) {
+            Some(until) => Err(Rejection::AccountLocked { retry_after: until.since(now) }),
+            None => Ok(()),
+        }
+    }
+
+    /// Adds one failure at the time `now`, which may lock the account or address.
+    pub(crate) fn with_one_more(
+        before: Option<Self>,
+        policy: &LockoutPolicy,
+        now: Timestamp,
+    ) -> Self {
+        // An expired lockout clears the earlier failures.
+        let before = before.filter(|old| old.locked_until.is_none());
+        let mut failures = before.map_or_else(Vec::new, |old| old.failures);
+        failures.retain(|at| now.distance(*at) < policy.window);
+        // Limits the stored failures to the number that locks the address.
+        failures.truncate(policy.attempts.saturating_sub(1) as usize);
+        failures.push(now);
+        if policy.attempts == 0 || failures.len() < policy.attempts as usize {
+            return Self { failures, locked_until: None, expires: now.after(policy.window) };
+        }
+        let until = now.after(policy.duration);
+        Self { failures: vec![now], locked_until: Some(until), expires: until }
+    }
+}
+
+impl User {
+    /// Invariant: a verified password authorizes a command only while it is the user's password.
+    pub(crate) fn require_password(&self, verified: Option<u32>) -> Result<(), Rejection> {
+        let present = self.login_password().map(|password| password.generation);
+        if present == verified { Ok(()) } else { Err(Rejection::InvalidCredentials) }
+    }
+
+    /// Sets another password.
+    ///
+    /// Invariant: no generation is used twice. A user without a password may have had one before;
+    /// the time in seconds is always greater than the number of passwords.
+    pub(crate) fn set_password(&mut self, phc: String, now: Timestamp) {
+        let generation = match &self.password {
+            None => u32::try_from(now.unix_seconds()).unwrap_or(u32::MAX),
+            Some(present) => present.generation.saturating_add(1),
+        };
+        self.password = Some(Password::new(phc, generation, now));
+    }
+
+    /// Generation of the current password.
+    pub fn password_generation(&self) -> Option<u32> {
+        self.password.as_ref().map(|password| password.generation)
+    }
+}
+
+/// The current user, after they have confirmed their identity: by their password, or otherwise if they have none.
+pub(crate) fn confirmed_user(
+    context: &ApplyContext<'_, '_>,
+    verified: Option<u32>,
+) -> Result<User, ApplyError> {
+    let user = context.user()?;
+    if verified.is_some() {
+        require_unlocked(context, &in_session(user.profile.id))?;
+    }
+    user.require_password(verified)?;
+    Ok(user)
+}
+
+impl Command for LogIn {
+    const NAME: &'static str = "passwords.log_in";
+    type Reply = LoginOutcome;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<LoginOutcome, ApplyError> {
+        let mut user = context.get::<User>(self.user)?.ok_or(Rejection::InvalidCredentials)?;
+        let token = self.new.session.device_token.presented;
+        let counter = context.view().login_counter(&user.profile.email, Some(self.user), token)?;
+        let lockout = require_unlocked(context, &counter)?;
+        user.require_password(Some(self.verified))?;
+        if user.status == Status::Suspended {
+            return Err(Rejection::AccountSuspended.into());
+        }
+        if lockout.is_some() {
+            context.delete::<Lockout>(&counter);
+        }
+        if let (Some(password), Some(phc)) = (&mut user.password, self.rehashed) {
+            password.phc = phc;
+        }
+        let outcome = mfa::log_in(context, &mut user, Method::Password, self.new)?;
+        user.save(context)?;
+        Ok(outcome)
+    }
+}
+
+impl Command for RecordFailedLogin {
+    const NAME: &'static str = "passwords.record_failed_login";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let counter = context.view().login_counter(&self.email, self.user, self.device_token)?;
+        Err(count(context, &counter, self.user, &self.email, &self.policy)?)
+    }
+}
+
+impl Command for RecordFailedReauthentication {
+    const NAME: &'static str = "passwords.record_failed_reauthentication";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let profile = context.user()?.profile;
+        let name = in_session(profile.id);
+        Err(count(context, &name, Some(profile.id), &profile.email, &self.policy)?)
+    }
+}
+
+/// Counts a failed attempt under `name`, and returns the rejection of the attempt.
+fn count(
+    context: &mut ApplyContext<'_, '_>,
+    name: &str,
+    user: Option<UserId>,
+    email: &str,
+    policy: &LockoutPolicy,
+) -> Result<ApplyError, ApplyError> {
+    let before = require_unlocked(context, name)?;
+    let lockout = Lockout::with_one_more(before, policy, context.now);
+    context.record(
+        PendingEvent::new(LOGIN_FAILED, user)
+            .with("method", "password")
+            .with("success", false)
+            .with_personal("email", email),
+    );
+    if let Some(until) = lockout.locked_until {
+        context.record(
+            PendingEvent::new(ACCOUNT_LOCKED, user)
+                .with("until", until.to_string().as_str())
+                .with_personal("email", email),
+        );
+    }
+    context.put::<Lockout>(name, &lockout)?;
+    Ok(ApplyError::FailedAttempt(Rejection::InvalidCredentials))
+}
+
+/// Key of the failed attempts in the sessions of a user. No address has this form.
+pub fn in_session(user: UserId) -> String {
+    user.to_string()
+}
+
+impl Command for SetPassword {
+    const NAME: &'static str = "passwords.set";
+    const CHARGE: Charge = Charge::Separate;
+    type Reply = u32;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
+        let mut user = confirmed_user(context, self.verified)?;
+        let current = context.session()?;
+        device_tokens::end_others(context, &current)?;
+        unlock(context, &user)?;
+        user.set_password(self.password, context.now);
+        context.record(PendingEvent::new(CHANGED, user.profile.id));
+        let reason = EndReason::PasswordChanged;
+        let session = self.cookie.replace(context, &mut user, reason)?;
+        let ended = if self.log_out_others {
+            sessions::end_all(context, &mut user, Some(session), reason)?
+        } else {
+            0
+        };
+        subject_index::revoke_tokens(context, &user)?;
+        user.save(context)?;
+        Ok(ended)
+    }
+}
+
+/// Rejects an attempt while its name is locked.
+///
+/// Invariant: while an address is locked, no response distinguishes valid passwords from wrong
+/// ones.
+pub(super) fn require_unlocked(
+    context: &ApplyContext<'_, '_>,
+    name: &str,
+) -> Result<Option<Lockout>, ApplyError> {
+    let lockout = context.get::<Lockout>(name)?;
+    if let Some(lockout) = &lockout {
+        lockout.require_open(context.now)?;
+    }
+    Ok(lockout)
+}
+
+/// Removes the failed attempts of a user, at logins and in sessions. Returns true if there were
+/// any.
+pub(super) fn unlock(
+    context: &mut ApplyContext<'_, '_>,
+    user: &User,
+) -> Result<bool, StorageError> {
+    let names = [user.profile.email.clone(), in_session(user.profile.id)];
+    let mut had_any = device_tokens::unlock(context, user.profile.id)?;
+    for name in &names {
+        had_any |= context.contains::<Lockout>(name)?;
+        context.delete::<Lockout>(name);
+    }
+    Ok(had_any)
+}
+
+impl View<'_> {
+    /// The failed attempts for a normalized address, or in the sessions of a user.
+    pub fn lockout(&self, name: &str) -> Result<Option<Lockout>, StorageError> {
+        self.get(name)
+    }
+}
+
+impl User {
+    /// The password that is accepted at a login.
+    pub fn login_password(&self) -> Option<&Password> {
+        self.password.as_ref().filter(|password| !password.awaits_verification)
+    }
+
+    /// Marks the address as verified. Logins accept a password that required this from now on.
+    pub(crate) fn verify_email(&mut self) {
+        self.profile.email_verified = true;
+        if let Some(password) = &mut self.password {
+            password.awaits_verification = false;
+        }
+    }
+}
+
+/// Removes a password that a stranger may have chosen.
+fn remove_password(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
+    if user.password.take().is_some() {
+        user.password_removed = true;
+        context
+            .record(PendingEvent::new(REMOVED, user.profile.id).with("reason", "address_proven"));
+    }
+    Ok(())
+}

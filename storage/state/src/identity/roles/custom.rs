@@ -1,0 +1,278 @@
+//! Custom roles of organizations.
+
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{
+    CREATED, CustomRoleId, DELETED, RoleId, SystemRole, UPDATED, require_grantable, require_known,
+};
+use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::EventType;
+use crate::frame::permission::Permissions;
+use crate::frame::record::{Bound, Record};
+use crate::identity::organizations;
+use crate::identity::organizations::{Member, RoleHolder, SetRole};
+
+/// Maximum number of custom roles of an organization.
+const MAX_ROLES: usize = 100;
+
+/// The number of members that lose a deleted role in one command, so that others do not wait long.
+const CHANGED_AT_ONCE: usize = 200;
+
+/// Maximum number of further roles of one member.
+const MAX_ADDITIONAL_ROLES: usize = 20;
+
+/// A role that an organization has created.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Role {
+    pub id: CustomRoleId,
+    /// Display name of the role.
+    pub name: String,
+    pub description: String,
+    /// The permissions that it grants.
+    pub permissions: Permissions,
+    /// Time of creation.
+    pub created: Timestamp,
+}
+
+impl Record for Role {
+    const KIND: u8 = 25;
+    const BOUND: Bound = Bound::Quota;
+    const OF_ORGANIZATION: bool = true;
+    type Key<'a> = (OrganizationId, CustomRoleId);
+}
+
+impl Reply for Role {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+/// A deleted role that members still refer to. It grants nothing. The record expires at once: each removal changes some
+/// members, and the last one removes the record.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeletedRole {
+    organization: OrganizationId,
+    id: CustomRoleId,
+    since: Timestamp,
+}
+
+impl Record for DeletedRole {
+    const KIND: u8 = 52;
+    const BOUND: Bound = Bound::Step;
+    const OF_ORGANIZATION: bool = true;
+    type Key<'a> = (OrganizationId, CustomRoleId);
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.since)
+    }
+
+    fn remove(self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
+        let deleted = RoleId::Custom(self.id);
+        let holders = (self.organization, deleted);
+        let holders = context.view().first::<RoleHolder>(holders, CHANGED_AT_ONCE)?;
+        let is_last_step = holders.len() < CHANGED_AT_ONCE;
+        for (_, RoleHolder(user)) in holders {
+            if !context.has_room() {
+                return Ok(());
+            }
+            if let Some(member) = context.get::<Member>((self.organization, user))? {
+                member.without(deleted).replace(context, &member)?;
+            }
+        }
+        if is_last_step {
+            context.delete_key(key.to_vec());
+        }
+        Ok(())
+    }
+}
+
+/// Creates a role in the organization of the request.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CreateRole {
+    pub role: Role,
+}
+
+/// Changes a role. `None` leaves a value.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UpdateRole {
+    pub id: CustomRoleId,
+    /// Display name of the role.
+    pub name: Option<String>,
+    pub description: Option<String>,
+    /// The permissions that it grants.
+    pub permissions: Option<Permissions>,
+}
+
+/// Deletes a role. Its members lose it at once.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeleteRole {
+    pub id: CustomRoleId,
+}
+
+/// Gives a member a role: a system role replaces the main role, a custom one is added.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AssignRole {
+    pub role: RoleId,
+    /// The member.
+    pub user: UserId,
+}
+
+/// Takes a role from a member. A member who loses the main role becomes a viewer.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnassignRole {
+    pub role: RoleId,
+    /// The member.
+    pub user: UserId,
+}
+
+impl Command for CreateRole {
+    const NAME: &'static str = "roles.create";
+    type Reply = Role;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Role, ApplyError> {
+        let organization = context.organization()?.id;
+        if context.list::<Role>(organization)?.len() >= MAX_ROLES {
+            return Err(Rejection::TooMany.into());
+        }
+        let mut role = Role { created: context.now, ..self.role };
+        require_known(context, &mut role.permissions)?;
+        role.save(context, organization)?;
+        record(context, CREATED, organization, role.id);
+        Ok(role)
+    }
+}
+
+impl Role {
+    fn save(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        organization: OrganizationId,
+    ) -> Result<(), ApplyError> {
+        require_grantable(context, organization, [], &self.permissions)?;
+        if SystemRole::reserves(&self.name) {
+            return Err(Rejection::RoleNameReserved.into());
+        }
+        Ok(context.put::<Self>((organization, self.id), self)?)
+    }
+}
+
+/// Rejects the id of a role that does not exist.
+pub(crate) fn require_role(
+    context: &ApplyContext<'_, '_>,
+    organization: OrganizationId,
+    role: RoleId,
+) -> Result<(), ApplyError> {
+    match role {
+        RoleId::System(_) => Ok(()),
+        RoleId::Custom(id) => find(context, organization, id).map(drop),
+    }
+}
+
+pub(super) fn record(
+    context: &mut ApplyContext<'_, '_>,
+    event_type: EventType,
+    organization: OrganizationId,
+    role: CustomRoleId,
+) {
+    let event = organizations::event(event_type, None, organization);
+    context.record(event.with("roleId", role.to_string().as_str()));
+}
+
+/// Reads a role that exists.
+fn find(
+    context: &ApplyContext<'_, '_>,
+    organization: OrganizationId,
+    id: CustomRoleId,
+) -> Result<Role, ApplyError> {
+    Ok(context.view().role(organization, RoleId::Custom(id))?.ok_or(Rejection::RoleNotFound)?)
+}
+
+impl Command for UpdateRole {
+    const NAME: &'static str = "roles.update";
+    type Reply = Role;
+
+    /// The caller must hold the permissions of the role before and after the change.
+    fn apply(mut self, context: &mut ApplyContext<'_, '_>) -> Result<Role, ApplyError> {
+        let organization = context.organization()?.id;
+        let before = find(context, organization, self.id)?;
+        require_grantable(context, organization, [], &before.permissions)?;
+        if let Some(permissions) = &mut self.permissions {
+            require_known(context, permissions)?;
+        }
+        let role = Role {
+            name: self.name.unwrap_or(before.name),
+            description: self.description.unwrap_or(before.description),
+            permissions: self.permissions.unwrap_or(before.permissions),
+            ..before
+        };
+        role.save(context, organization)?;
+        record(context, UPDATED, organization, role.id);
+        organizations::withdrawal::after_role_change(context, organization)?;
+        Ok(role)
+    }
+}
+
+impl Command for DeleteRole {
+    const NAME: &'static str = "roles.delete";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let organization = context.organization()?.id;
+        let role = find(context, organization, self.id)?;
+        require_grantable(context, organization, [], &role.permissions)?;
+        context.delete::<Role>((organization, self.id));
+        record(context, DELETED, organization, self.id);
+        organizations::withdrawal::after_role_change(context, organization)?;
+        let deleted = DeletedRole { organization, id: self.id, since: context.now };
+        Ok(context.put::<DeletedRole>((organization, self.id), &deleted)?)
+    }
+}
+
+impl Command for AssignRole {
+    const NAME: &'static str = "roles.assign";
+    type Reply = Member;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Member, ApplyError> {
+        let RoleId::Custom(id) = self.role else {
+            let set = SetRole { user: self.user, role: Some(self.role), permissions: None };
+            return set.apply(context);
+        };
+        let organization = context.organization()?.id;
+        find(context, organization, id)?;
+        require_grantable(context, organization, [self.role], &Permissions::default())?;
+        let member = organizations::member(context, organization, self.user)?;
+        if member.sources.by_hand == Some(self.role) || member.sources.further.contains(&self.role)
+        {
+            return Ok(member);
+        }
+        if member.sources.further.len() >= MAX_ADDITIONAL_ROLES {
+            return Err(Rejection::TooMany.into());
+        }
+        let changed = member.with_further_role(self.role);
+        changed.replace(context, &member)?;
+        Ok(changed)
+    }
+}
+
+impl Command for UnassignRole {
+    const NAME: &'static str = "roles.unassign";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = Member;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Member, ApplyError> {
+        let organization = context.organization()?.id;
+        let member = organizations::member(context, organization, self.user)?;
+        if !member.roles().any(|role| role == self.role) {
+            return Err(Rejection::NotFound.into());
+        }
+        require_grantable(context, organization, [self.role], &Permissions::default())?;
+        let changed = member.without(self.role);
+        changed.require_owner_besides(context, &member)?;
+        changed.replace(context, &member)?;
+        Ok(changed)
+    }
+}

@@ -1,0 +1,189 @@
+//! Permissions that a tenant defines for its own application.
+
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{
+    Definitions, PERMISSION_CREATED, PERMISSION_DELETED, PERMISSION_UPDATED, Role, SystemRole,
+    UPDATED, custom,
+};
+use crate::frame::command::{ApplyError, Command, Rejection, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::{EventType, PendingEvent};
+use crate::frame::permission::Permission;
+use crate::frame::record;
+use crate::frame::record::{Bound, Record};
+use crate::identity::organizations::Organization;
+
+/// The number of custom roles that one step of a [`PermissionRemoval`] reads.
+const READ_AT_ONCE: usize = 200;
+
+/// A permission of a tenant's application.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PermissionDefinition {
+    pub permission: Permission,
+    /// Display name of the permission.
+    pub name: String,
+    pub description: String,
+    /// The group in which it is listed.
+    pub category: String,
+    /// The system roles that have it, with the higher ones. Without any, administrators and owners have it.
+    pub roles: Vec<SystemRole>,
+}
+
+impl Record for PermissionDefinition {
+    const KIND: u8 = 31;
+    const BOUND: Bound = Bound::Servers;
+    type Key<'a> = &'a str;
+}
+
+impl Reply for PermissionDefinition {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+/// Defines a permission.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DefinePermission {
+    pub definition: PermissionDefinition,
+}
+
+/// Changes a permission that the tenant defines. `None` leaves a value.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UpdatePermission {
+    pub permission: Permission,
+    pub name: Option<String>,
+    pub description: Option<String>,
+    pub category: Option<String>,
+    pub roles: Option<Vec<SystemRole>>,
+}
+
+/// Deletes a permission that the tenant defines. All its grants end at once.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeletePermission {
+    pub permission: Permission,
+}
+
+impl Command for DefinePermission {
+    const NAME: &'static str = "roles.define_permission";
+    type Reply = PermissionDefinition;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<PermissionDefinition, ApplyError> {
+        let permission = &self.definition.permission;
+        if permission.is_of_servers() || context.view().definitions()?.is_known(permission) {
+            return Err(Rejection::PermissionAlreadyExists.into());
+        }
+        self.definition.save(context, PERMISSION_CREATED)?;
+        Ok(self.definition)
+    }
+}
+
+impl Command for UpdatePermission {
+    const NAME: &'static str = "roles.update_permission";
+    type Reply = PermissionDefinition;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<PermissionDefinition, ApplyError> {
+        let before = find(context, &self.permission)?;
+        let mut after = before.clone();
+        after.name = self.name.unwrap_or(after.name);
+        after.description = self.description.unwrap_or(after.description);
+        after.category = self.category.unwrap_or(after.category);
+        after.roles = self.roles.unwrap_or(after.roles);
+        if after != before {
+            after.save(context, PERMISSION_UPDATED)?;
+        }
+        Ok(after)
+    }
+}
+
+impl Command for DeletePermission {
+    const NAME: &'static str = "roles.delete_permission";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        find(context, &self.permission)?;
+        let (id, mut definitions) = (self.permission.as_str(), context.view().definitions()?);
+        definitions.delete(&self.permission);
+        context.put::<Definitions>((), &definitions)?;
+        context.delete::<PermissionDefinition>(id);
+        context.record(PendingEvent::new(PERMISSION_DELETED, None).with("permission", id));
+        PermissionRemoval { after: None, since: context.now }.remove(context, &[])
+    }
+}
+
+impl PermissionDefinition {
+    fn save(&self, context: &mut ApplyContext<'_, '_>, event: EventType) -> Result<(), ApplyError> {
+        let (id, mut definitions) = (self.permission.as_str(), context.view().definitions()?);
+        definitions.set(self)?;
+        context.put::<Definitions>((), &definitions)?;
+        context.put::<Self>(id, self)?;
+        let roles: Vec<_> = self.roles.iter().map(|role| role.name()).collect();
+        let event = PendingEvent::new(event, None).with("permission", id);
+        context.record(event.with("systemRoles", roles.join(",").as_str()));
+        Ok(())
+    }
+}
+
+/// Reads a permission that the tenant defines. Those of the catalogue cannot be changed.
+fn find(
+    context: &ApplyContext<'_, '_>,
+    permission: &Permission,
+) -> Result<PermissionDefinition, ApplyError> {
+    if Permission::scopes().any(|known| known == *permission) {
+        return Err(Rejection::PredefinedPermission.into());
+    }
+    Ok(context.get::<PermissionDefinition>(permission.as_str())?.ok_or(Rejection::NotFound)?)
+}
+
+/// Removal of deleted permissions from the custom roles, so that each changed role has an event. The record expires at
+/// once: each removal is one step, and the last one removes the record.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PermissionRemoval {
+    /// Key of the last role that was read.
+    after: Option<Vec<u8>>,
+    since: Timestamp,
+}
+
+impl Record for PermissionRemoval {
+    const KIND: u8 = 134;
+    const BOUND: Bound = Bound::Step;
+    type Key<'a> = ();
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.since)
+    }
+
+    fn remove(mut self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+        let definitions = context.view().definitions()?;
+        let roles = context.view().next::<Role>((), self.after.as_deref(), READ_AT_ONCE)?;
+        let is_last_step = roles.len() < READ_AT_ONCE;
+        context.reads += roles.len();
+        for (key, mut role) in roles {
+            if definitions.remove_deleted(&mut role.permissions)
+                && let Some(organization) = organization_of(context, &key)?
+            {
+                context.put::<Role>((organization, role.id), &role)?;
+                custom::record(context, UPDATED, organization, role.id);
+            }
+            self.after = Some(key);
+        }
+        if is_last_step {
+            context.delete::<Self>(());
+            return Ok(());
+        }
+        Ok(context.put::<Self>((), &self)?)
+    }
+}
+
+/// The organization in the key of a role, unless it was deleted.
+fn organization_of(
+    context: &ApplyContext<'_, '_>,
+    key: &[u8],
+) -> Result<Option<OrganizationId>, StorageError> {
+    let Some(id) = record::rest_of(key).first_chunk() else { return Ok(None) };
+    let id = OrganizationId::from_bytes(*id);
+    Ok(context.contains::<Organization>(id)?.then_some(id))
+}

@@ -1,0 +1,119 @@
+//! Roles of organizations, and the permissions that they grant.
+//!
+//! Decision: a member has one main role and may have further ones. A check reads the member and its custom roles, of
+//! which there are few. A changed role therefore takes effect at once, however many members have it.
+
+mod catalogue;
+mod custom;
+mod definitions;
+mod grants;
+mod index;
+mod resources;
+mod system;
+
+pub(crate) use custom::require_role;
+pub use custom::{AssignRole, CreateRole, DeleteRole, DeletedRole, Role, UnassignRole, UpdateRole};
+pub use definitions::{DefinePermission, DeletePermission, PermissionDefinition, UpdatePermission};
+pub(crate) use grants::require_grantable;
+pub use grants::{Grants, Source};
+pub use index::Definitions;
+pub(crate) use index::require_known;
+pub use resources::{GrantResource, ResourceGrant, RevokeResource};
+pub(crate) use system::DELETE_ORGANIZATION;
+pub use system::{CustomRoleId, RoleId, SystemRole};
+
+use crate::frame::capability::{Capability, CommandType, Hooks, RecordType};
+use crate::frame::event::EventType;
+use crate::frame::event_type::{DetailType, Resource};
+
+/// Registration of the capability.
+pub const CAPABILITY: Capability = Capability {
+    commands: &[
+        CommandType::of::<CreateRole>(),
+        CommandType::of::<UpdateRole>(),
+        CommandType::of::<DeleteRole>(),
+        CommandType::of::<AssignRole>(),
+        CommandType::of::<UnassignRole>(),
+        CommandType::of::<DefinePermission>(),
+        CommandType::of::<UpdatePermission>(),
+        CommandType::of::<DeletePermission>(),
+        CommandType::of::<GrantResource>(),
+        CommandType::of::<RevokeResource>(),
+    ],
+    records: &[
+        RecordType::of::<Role>(),
+        RecordType::of::<DeletedRole>(),
+        RecordType::of::<PermissionDefinition>(),
+        RecordType::of::<Definitions>(),
+        RecordType::of::<definitions::PermissionRemoval>(),
+        RecordType::of::<resources::ResourceList>(),
+        RecordType::of::<ResourceGrant>(),
+        RecordType::of::<resources::ResourceRemoval>(),
+    ],
+    events: &[
+        CREATED,
+        UPDATED,
+        DELETED,
+        PERMISSION_CREATED,
+        PERMISSION_UPDATED,
+        PERMISSION_DELETED,
+        RESOURCE_GRANTED,
+        RESOURCE_REVOKED,
+    ],
+    hooks: Hooks { end_membership: Some(resources::end_membership), ..Hooks::NONE },
+    permissions: catalogue::PERMISSIONS,
+    ..Capability::EMPTY
+};
+
+const PERMISSION: DetailType = DetailType::text("permission", "The permission", "invoices:read");
+const ROLES: DetailType = DetailType::text(
+    "systemRoles",
+    "The system roles that it names, separated by commas",
+    "member",
+);
+
+/// A tenant has defined a permission.
+pub const PERMISSION_CREATED: EventType =
+    EventType::new("permission.created", "Permission defined")
+        .about("permission")
+        .with(&[PERMISSION, ROLES])
+        .showing(Resource::Permission);
+/// A tenant has changed a permission.
+pub const PERMISSION_UPDATED: EventType =
+    EventType::new("permission.updated", "Permission changed")
+        .about("permission")
+        .with(&[PERMISSION, ROLES])
+        .showing(Resource::Permission);
+/// A tenant has deleted a permission.
+pub const PERMISSION_DELETED: EventType =
+    EventType::new("permission.deleted", "Permission deleted")
+        .about("permission")
+        .with(&[PERMISSION]);
+
+const RESOURCE_ID: DetailType = DetailType::text("resourceId", "Id of the resource", "project-42");
+
+/// The permissions of a member for a resource were set.
+pub const RESOURCE_GRANTED: EventType =
+    EventType::new("organization.resource_granted", "Permissions for a resource granted")
+        .with(&[RESOURCE_ID, DetailType::list("permissions", "The permissions", "content:read")]);
+/// The permissions of a member for a resource were removed.
+pub const RESOURCE_REVOKED: EventType =
+    EventType::new("organization.resource_revoked", "Permissions for a resource revoked")
+        .with(&[RESOURCE_ID]);
+
+const ROLE_ID: DetailType =
+    DetailType::text("roleId", "Id of the role", "role_01jhmvcca0000000000000000r");
+
+/// A role was created.
+pub const CREATED: EventType = EventType::new("role.created", "Role created")
+    .about("roleId")
+    .with(&[ROLE_ID])
+    .showing(Resource::Role);
+/// A role was changed.
+pub const UPDATED: EventType = EventType::new("role.updated", "Role updated")
+    .about("roleId")
+    .with(&[ROLE_ID])
+    .showing(Resource::Role);
+/// A role was deleted.
+pub const DELETED: EventType =
+    EventType::new("role.deleted", "Role deleted").about("roleId").with(&[ROLE_ID]);

@@ -1,0 +1,214 @@
+//! Permissions of a member for one resource of the tenant's application. Only a check that names the resource reads them.
+//!
+//! Invariant: grants end with the membership, however many there are. They belong to a numbered list. The end of the
+//! membership removes the list, and a later membership gets another number.
+
+use std::ops::ControlFlow;
+
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{RESOURCE_GRANTED, RESOURCE_REVOKED, require_grantable, require_known};
+use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::Detail;
+use crate::frame::pagination::{MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
+use crate::frame::permission::Permissions;
+use crate::frame::record;
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+use crate::identity::organizations;
+use crate::identity::organizations::Member;
+
+/// The number of grants that one step removes.
+const REMOVED_AT_ONCE: usize = 500;
+
+/// The permissions of a member for one resource.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ResourceGrant {
+    /// Id of the resource in the application.
+    pub resource: String,
+    pub permissions: Permissions,
+}
+
+impl Record for ResourceGrant {
+    const KIND: u8 = 136;
+    const BOUND: Bound = Bound::Quota;
+    /// Organization and number of the list, and the resource.
+    type Key<'a> = ((OrganizationId, u64), &'a str);
+}
+
+impl Reply for ResourceGrant {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+/// The list of a member's grants.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ResourceList {
+    /// Sequence of the event of its first grant.
+    number: u64,
+    length: u32,
+}
+
+impl Record for ResourceList {
+    const KIND: u8 = 135;
+    const BOUND: Bound = Bound::Quota;
+    type Key<'a> = (OrganizationId, UserId);
+}
+
+/// The list of an ended membership whose grants still exist. The record expires at once: each removal is one step, and
+/// the last one removes the record.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ResourceRemoval {
+    organization: OrganizationId,
+    number: u64,
+    since: Timestamp,
+}
+
+impl Record for ResourceRemoval {
+    const KIND: u8 = 137;
+    const BOUND: Bound = Bound::Step;
+    type Key<'a> = u64;
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.since)
+    }
+
+    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+        let range =
+            record::range::<ResourceGrant>(context.tenant, (self.organization, self.number));
+        let keys = context.first_keys(&range, REMOVED_AT_ONCE)?;
+        if keys.len() < REMOVED_AT_ONCE {
+            context.delete::<Self>(self.number);
+        }
+        keys.into_iter().for_each(|key| context.delete_key(key));
+        Ok(())
+    }
+}
+
+/// Replaces the permissions of a member for a resource.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GrantResource {
+    pub user: UserId,
+    pub grant: ResourceGrant,
+}
+
+/// Removes the permissions of a member for a resource.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RevokeResource {
+    pub user: UserId,
+    pub resource: String,
+}
+
+impl Command for GrantResource {
+    const NAME: &'static str = "roles.grant_resource";
+    type Reply = ResourceGrant;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ResourceGrant, ApplyError> {
+        let Self { user, mut grant } = self;
+        let (organization, before) = replaceable(context, user, &grant.resource)?;
+        require_known(context, &mut grant.permissions)?;
+        require_grantable(context, organization, [], &grant.permissions)?;
+        if before.as_ref() == Some(&grant) {
+            return Ok(grant);
+        }
+        let permissions = grant.permissions.iter().map(|one| one.as_str().to_owned()).collect();
+        let event = organizations::event(RESOURCE_GRANTED, user, organization)
+            .with("resourceId", grant.resource.as_str());
+        context.record(event.with("permissions", Detail::List(permissions)));
+        let new = ResourceList { number: context.last_sequence()?, length: 0 };
+        let mut list = context.get::<ResourceList>((organization, user))?.unwrap_or(new);
+        list.length += u32::from(before.is_none());
+        context.put::<ResourceList>((organization, user), &list)?;
+        context.put::<ResourceGrant>(((organization, list.number), &grant.resource), &grant)?;
+        Ok(grant)
+    }
+}
+
+impl Command for RevokeResource {
+    const NAME: &'static str = "roles.revoke_resource";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let (organization, before) = replaceable(context, self.user, &self.resource)?;
+        let key = (organization, self.user);
+        let (Some(_), Some(list)) = (before, context.get::<ResourceList>(key)?) else {
+            return Err(Rejection::NotFound.into());
+        };
+        context.delete::<ResourceGrant>(((organization, list.number), &self.resource));
+        context.put::<ResourceList>(key, &ResourceList { length: list.length - 1, ..list })?;
+        let event = organizations::event(RESOURCE_REVOKED, self.user, organization);
+        context.record(event.with("resourceId", self.resource.as_str()));
+        Ok(())
+    }
+}
+
+/// Reads the organization of the request and the present grant. The principal must hold its permissions in the whole
+/// organization, and those of an owner if the member is one.
+fn replaceable(
+    context: &ApplyContext<'_, '_>,
+    user: UserId,
+    resource: &str,
+) -> Result<(OrganizationId, Option<ResourceGrant>), ApplyError> {
+    let member = organizations::member(context, context.organization()?.id, user)?;
+    let grant = context.view().resource_grant(&member, resource)?;
+    let granted = grant.clone().map(|grant| grant.permissions).unwrap_or_default();
+    let owner = member.is_owner().then_some(member.role);
+    require_grantable(context, member.organization, owner, &granted)?;
+    Ok((member.organization, grant))
+}
+
+/// Ends the grants of a member.
+pub(super) fn end_membership(
+    context: &mut ApplyContext<'_, '_>,
+    member: &Member,
+) -> Result<(), ApplyError> {
+    let key = (member.organization, member.user);
+    let Some(ResourceList { number, .. }) = context.get(key)? else { return Ok(()) };
+    context.delete::<ResourceList>(key);
+    let removal = ResourceRemoval { organization: member.organization, number, since: context.now };
+    Ok(context.put::<ResourceRemoval>(number, &removal)?)
+}
+
+impl View<'_> {
+    /// The permissions of a member for a resource.
+    pub fn resource_grant(
+        &self,
+        member: &Member,
+        resource: &str,
+    ) -> Result<Option<ResourceGrant>, StorageError> {
+        let Some(list) = self.get::<ResourceList>((member.organization, member.user))? else {
+            return Ok(None);
+        };
+        let mut found =
+            self.get::<ResourceGrant>(((member.organization, list.number), resource))?;
+        if let Some(grant) = &mut found {
+            self.definitions()?.remove_deleted(&mut grant.permissions);
+        }
+        Ok(found)
+    }
+
+    /// One page of the grants of a member, in the order of their resources.
+    pub fn resource_grants(
+        &self,
+        member: &Member,
+        request: &PageRequest,
+    ) -> Result<Page<ResourceGrant>, StorageError> {
+        let Some(list) = self.get::<ResourceList>((member.organization, member.user))? else {
+            return Ok(Page { items: Vec::new(), total: 0, next: None });
+        };
+        let definitions = self.definitions()?;
+        let range = record::range::<ResourceGrant>(self.tenant, (member.organization, list.number));
+        let page = PageBuilder::new(request, MAX_RECORDS_READ).with_total(list.length);
+        self.page_of_range(&range, page, |value| {
+            let mut grant: ResourceGrant = record::decode(value)?;
+            definitions.remove_deleted(&mut grant.permissions);
+            Ok(ControlFlow::Continue(Some(grant)))
+        })
+    }
+}

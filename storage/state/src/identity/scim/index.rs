@@ -1,0 +1,146 @@
+//! Index of the attributes by which directories search. The entries have digests of the values, so that keys are short.
+
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::key_part::KeyPart;
+use janua_base::secret::SecretHash;
+use serde::{Deserialize, Serialize};
+
+use super::Scope;
+use crate::frame::command::{ApplyError, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+use crate::identity::users::EmailOwner;
+
+/// An attribute by which resources are found without a scan. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum IndexedAttribute {
+    /// `userName` of users, unique in the scope.
+    UserName,
+    /// `externalId` of users.
+    UserExternalId,
+    /// `emails.value` of users.
+    EmailValue,
+    /// `displayName` of groups.
+    GroupName,
+    /// `externalId` of groups.
+    GroupExternalId,
+}
+
+/// The values of the indexed attributes of a resource. The values of attributes that ignore case are in lower case.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IndexedValues(pub Vec<(IndexedAttribute, String)>);
+
+impl IndexedValues {
+    /// The `externalId`, if these are the values of a group that has one.
+    pub(crate) fn group_external_id(&self) -> Option<&str> {
+        self.first(IndexedAttribute::GroupExternalId)
+    }
+
+    pub(super) fn first(&self, attribute: IndexedAttribute) -> Option<&str> {
+        let found = self.0.iter().find(|(name, _)| *name == attribute);
+        found.map(|(_, value)| value.as_str())
+    }
+}
+
+/// Id of a resource with a value.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IndexEntry(pub [u8; 16]);
+
+impl Record for IndexEntry {
+    const KIND: u8 = 101;
+    const BOUND: Bound = Bound::Quota;
+    const OF_ORGANIZATION: bool = true;
+    /// Attribute and digest of the value, then the id.
+    type Key<'a> = (Scope, (ValueKey, [u8; 16]));
+}
+
+/// An attribute and the digest of its value.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ValueKey([u8; 17]);
+
+impl ValueKey {
+    fn new(attribute: IndexedAttribute, value: &str) -> Self {
+        let mut key = [attribute as u8; 17];
+        key[1..].copy_from_slice(&SecretHash::of(value).0[..16]);
+        Self(key)
+    }
+}
+
+impl KeyPart for ValueKey {
+    fn append(&self, key: &mut Vec<u8>) {
+        self.0.append(key);
+    }
+}
+
+/// Replaces the entries of a resource.
+pub(super) fn replace(
+    context: &mut ApplyContext<'_, '_>,
+    scope: Scope,
+    id: [u8; 16],
+    before: &IndexedValues,
+    after: &IndexedValues,
+) -> Result<(), StorageError> {
+    if before == after {
+        return Ok(());
+    }
+    for (attribute, value) in &before.0 {
+        context.delete::<IndexEntry>((scope, (ValueKey::new(*attribute, value), id)));
+    }
+    for (attribute, value) in &after.0 {
+        let key = (scope, (ValueKey::new(*attribute, value), id));
+        context.put::<IndexEntry>(key, &IndexEntry(id))?;
+    }
+    Ok(())
+}
+
+/// Rejects a `userName` that another user of the scope has. Without a resource, it is the address of the account.
+///
+/// A user keeps an unchanged name, so that a later member with this address cannot block the directory.
+pub(super) fn require_unique_name(
+    context: &ApplyContext<'_, '_>,
+    scope: Scope,
+    user: Option<UserId>,
+    indexed: &IndexedValues,
+) -> Result<(), ApplyError> {
+    let view = context.view();
+    let own = user.map(|user| *user.as_bytes());
+    for (attribute, value) in &indexed.0 {
+        if *attribute != IndexedAttribute::UserName {
+            continue;
+        }
+        let mut holders = view.scim_ids_with(scope, *attribute, value)?;
+        if own.is_some_and(|own| holders.contains(&own)) {
+            continue;
+        }
+        if let Some(EmailOwner(owner)) = context.get::<EmailOwner>(value)?
+            && let Some(shown) = view.shown_scim_user(scope, owner)?
+            && shown.record.is_none()
+            && shown.account.profile.email == *value
+        {
+            holders.push(*owner.as_bytes());
+        }
+        if holders.into_iter().any(|holder| Some(holder) != own) {
+            let rejection = match scope {
+                Scope::Tenant => Rejection::EmailAlreadyExists,
+                Scope::Organization(_) => Rejection::MemberAlreadyExists,
+            };
+            return Err(rejection.into());
+        }
+    }
+    Ok(())
+}
+
+impl View<'_> {
+    /// The ids of the resources with a value.
+    pub fn scim_ids_with(
+        &self,
+        scope: Scope,
+        attribute: IndexedAttribute,
+        value: &str,
+    ) -> Result<Vec<[u8; 16]>, StorageError> {
+        let entries = self.list::<IndexEntry>((scope, ValueKey::new(attribute, value)))?;
+        Ok(entries.into_iter().map(|IndexEntry(id)| id).collect())
+    }
+}

@@ -1,0 +1,85 @@
+//! Latest requests of directories. The page of a setup link shows them to the administrator of the directory.
+
+use janua_base::ids::OrganizationId;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{DirectoryState, Scope};
+use crate::frame::command::{ApplyError, Charge, Command};
+use crate::frame::context::ApplyContext;
+use crate::frame::priority::Priority;
+use crate::frame::record::{Bound, Record};
+use crate::identity::single_sign_on::SetupLink;
+
+/// The number of requests that are kept for each organization.
+const KEPT: usize = 10;
+
+/// Time for which they are kept after the last one, in milliseconds.
+const KEPT_MS: u64 = 7 * 24 * 3_600_000;
+
+/// A request of a directory.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ScimClientRequest {
+    /// Time of the response.
+    pub time: Timestamp,
+    /// Method and path.
+    pub request: String,
+    /// Status of the response.
+    pub status: u16,
+    /// Reason of a rejection.
+    pub reason: Option<String>,
+}
+
+/// The latest requests of the directory of an organization, the last one at the end.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ScimClientRequests {
+    pub requests: Vec<ScimClientRequest>,
+    expires: Timestamp,
+}
+
+impl Record for ScimClientRequests {
+    const KIND: u8 = 107;
+    const BOUND: Bound = Bound::Per("Organization");
+    const OF_ORGANIZATION: bool = true;
+    type Key<'a> = OrganizationId;
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.expires)
+    }
+}
+
+/// Records the time of a request. Its details are kept only while the organization has a setup link.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordRequest {
+    pub organization: OrganizationId,
+    /// Method and path.
+    pub request: String,
+    /// Status of the response.
+    pub status: u16,
+    /// Reason of a rejection.
+    pub reason: Option<String>,
+}
+
+impl Command for RecordRequest {
+    const NAME: &'static str = "scim.record_request";
+    const PRIORITY: Option<Priority> = Some(Priority::Management);
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let Self { organization, request, status, reason } = self;
+        let (scope, now) = (Scope::Organization(organization), context.now);
+        DirectoryState::change(context, scope, |state| state.last_request = Some(now))?;
+        if context.list::<SetupLink>(organization)?.is_empty() {
+            return Ok(());
+        }
+        let earlier = context.get::<ScimClientRequests>(organization)?;
+        let mut requests = earlier.map(|earlier| earlier.requests).unwrap_or_default();
+        requests.drain(..(requests.len() + 1).saturating_sub(KEPT));
+        requests.push(ScimClientRequest { time: context.now, request, status, reason });
+        let expires = Timestamp(context.now.0.saturating_add(KEPT_MS));
+        context
+            .put::<ScimClientRequests>(organization, &ScimClientRequests { requests, expires })?;
+        Ok(())
+    }
+}

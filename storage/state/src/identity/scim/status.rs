@@ -1,0 +1,41 @@
+//! The attribute `active`: suspension of the account of a managed member, or of the membership of a guest.
+
+use janua_base::ids::UserId;
+
+use super::{Scope, authority};
+use crate::frame::command::{ApplyError, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::identity::organizations::Member;
+use crate::identity::users;
+use crate::identity::users::User;
+
+/// Suspends a user, or ends the suspensions that the principal may end. Returns true if this is a change.
+pub(super) fn set_active(
+    context: &mut ApplyContext<'_, '_>,
+    scope: Scope,
+    user: UserId,
+    is_active: bool,
+) -> Result<bool, ApplyError> {
+    let mut account = context.get::<User>(user)?.ok_or(Rejection::NotFound)?;
+    let member = match scope {
+        Scope::Organization(organization) => context.get::<Member>((organization, user))?,
+        Scope::Tenant => None,
+    };
+    let author = authority::suspender(context, scope)?;
+    let is_managed = authority::reaches_account(context, scope, &account.profile.email)?;
+    let mut is_change = false;
+    if let Some(member) = member.filter(|_| is_active || !is_managed) {
+        is_change = member.set_suspended(context, !is_active)?;
+    }
+    let before = account.suspended_by.clone();
+    if is_active {
+        users::reactivate(context, &mut account, author)?;
+    } else if is_managed {
+        users::suspend(context, &mut account, author)?;
+    }
+    if account.suspended_by != before {
+        account.save(context)?;
+        is_change = true;
+    }
+    Ok(is_change)
+}

@@ -1,0 +1,243 @@
+//! Bearer tokens of directories. An organization has one, and for a while the one before it.
+
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::TOKEN_REVOKED;
+use crate::features::administrators::Ending;
+use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::permission::{Permission, Permissions};
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+use crate::identity::organizations::{Credential, Feature, Member, withdrawal};
+use crate::identity::roles::Grants;
+use crate::identity::{api_keys, organizations};
+
+/// A token of a directory.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ScimToken {
+    /// The organization whose members the directory provisions.
+    pub organization: OrganizationId,
+    /// The member who issued the token, or who created the setup link that issued it. `None` if a server did; the
+    /// token then counts as an owner's.
+    pub author: Option<UserId>,
+    /// The scopes of the secret key that issued the token or its setup link; all scopes if none did.
+    pub scopes: Permissions,
+    /// Expiry of a token that was replaced.
+    pub expires: Option<Timestamp>,
+}
+
+impl Record for ScimToken {
+    const KIND: u8 = 42;
+    const BOUND: Bound = Bound::Per("Organization");
+    type Key<'a> = SecretHash;
+
+    fn expires(&self) -> Option<Timestamp> {
+        self.expires
+    }
+}
+
+/// The tokens of an organization.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CurrentScimToken {
+    pub current: SecretHash,
+    /// Hash of the token before it.
+    pub replaced: Option<SecretHash>,
+    /// Time at which the token was issued.
+    pub created: Timestamp,
+}
+
+impl Record for CurrentScimToken {
+    const KIND: u8 = 106;
+    const BOUND: Bound = Bound::Per("Organization");
+    const OF_ORGANIZATION: bool = true;
+    type Key<'a> = OrganizationId;
+
+    fn remove(self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
+        self.revoke(context);
+        context.delete_key(key.to_vec());
+        Ok(())
+    }
+}
+
+impl CurrentScimToken {
+    fn revoke(&self, context: &mut ApplyContext<'_, '_>) {
+        for token in self.replaced.into_iter().chain([self.current]) {
+            context.delete::<ScimToken>(token);
+        }
+    }
+}
+
+impl ScimToken {
+    /// The permissions of every token.
+    pub(crate) fn permissions() -> Permissions {
+        [Permission::new("scim:read"), Permission::new("scim:write")].into_iter().collect()
+    }
+
+    /// The roles and permissions that the token can assign: those of its author, or the scopes of its server.
+    pub(crate) fn grants(
+        context: &ApplyContext<'_, '_>,
+        token: SecretHash,
+    ) -> Result<Grants, StorageError> {
+        let Some(token) = context.get::<Self>(token)? else { return Ok(Grants::default()) };
+        let Some(author) = token.author else { return Ok(Grants::of_scopes(token.scopes)) };
+        let member = context.get::<Member>((token.organization, author))?;
+        member.map_or(Ok(Grants::default()), |member| context.view().grants(&member))
+    }
+
+    /// Rejects a token that was revoked, has expired, or belongs to another organization.
+    pub(crate) fn require_live(
+        context: &ApplyContext<'_, '_>,
+        organization: Option<OrganizationId>,
+        token: SecretHash,
+    ) -> Result<(), ApplyError> {
+        let token = context.view().live_scim_token(token, context.now)?;
+        let is_live = token.is_some_and(|token| Some(token.organization) == organization);
+        if is_live { Ok(()) } else { Err(Rejection::InvalidToken.into()) }
+    }
+}
+
+impl View<'_> {
+    /// A token that has not expired, and whose author still has the authority for it.
+    pub fn live_scim_token(
+        &self,
+        hash: SecretHash,
+        now: Timestamp,
+    ) -> Result<Option<ScimToken>, StorageError> {
+        let Some(token) = self.get::<ScimToken>(hash)? else { return Ok(None) };
+        let is_live = token.expires.is_none_or(|expires| expires > now)
+            && self.is_backed(Credential::ScimToken(&token))?;
+        Ok(is_live.then_some(token))
+    }
+
+    /// The tokens of an organization, with their hashes.
+    pub(crate) fn scim_tokens(
+        &self,
+        organization: OrganizationId,
+    ) -> Result<Vec<(SecretHash, ScimToken)>, StorageError> {
+        let mut tokens = Vec::new();
+        if let Some(present) = self.get::<CurrentScimToken>(organization)? {
+            for hash in present.replaced.into_iter().chain([present.current]) {
+                tokens.extend(self.get::<ScimToken>(hash)?.map(|token| (hash, token)));
+            }
+        }
+        Ok(tokens)
+    }
+}
+
+/// Revokes a token, because its author has lost the authority for it. The token of another author remains.
+pub(crate) fn withdraw_token(
+    context: &mut ApplyContext<'_, '_>,
+    hash: SecretHash,
+    token: &ScimToken,
+) -> Result<(), StorageError> {
+    context.delete::<ScimToken>(hash);
+    if context.view().scim_tokens(token.organization)?.is_empty() {
+        context.delete::<CurrentScimToken>(token.organization);
+    }
+    let revoked = organizations::event(TOKEN_REVOKED, None, token.organization);
+    context.record(withdrawal::event(revoked, Credential::ScimToken(token)));
+    Ok(())
+}
+
+/// Issues a token for the organization of the request. It replaces the present one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IssueToken {
+    pub token: SecretHash,
+    /// Time for which the present token remains valid, in milliseconds.
+    pub grace_ms: u64,
+}
+
+/// Reply to the issue of a token.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IssuedToken {
+    /// Time at which the token was issued.
+    pub created: Timestamp,
+    /// Expiry of the token that was replaced, if there was one.
+    pub replaced_until: Option<Timestamp>,
+}
+
+impl Reply for IssuedToken {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+/// Revokes all tokens of the organization of the request.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RevokeToken;
+
+impl Command for IssueToken {
+    const NAME: &'static str = "scim.issue_token";
+    const CHARGE: Charge = Charge::Separate;
+    type Reply = IssuedToken;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<IssuedToken, ApplyError> {
+        context.require_feature(Feature::Scim)?;
+        api_keys::require_permanent_key(context)?;
+        let organization = context.organization()?.id;
+        let present = context.get::<CurrentScimToken>(organization)?;
+        let mut replaced_until = None;
+        if let Some(present) = &present {
+            let token = context.get::<ScimToken>(present.current)?;
+            present.revoke(context);
+            if let Some(token) = token.filter(|_| self.grace_ms > 0) {
+                let expires = Timestamp(context.now.0.saturating_add(self.grace_ms));
+                let token = ScimToken { expires: Some(expires), ..token };
+                context.put::<ScimToken>(present.current, &token)?;
+                replaced_until = Some(expires);
+            }
+        }
+        let scopes = context.scopes()?;
+        let author = organizations::authors::current(context)?;
+        let token = ScimToken { organization, author, scopes, expires: None };
+        context.put::<ScimToken>(self.token, &token)?;
+        let ending = if context.principal.is_server() {
+            Ending::listed("scim_token", organization)
+        } else {
+            Ending::ScimToken(organization, self.token)
+        };
+        context.record_author::<ScimToken>(self.token, ending)?;
+        let replaced = present.map(|present| present.current).filter(|_| replaced_until.is_some());
+        let created = context.now;
+        let current = CurrentScimToken { current: self.token, replaced, created };
+        context.put::<CurrentScimToken>(organization, &current)?;
+        record(context, organization);
+        Ok(IssuedToken { created, replaced_until })
+    }
+}
+
+fn record(context: &mut ApplyContext<'_, '_>, organization: OrganizationId) {
+    let updated = organizations::event(organizations::UPDATED, None, organization);
+    context.record(updated.with("fields", "scimToken"));
+}
+
+impl Command for RevokeToken {
+    const NAME: &'static str = "scim.revoke_token";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let organization = context.organization()?.id;
+        if !revoke_tokens(context, organization)? {
+            return Err(Rejection::NotFound.into());
+        }
+        record(context, organization);
+        Ok(())
+    }
+}
+
+/// Revokes all tokens of an organization. Returns false if there are none.
+pub(crate) fn revoke_tokens(
+    context: &mut ApplyContext<'_, '_>,
+    organization: OrganizationId,
+) -> Result<bool, StorageError> {
+    let Some(present) = context.get::<CurrentScimToken>(organization)? else { return Ok(false) };
+    present.revoke(context);
+    context.delete::<CurrentScimToken>(organization);
+    Ok(true)
+}

@@ -1,0 +1,352 @@
+//! Users in a directory, and the effect of its changes on their accounts.
+
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::index::{self, IndexedValues};
+use super::status::set_active;
+use super::{DirectoryState, Scope, accounts, authority, group_members, roles};
+use crate::frame::command::{ApplyError, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+use crate::identity::impact::Impact;
+use crate::identity::organizations::{Feature, Member};
+use crate::identity::users::{Delete, EndSessions, Profile, Status, UPDATED, User};
+
+/// The resource of a user, as the directory has sent it. Members whom no directory has changed have none.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ScimUser {
+    pub user: UserId,
+    /// The attributes, also those of unknown extensions: a JSON object in text form.
+    pub attributes: String,
+    /// The values by which the directory searches.
+    pub indexed: IndexedValues,
+    /// The number of changes.
+    pub version: u32,
+    /// Time of creation.
+    pub created: Timestamp,
+    /// Time of the last change.
+    pub modified: Timestamp,
+}
+
+impl Record for ScimUser {
+    const KIND: u8 = 100;
+    const BOUND: Bound = Bound::Quota;
+    const OF_ORGANIZATION: bool = true;
+    type Key<'a> = (Scope, UserId);
+}
+
+/// The new content of a user's resource.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UserData {
+    /// The attributes: a JSON object in text form.
+    pub attributes: String,
+    /// The values by which the directory searches.
+    pub indexed: IndexedValues,
+    /// Normalized primary address; `None` leaves that of the account.
+    pub email: Option<String>,
+    /// Given name.
+    pub first_name: Option<String>,
+    /// Family name.
+    pub last_name: Option<String>,
+    /// PHC string of the password. It is the stored one if the directory repeats the present password.
+    pub password: Option<String>,
+    /// False to suspend the user, true to end the suspension; `None` if the request has no such value.
+    pub is_active: Option<bool>,
+}
+
+impl std::fmt::Debug for UserData {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("UserData").finish_non_exhaustive()
+    }
+}
+
+/// A user as a directory sees them.
+#[derive(Debug, Clone)]
+pub struct ScimAccount {
+    pub account: User,
+    /// The membership, in the scope of an organization.
+    pub member: Option<Member>,
+    /// The resource, if the directory has sent one.
+    pub record: Option<ScimUser>,
+}
+
+impl ScimAccount {
+    /// True if the user may act.
+    pub fn is_active(&self) -> bool {
+        let is_suspended = self.member.as_ref().is_some_and(|member| member.is_suspended);
+        self.account.status == Status::Active && !is_suspended
+    }
+
+    /// The number of changes of the resource.
+    pub fn version(&self) -> u32 {
+        self.record.as_ref().map_or(0, |record| record.version)
+    }
+}
+
+impl View<'_> {
+    /// The organization that manages a user, if its directory has provisioned the user.
+    pub(crate) fn directory_of(
+        &self,
+        profile: &Profile,
+    ) -> Result<Option<OrganizationId>, StorageError> {
+        let Some(manager) = self.organization_by_address(&profile.email)? else { return Ok(None) };
+        Ok(self.get::<ScimUser>((Scope::Organization(manager), profile.id))?.map(|_| manager))
+    }
+
+    /// Rejects a user whom a directory manages.
+    ///
+    /// Invariant: no member escapes a directory, by another email address or by a new account.
+    pub(crate) fn require_no_directory(&self, profile: &Profile) -> Result<(), ApplyError> {
+        match self.directory_of(profile)? {
+            Some(_) => Err(Rejection::ProvisionedMember.into()),
+            None => Ok(()),
+        }
+    }
+
+    /// A user of a scope; `None` if there is no such user in it.
+    pub fn scim_user(
+        &self,
+        scope: Scope,
+        user: UserId,
+    ) -> Result<Option<ScimAccount>, StorageError> {
+        let member = match scope {
+            Scope::Organization(organization) => {
+                let member = self.get::<Member>((organization, user))?;
+                if member.is_none() {
+                    return Ok(None);
+                }
+                member
+            }
+            Scope::Tenant => None,
+        };
+        let Some(account) = self.get::<User>(user)? else { return Ok(None) };
+        let record = self.get::<ScimUser>((scope, user))?;
+        Ok(Some(ScimAccount { account, member, record }))
+    }
+
+    /// A user of a scope, with the account as the organization may see it.
+    pub fn shown_scim_user(
+        &self,
+        scope: Scope,
+        user: UserId,
+    ) -> Result<Option<ScimAccount>, StorageError> {
+        let Some(user) = self.scim_user(scope, user)? else { return Ok(None) };
+        match &user.member {
+            Some(member) if self.is_hidden(member)? => {
+                Ok(self.account_of(member)?.map(|account| ScimAccount { account, ..user }))
+            }
+            _ => Ok(Some(user)),
+        }
+    }
+}
+
+/// Creates a user: an account with a membership, the membership of an existing account, or the first resource of a
+/// member. Returns the user's id.
+pub(super) fn create(
+    context: &mut ApplyContext<'_, '_>,
+    scope: Scope,
+    new: UserId,
+    data: UserData,
+    may_register: bool,
+) -> Result<UserId, ApplyError> {
+    let email = data.email.as_deref().ok_or(Rejection::InvalidInput)?;
+    // First, so that the response is the same for known and unknown addresses.
+    accounts::require_address(context, scope, email)?;
+    index::require_unique_name(context, scope, None, &data.indexed)?;
+    let account = context.view().user_by_email(email)?;
+    let member = match scope.organization().zip(account.as_ref()) {
+        Some((organization, account)) => {
+            context.get::<Member>((organization, account.profile.id))?
+        }
+        None => None,
+    };
+    let joins = account.is_some() && member.is_none();
+    let profile = match account {
+        Some(account) if member.is_some() => account.profile,
+        Some(account) => accounts::adopt(context, scope, account)?,
+        None if may_register || context.principal.is_server() => {
+            accounts::create(context, scope, new, email, &data)?
+        }
+        None => return Err(Rejection::RegistrationClosed.into()),
+    };
+    if let Some(member) = member {
+        if context.contains::<ScimUser>((scope, profile.id))? {
+            return Err(Rejection::MemberAlreadyExists.into());
+        }
+        authority::require_removable(context, &member)?;
+        context.record(scope.event(UPDATED, Some(profile.id)).with("fields", "scimAttributes"));
+    } else if let Scope::Organization(organization) = scope {
+        let sources = roles::of_new_member(context, organization)?;
+        let mut member = Member::from_sources(organization, profile.id, sources, context.now);
+        if data.is_active == Some(false) {
+            authority::require_removable(context, &member)?;
+        }
+        member.add(context, &profile)?;
+    }
+    if accounts::keep_directory_id(context, scope, profile.id, &data)? && joins {
+        context.record(scope.event(UPDATED, Some(profile.id)).with("fields", "scimAttributes"));
+    }
+    let mut record = ScimUser::new(profile.id, context.now);
+    (record.attributes, record.version) = (data.attributes, 1);
+    record.save(context, scope, data.indexed)?;
+    // An adoption ends only a suspension by a directory, and only if the request comes from it.
+    if data.is_active == Some(false) || !context.principal.is_server() {
+        set_active(context, scope, profile.id, data.is_active != Some(false))?;
+    }
+    Ok(profile.id)
+}
+
+/// Replaces the resource of a user that has the version `expected`.
+///
+/// Invariant: a permitted deactivation applies. Other values of its request are dropped if they would be rejected.
+pub(super) fn update(
+    context: &mut ApplyContext<'_, '_>,
+    scope: Scope,
+    user: UserId,
+    expected: u32,
+    mut data: UserData,
+) -> Result<(), ApplyError> {
+    let ScimAccount { account, member, record } = find(context, scope, user, expected)?;
+    if let Some(member) = &member {
+        authority::require_removable(context, member)?;
+    }
+    if data.drops(context.require_feature(Feature::Scim))? {
+        return set_active(context, scope, user, false).map(drop);
+    }
+    let mut record = record.unwrap_or_else(|| ScimUser::new(user, account.profile.created));
+    let is_unique = index::require_unique_name(context, scope, Some(user), &data.indexed);
+    if data.drops(is_unique)? && record.version > 0 {
+        (data.attributes, data.indexed) = (record.attributes.clone(), record.indexed.clone());
+    }
+    let mut is_change = record.attributes != data.attributes;
+    if authority::reaches_account(context, scope, &account.profile.email)? {
+        is_change |= accounts::update(context, scope, &account, &data)?;
+        is_change |= accounts::keep_directory_id(context, scope, user, &data)?;
+    }
+    if let Some(is_active) = data.is_active {
+        is_change |= set_active(context, scope, user, is_active)?;
+    }
+    // Directories repeat requests. Without a change, the version stays (RFC 7644 §3.5.2.1).
+    if is_change {
+        record.version += 1;
+        record.modified = context.now;
+        record.attributes = data.attributes;
+        record.save(context, scope, data.indexed)?;
+        context.record(scope.event(UPDATED, Some(user)).with("fields", "scimAttributes"));
+    }
+    Ok(())
+}
+
+impl UserData {
+    /// True if the value that has failed this check is dropped, because the request is a deactivation. Any other
+    /// request is rejected.
+    pub(super) fn drops(&self, check: Result<(), ApplyError>) -> Result<bool, ApplyError> {
+        match check {
+            Err(ApplyError::Rejected(_)) if self.is_active == Some(false) => Ok(true),
+            checked => checked.map(|()| false),
+        }
+    }
+}
+
+fn find(
+    context: &ApplyContext<'_, '_>,
+    scope: Scope,
+    user: UserId,
+    expected: u32,
+) -> Result<ScimAccount, ApplyError> {
+    let present = context.view().scim_user(scope, user)?.ok_or(Rejection::NotFound)?;
+    if present.version() == expected { Ok(present) } else { Err(Rejection::Stale.into()) }
+}
+
+/// Deletes a user. The membership ends. A managed member also loses all sessions, and the account if it belongs to no
+/// other organization.
+pub(super) fn delete(
+    context: &mut ApplyContext<'_, '_>,
+    scope: Scope,
+    user: UserId,
+    expected: u32,
+) -> Result<(), ApplyError> {
+    let ScimAccount { account, member, .. } = find(context, scope, user, expected)?;
+    let is_managed = authority::reaches_account(context, scope, &account.profile.email)?;
+    let is_elsewhere = member.is_some() && context.view().organizations_of(user)?.len() > 1;
+    let deletes_account =
+        is_managed && !is_elsewhere && authority::may_release_address(context, &account);
+    if let Some(member) = &member {
+        if member.is_owner() {
+            return Err(Rejection::OwnerNotDeletable.into());
+        }
+        authority::require_removable(context, member)?;
+        // A directory must be able to end the access of its token's author, who must not escape it with that token.
+        if authority::author(context)? == Some(user)
+            && context.view().directory_of(&account.profile)? == Some(member.organization)
+        {
+            if context.user_session().is_ok() {
+                return Err(Rejection::ProvisionedMember.into());
+            }
+            if !deletes_account {
+                return set_active(context, scope, user, false).map(drop);
+            }
+        }
+    }
+    if deletes_account {
+        context.require(Impact::DeleteAccount)?;
+    }
+    if let Some(member) = member {
+        member.end(context)?;
+    }
+    if deletes_account {
+        Delete { user }.apply(context)?;
+    } else if is_managed {
+        EndSessions { user }.apply(context)?;
+    }
+    Ok(())
+}
+
+/// Removes everything about a user from a directory: with the membership, or with the account.
+pub(crate) fn remove_user(
+    context: &mut ApplyContext<'_, '_>,
+    scope: Scope,
+    user: UserId,
+) -> Result<(), ApplyError> {
+    group_members::leave_all(context, scope, user)?;
+    if let Some(record) = context.get::<ScimUser>((scope, user))? {
+        index::replace(
+            context,
+            scope,
+            *user.as_bytes(),
+            &record.indexed,
+            &IndexedValues::default(),
+        )?;
+        context.delete::<ScimUser>((scope, user));
+        DirectoryState::change(context, scope, |state| {
+            state.users = state.users.saturating_sub(1)
+        })?;
+    }
+    Ok(())
+}
+
+impl ScimUser {
+    /// Creates a resource without attributes.
+    fn new(user: UserId, created: Timestamp) -> Self {
+        let (attributes, indexed) = Default::default();
+        Self { user, attributes, indexed, version: 0, created, modified: created }
+    }
+
+    fn save(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+        scope: Scope,
+        indexed: IndexedValues,
+    ) -> Result<(), StorageError> {
+        index::replace(context, scope, *self.user.as_bytes(), &self.indexed, &indexed)?;
+        self.indexed = indexed;
+        if !context.contains::<Self>((scope, self.user))? {
+            DirectoryState::change(context, scope, |state| state.users += 1)?;
+        }
+        context.put::<Self>((scope, self.user), self)
+    }
+}

@@ -1,0 +1,158 @@
+//! The command with which a directory changes users and groups.
+
+use janua_base::codec;
+use janua_base::ids::UserId;
+use serde::{Deserialize, Serialize};
+
+use super::group_members::{self, Pace};
+use super::{GroupData, GroupId, GroupMember, Scope, UserData, groups, removals, users};
+use crate::frame::command::{ApplyError, Command, EncodedCommand, Reply};
+use crate::frame::context::ApplyContext;
+use crate::identity::impact::Impact;
+use crate::identity::organizations::Feature;
+
+/// Maximum size of a command that may use the last space of the log. Its entry also contains the dropped values.
+const MAX_URGENT_BYTES: usize = 2048;
+
+/// A change of one resource. `expected` is the version from which the change was computed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Change {
+    /// Creates a user, or adds an existing account to the organization.
+    CreateUser {
+        /// Id of a new account.
+        id: UserId,
+        /// The resource.
+        data: UserData,
+        /// True if the tenant accepts new accounts. A server creates them regardless.
+        may_register: bool,
+    },
+    /// Replaces the resource of a user.
+    UpdateUser {
+        id: UserId,
+        /// Version of the resource.
+        expected: u32,
+        /// The new resource.
+        data: UserData,
+    },
+    DeleteUser {
+        id: UserId,
+        /// Version of the resource.
+        expected: u32,
+    },
+    /// Creates or replaces a group.
+    SaveGroup {
+        id: GroupId,
+        /// Version of the resource; `None` for a new group.
+        expected: Option<u32>,
+        /// The new content.
+        data: GroupData,
+        /// New members.
+        added: Vec<GroupMember>,
+        /// Members who leave.
+        removed: Vec<UserId>,
+    },
+    DeleteGroup {
+        id: GroupId,
+        /// Version of the resource.
+        expected: u32,
+    },
+}
+
+/// Changes users and groups in the scope of the request: all of them, or none.
+///
+/// The members of a single group may follow in steps. Several changes must fit into one entry.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Write {
+    /// The changes, in order.
+    pub changes: Vec<Change>,
+}
+
+/// The ids of the changed resources, in the order of the changes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ResourceIds(pub Vec<[u8; 16]>);
+
+impl Reply for ResourceIds {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+impl Write {
+    /// True if a command is a small `Write` that only deactivates or deletes one user.
+    pub(crate) fn is_urgent(command: &EncodedCommand) -> bool {
+        if command.name != Self::NAME || command.content.len() > MAX_URGENT_BYTES {
+            return false;
+        }
+        codec::decode(&command.content).is_ok_and(|write: Self| match write.changes.as_slice() {
+            [Change::UpdateUser { data, .. }] => data.is_active == Some(false),
+            [Change::DeleteUser { .. }] => true,
+            _ => false,
+        })
+    }
+}
+
+impl Command for Write {
+    const NAME: &'static str = "scim.write";
+    type Reply = ResourceIds;
+
+    fn apply(mut self, context: &mut ApplyContext<'_, '_>) -> Result<ResourceIds, ApplyError> {
+        removals::exempt(context, &mut self.changes)?;
+        let pace = Pace::of(self.changes.len());
+        let mut changed = Default::default();
+        let ids = self.changes.into_iter().map(|mut change| {
+            removals::follow_version(context, &mut changed, &mut change)?;
+            change.apply(context, pace)
+        });
+        ids.collect::<Result<_, _>>().map(ResourceIds)
+    }
+}
+
+impl Change {
+    /// Applies the change, and returns the id of the resource.
+    pub(super) fn apply(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        pace: Pace,
+    ) -> Result<[u8; 16], ApplyError> {
+        let id = self.change_resource(context, pace)?;
+        if pace == Pace::Atomic {
+            context.require_atomic_size()?;
+        }
+        Ok(id)
+    }
+
+    fn change_resource(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        pace: Pace,
+    ) -> Result<[u8; 16], ApplyError> {
+        let scope = Scope::from(context.organization_id());
+        match self {
+            Self::CreateUser { id, data, may_register } => {
+                context.require_feature(Feature::Scim)?;
+                users::create(context, scope, id, data, may_register).map(|user| *user.as_bytes())
+            }
+            Self::UpdateUser { id, expected, data } => {
+                users::update(context, scope, id, expected, data)?;
+                Ok(*id.as_bytes())
+            }
+            Self::DeleteUser { id, expected } => {
+                context.require(Impact::Delete)?;
+                users::delete(context, scope, id, expected)?;
+                Ok(*id.as_bytes())
+            }
+            Self::SaveGroup { id, expected, data, added, removed } => {
+                context.require_feature(Feature::Scim)?;
+                let changes_members = !added.is_empty() || !removed.is_empty();
+                groups::save(context, scope, id, expected, data, changes_members)?;
+                group_members::change(context, scope, id, added, removed, pace)?;
+                Ok(*id.as_bytes())
+            }
+            Self::DeleteGroup { id, expected } => {
+                context.require(Impact::Delete)?;
+                groups::delete(context, scope, id, expected)?;
+                Ok(*id.as_bytes())
+            }
+        }
+    }
+}

@@ -1,0 +1,354 @@
+//! The session of a browser, and the sessions that applications have obtained through it.
+//!
+//! Invariant: the last activity and the expiry of an application's session are never later than those of its browser's
+//! session. A check of the former therefore need not read the latter.
+
+use std::time::Duration;
+
+use janua_base::error::StorageError;
+use janua_base::ids::{SessionId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{EndReason, Session, end, start};
+use crate::frame::command::{ApplyError, Charge, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::priority::Priority;
+use crate::frame::view::View;
+use crate::identity::organizations::access::Authentication;
+use crate::identity::organizations::{Timeouts, access};
+use crate::identity::users::User;
+
+/// Time after a login in which the replaced cookie still identifies the browser.
+const PREVIOUS_COOKIE_GRACE: Duration = Duration::from_secs(60);
+
+/// Minimum time between two recorded visits, in milliseconds. A visit rewrites the sessions of all applications.
+const MIN_VISIT_INTERVAL: u64 = 1000;
+
+/// Maximum number of new cookies after one login; then the browser must sign in again. No rate limit bounds them.
+const MAX_REPLACEMENTS: u8 = 10;
+
+/// The holder of a session. Append-only.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Holder {
+    /// A client that has logged in through the API.
+    Client,
+    /// A browser that has logged in on a hosted page. It has a cookie and no tokens.
+    Browser(Box<Browser>),
+    /// An application that has redeemed a code of a browser's session.
+    Application { browser: SessionId },
+    /// An OAuth client with offline access. The session outlives that of the browser in which the user has granted it.
+    Offline {
+        client_id: String,
+        /// Name of the client at the time of the grant.
+        client_name: String,
+        browser: SessionId,
+    },
+}
+
+/// State of a browser's session.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Browser {
+    /// Hash of the cookie's secret. Each login replaces it. `None` if the session remains only for its applications.
+    pub cookie: Option<SecretHash>,
+    /// The cookie that the last login has presented. It is briefly valid for a login, because a form may be sent twice.
+    pub previous_cookie: Option<SecretHash>,
+    /// Number of times that a [`NewCookie`] has replaced the cookie since the login.
+    pub replacements: u8,
+    /// Time of the last [`RecordVisit`].
+    pub visited: Timestamp,
+    /// The sessions of applications, and the browser's session before a restricted login. Those that have ended are
+    /// removed when another one is added.
+    pub applications: Vec<SessionId>,
+}
+
+impl Browser {
+    /// Creates the state after a first login.
+    pub fn new(cookie: SecretHash, visited: Timestamp) -> Self {
+        Self {
+            cookie: Some(cookie),
+            previous_cookie: None,
+            replacements: 0,
+            visited,
+            applications: Vec::new(),
+        }
+    }
+}
+
+/// A cookie that a browser has presented. It is not verified.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PresentedCookie {
+    pub user: UserId,
+    pub session: SessionId,
+    /// Hash of its secret.
+    pub hash: SecretHash,
+}
+
+/// A login on a hosted page: the values that the proposer generates.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BrowserLogin {
+    /// Hash of the new cookie's secret.
+    pub cookie: SecretHash,
+    pub presented: Option<PresentedCookie>,
+}
+
+impl BrowserLogin {
+    /// Makes `session` the browser's only one. It continues a former session of the same user; that of another user ends.
+    /// Returns true if it continues one.
+    ///
+    /// Invariant: an organization gains no power over an earlier login. A restricted login therefore continues only a
+    /// session with the same restriction. Another session remains, and ends with the browser's logout.
+    pub(super) fn bind(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        session: &mut Session,
+    ) -> Result<bool, StorageError> {
+        let cookie = self.cookie;
+        let mut browser = Browser::new(cookie, context.now);
+        match self.former_session(context, session.user)? {
+            Some(former) if session.restricts(&context.view(), &former)? => {
+                browser.applications.push(former.id);
+            }
+            Some(Session { id, user, created, expires, organization, holder, .. })
+                if user == session.user =>
+            {
+                (session.id, session.created) = (id, created);
+                session.organization = session.organization.or(organization);
+                session.expires = session.expires.max(expires);
+                if let Holder::Browser(former) = holder {
+                    let previous_cookie = self.presented.map(|presented| presented.hash);
+                    browser = Browser {
+                        cookie: Some(cookie),
+                        previous_cookie,
+                        replacements: 0,
+                        ..*former
+                    };
+                }
+            }
+            Some(former) => {
+                if let Some(mut user) = context.get::<User>(former.user)? {
+                    end::end(context, &mut user, &former, EndReason::LoggedOut)?;
+                    user.save(context)?;
+                }
+            }
+            None => {}
+        }
+        let is_continued = browser.previous_cookie.is_some();
+        session.holder = Holder::Browser(Box::new(browser));
+        Ok(is_continued)
+    }
+
+    /// Reads the session of the presented cookie. A replaced cookie counts only for a login of the same user.
+    fn former_session(
+        &self,
+        context: &ApplyContext<'_, '_>,
+        new_user: UserId,
+    ) -> Result<Option<Session>, StorageError> {
+        let Some(PresentedCookie { user, session, hash }) = self.presented else { return Ok(None) };
+        let matches = |session: &Session, browser: &Browser| {
+            let is_recent = context.now.since(session.authenticated) <= PREVIOUS_COOKIE_GRACE;
+            let is_repeated = is_recent && user == new_user;
+            browser.cookie == Some(hash) || (is_repeated && browser.previous_cookie == Some(hash))
+        };
+        let timeouts = Timeouts::of(&context.view(), user)?;
+        Ok(context.get::<Session>((user, session))?.filter(|session| {
+            session.as_browser().is_some_and(|browser| matches(session, browser))
+                && !timeouts.has_ended(session, context.now)
+        }))
+    }
+}
+
+/// The replacement of a browser's cookie: the values that the proposer generates.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NewCookie {
+    /// New id of the browser's session.
+    pub session: SessionId,
+    /// Hash of the new cookie's secret.
+    pub hash: SecretHash,
+    /// Hash of the cookie that has authenticated the request.
+    pub presented: Option<SecretHash>,
+}
+
+impl NewCookie {
+    /// Moves the login of the current session's browser, if there is one, to a new session. That has a cookie only if the
+    /// request has presented the former one. Returns the id that the current session has now. The caller saves the user.
+    ///
+    /// Invariant: a copy of the former cookie retains nothing. The new id also rejects its requests that are in progress.
+    pub(crate) fn replace(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        user: &mut User,
+        reason: EndReason,
+    ) -> Result<SessionId, ApplyError> {
+        let current = context.session()?;
+        // A login may have replaced the cookie while the request was in progress.
+        if self.presented.is_some() && current.cookie() != self.presented {
+            return Err(Rejection::SessionRevoked.into());
+        }
+        let current_id = current.id;
+        let mut former = current.read_browser(&context.view())?.unwrap_or(current);
+        let applications = former.applications(&context.view())?;
+        let browser = match &mut former.holder {
+            Holder::Browser(browser) if browser.cookie.is_some() => Browser {
+                cookie: (self.presented.is_some() && browser.replacements < MAX_REPLACEMENTS)
+                    .then_some(self.hash),
+                previous_cookie: None,
+                replacements: browser.replacements.saturating_add(1),
+                visited: browser.visited,
+                applications: std::mem::take(&mut browser.applications),
+            },
+            _ => return Ok(current_id),
+        };
+        end::end(context, user, &former, reason)?;
+        for mut application in applications {
+            if let Holder::Application { browser } = &mut application.holder {
+                *browser = self.session;
+                application.save(context)?;
+            }
+        }
+        let current_id = if current_id == former.id { self.session } else { current_id };
+        let holder = Holder::Browser(Box::new(browser));
+        let session = Session { id: self.session, holder, created: context.now, ..former };
+        start::admit(context, user, &session, u32::MAX)?;
+        session.save(context)?;
+        Ok(current_id)
+    }
+}
+
+/// Records a request to a hosted page as an activity of the browser's session and of all that belong to it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordVisit {
+    /// Lifetime of a session from its last use, in milliseconds, if its expiry moves with its use.
+    pub sliding_ttl_ms: Option<u64>,
+}
+
+impl RecordVisit {
+    /// True if the recorded visit is too old. A visit is then subject to the same rule as a refresh.
+    pub fn is_due(
+        &self,
+        view: &View<'_>,
+        session: &Session,
+        now: Timestamp,
+    ) -> Result<bool, ApplyError> {
+        let browser = session.as_browser().ok_or(Rejection::InvalidToken)?;
+        let resolution = Timeouts::of(view, session.user)?.resolution();
+        let resolution = self.sliding_ttl_ms.map_or(resolution, |ttl| resolution.min(ttl / 10));
+        if now.since(browser.visited) < Duration::from_millis(resolution.max(MIN_VISIT_INTERVAL)) {
+            return Ok(false);
+        }
+        access::accept_login(view, Authentication::from(session))?;
+        Ok(true)
+    }
+}
+
+impl Command for RecordVisit {
+    const NAME: &'static str = "sessions.record_visit";
+    const PRIORITY: Option<Priority> = Some(Priority::Interactive);
+    const CHARGE: Charge = Charge::Exempt;
+    const ALLOWS_RESTRICTED_SESSION: bool = true;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let (mut visited, now) = (context.session()?, context.now);
+        if !self.is_due(&context.view(), &visited, now)? {
+            return Ok(());
+        }
+        if let Holder::Browser(browser) = &mut visited.holder {
+            browser.visited = now;
+        }
+        let timeouts = Timeouts::of(&context.view(), visited.user)?;
+        let expires = Timestamp(now.0.saturating_add(self.sliding_ttl_ms.unwrap_or_default()));
+        let applications = visited.applications(&context.view())?;
+        for mut session in [visited].into_iter().chain(applications) {
+            if session.extend(&timeouts, now, expires) {
+                context.put::<Session>((session.user, session.id), &session)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Session {
+    /// The state of the browser, if this is the session of one.
+    pub fn as_browser(&self) -> Option<&Browser> {
+        match &self.holder {
+            Holder::Browser(browser) => Some(browser),
+            _ => None,
+        }
+    }
+
+    /// Hash of the secret of the session's cookie, if it has one.
+    pub fn cookie(&self) -> Option<SecretHash> {
+        self.as_browser()?.cookie
+    }
+
+    /// Id of the browser's session to which this one belongs.
+    pub fn browser_session(&self) -> Option<SessionId> {
+        match self.holder {
+            Holder::Application { browser } => Some(browser),
+            _ => None,
+        }
+    }
+
+    /// True if this session has a restriction that another one of the same user lacks.
+    fn restricts(&self, view: &View<'_>, other: &Self) -> Result<bool, StorageError> {
+        let restriction = access::restriction(view, self.user, self.connection)?;
+        Ok(self.user == other.user
+            && restriction.is_some()
+            && restriction != access::restriction(view, other.user, other.connection)?)
+    }
+
+    /// Reads the browser's session to which this one belongs.
+    pub(super) fn read_browser(&self, view: &View<'_>) -> Result<Option<Self>, StorageError> {
+        self.browser_session().map_or(Ok(None), |id| view.get::<Self>((self.user, id)))
+    }
+
+    /// Reads the sessions that belong to this one. The limit of sessions per user bounds their number.
+    pub(super) fn applications(&self, view: &View<'_>) -> Result<Vec<Self>, StorageError> {
+        let ids = self.as_browser().into_iter().flat_map(|browser| &browser.applications);
+        ids.filter_map(|id| view.get::<Self>((self.user, *id)).transpose()).collect()
+    }
+
+    /// Reads the sessions that end with this one.
+    ///
+    /// Invariant: an organization cannot sign a guest out elsewhere. It can end a restricted session, but the
+    /// sessions from an earlier login in that browser continue.
+    pub(super) fn dependents(
+        &self,
+        view: &View<'_>,
+        reason: EndReason,
+    ) -> Result<Vec<Self>, StorageError> {
+        let mut sessions = self.applications(view)?;
+        if !sessions.is_empty()
+            && reason != EndReason::LoggedOut
+            && access::restriction(view, self.user, self.connection)?.is_some()
+        {
+            sessions.retain(|session| session.connection == self.connection);
+        }
+        Ok(sessions)
+    }
+
+    /// Applies the activity and the expiry of an application's session to its browser's session.
+    pub(super) fn extend_browser(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        timeouts: &Timeouts,
+    ) -> Result<(), StorageError> {
+        let Some(mut browser) = self.read_browser(&context.view())? else { return Ok(()) };
+        if browser.extend(timeouts, self.last_active, self.expires) {
+            context.put::<Self>((browser.user, browser.id), &browser)?;
+        }
+        Ok(())
+    }
+
+    /// Applies an activity of a related session. Returns false if this one had ended before.
+    fn extend(&mut self, timeouts: &Timeouts, seen: Timestamp, expires: Timestamp) -> bool {
+        if timeouts.has_ended(self, seen) {
+            return false;
+        }
+        self.timed_out.extend(timeouts.newly_elapsed(self, seen));
+        (self.last_active, self.expires) = (self.last_active.max(seen), self.expires.max(expires));
+        true
+    }
+}

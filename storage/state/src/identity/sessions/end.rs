@@ -1,0 +1,375 @@
+//! End of sessions. A marker remains until the tokens of the session would have expired. It
+//! distinguishes them from tokens that never existed.
+
+use std::time::Duration;
+
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, SessionId, UserId};
+use janua_base::refresh_token::PresentedToken;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{LOGGED_OUT, NewCookie, REVOKED, Session, refresh};
+use crate::frame::command::{ApplyError, Charge, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::PendingEvent;
+use crate::frame::priority::Priority;
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+use crate::frame::{capability, record, subject_index};
+use crate::identity::organizations::{Timeouts, access};
+use crate::identity::users::User;
+
+/// Minimum time for which the tokens of an ended session are distinguished from unknown ones.
+const MIN_MARKER_LIFETIME: Duration = Duration::from_secs(3600);
+
+/// The reason for which a session has ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum EndReason {
+    /// The user logged out.
+    LoggedOut,
+    /// The user revoked the session.
+    Revoked,
+    /// The user changed their password.
+    PasswordChanged,
+    /// The account was deleted.
+    AccountDeleted,
+    /// A refresh token was used a second time.
+    ReuseDetected,
+    /// The user has started newer sessions than the limit allows.
+    Displaced,
+    /// It has expired, or its idle timeout has elapsed.
+    Expired,
+    /// The user set a new password by a mailed token.
+    PasswordReset,
+    /// The user was suspended.
+    Suspended,
+    /// The cluster was restored to an earlier state, which may not contain the end of the session.
+    Restored,
+}
+
+impl EndReason {
+    /// Name of the reason in events.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::LoggedOut => "logout",
+            Self::Revoked => "revoked",
+            Self::PasswordChanged => "password_changed",
+            Self::AccountDeleted => "account_deleted",
+            Self::ReuseDetected => "reuse_detected",
+            Self::Displaced => "displaced",
+            Self::Expired => "expired",
+            Self::PasswordReset => "password_reset",
+            Self::Suspended => "suspended",
+            Self::Restored => "restored",
+        }
+    }
+
+    /// The rejection of the session's tokens.
+    pub(super) const fn rejection(self) -> Rejection {
+        match self {
+            Self::Expired => Rejection::SessionExpired,
+            _ => Rejection::SessionRevoked,
+        }
+    }
+}
+
+/// Marker of a session that has ended.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EndedSession {
+    pub reason: EndReason,
+    /// Hash of the family secret of its refresh tokens.
+    pub family: SecretHash,
+    pub expires: Timestamp,
+}
+
+impl Record for EndedSession {
+    const KIND: u8 = 51;
+    const BOUND: Bound = Bound::Per("Event");
+    type Key<'a> = SessionId;
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.expires)
+    }
+}
+
+/// Ends a session because its user logs out. The logout of an application is that of its browser.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LogOut {
+    /// A refresh token of the session; `None` for the session of the current user.
+    pub token: Option<PresentedToken>,
+}
+
+/// Ends one session of the current user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Revoke {
+    pub session: SessionId,
+}
+
+/// Ends all sessions of the current user, except the current one and its browser's, and replaces the cookie.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RevokeOthers {
+    pub cookie: NewCookie,
+}
+
+/// Ends a session that has expired, before a response reports it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Expire {
+    /// User of the session.
+    pub user: UserId,
+    pub session: SessionId,
+}
+
+/// Ends some sessions of a tenant and removes single-use records. The command is repeated until
+/// there are none.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EndAll {
+    pub reason: EndReason,
+    /// Maximum number of records that one command ends or removes.
+    pub max: u32,
+}
+
+impl Command for EndAll {
+    const NAME: &'static str = "sessions.end_all";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = u32;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
+        let sessions = context.view().first::<Session>((), self.max as usize)?;
+        let mut ended = sessions.len();
+        for (key, session) in sessions {
+            match context.get::<User>(session.user)? {
+                Some(mut user) => {
+                    end(context, &mut user, &session, self.reason)?;
+                    user.save(context)?;
+                }
+                None => context.delete_key(key),
+            }
+        }
+        for record_type in capability::registry().records() {
+            if record_type.single_use {
+                let range = record::kind_range(context.tenant, record_type.kind);
+                let keys = context.first_keys(&range, self.max as usize - ended)?;
+                ended += keys.len();
+                keys.into_iter().for_each(|key| context.delete_key(key));
+            }
+        }
+        Ok(ended as u32)
+    }
+}
+
+impl Command for LogOut {
+    const NAME: &'static str = "sessions.log_out";
+    const CHARGE: Charge = Charge::Exempt;
+    const ALLOWS_RESTRICTED_SESSION: bool = true;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let session = match &self.token {
+            Some(token) => refresh::session_to_log_out(context, token)?,
+            None => context.session()?,
+        };
+        let mut user = context.get::<User>(session.user)?.ok_or(Rejection::InvalidToken)?;
+        let logged_out = PendingEvent::new(LOGGED_OUT, user.profile.id);
+        context.record(logged_out.with("sessionId", session.id.to_string().as_str()));
+        let session = session.read_browser(&context.view())?.unwrap_or(session);
+        end(context, &mut user, &session, EndReason::LoggedOut)?;
+        Ok(user.save(context)?)
+    }
+}
+
+impl Command for Revoke {
+    const NAME: &'static str = "sessions.revoke";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let user = context.user()?;
+        revoke(context, user, self.session)
+    }
+}
+
+/// Ends one session of a user, and saves the user.
+pub(crate) fn revoke(
+    context: &mut ApplyContext<'_, '_>,
+    mut user: User,
+    id: SessionId,
+) -> Result<(), ApplyError> {
+    let session = context.get::<Session>((user.profile.id, id))?.ok_or(Rejection::NotFound)?;
+    end(context, &mut user, &session, EndReason::Revoked)?;
+    if context.user_session() != Ok((user.profile.id, id)) {
+        // The revoked session may have requested it.
+        user.profile.pending_email = None;
+    }
+    Ok(user.save(context)?)
+}
+
+impl Command for RevokeOthers {
+    const NAME: &'static str = "sessions.revoke_others";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = u32;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
+        let mut user = context.user()?;
+        let session = self.cookie.replace(context, &mut user, EndReason::Revoked)?;
+        let ended = end_all(context, &mut user, Some(session), EndReason::Revoked)?;
+        subject_index::revoke_tokens(context, &user)?;
+        user.save(context)?;
+        Ok(ended)
+    }
+}
+
+impl Command for Expire {
+    const NAME: &'static str = "sessions.expire";
+    const PRIORITY: Option<Priority> = Some(Priority::Revocation);
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let Some(session) = context.get::<Session>((self.user, self.session))? else {
+            return Ok(());
+        };
+        if !Timeouts::of(&context.view(), self.user)?.has_ended(&session, context.now) {
+            return Err(Rejection::Stale.into());
+        }
+        let key = record::key::<Session>(context.tenant, (self.user, self.session));
+        session.remove(context, &key)
+    }
+}
+
+impl Session {
+    /// True if an end precedes the expiry, as that by an idle timeout does. Such an end is announced.
+    pub fn ends_early(&self, reason: EndReason, now: Timestamp) -> bool {
+        reason != EndReason::Expired || now < self.expires
+    }
+}
+
+/// Ends a session of `user`, with those that belong to it. The caller saves the user.
+pub(super) fn end(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    session: &Session,
+    reason: EndReason,
+) -> Result<(), StorageError> {
+    // It may have ended with its browser's session, earlier in this entry.
+    if !context.contains::<Session>((session.user, session.id))? {
+        return Ok(());
+    }
+    context.delete::<Session>((session.user, session.id));
+    let expires = session.expires.max(context.now.after(MIN_MARKER_LIFETIME));
+    let marker = EndedSession { reason, family: session.token.family, expires };
+    context.put::<EndedSession>(session.id, &marker)?;
+    context.session_ended(session.id);
+    user.sessions = user.sessions.saturating_sub(1);
+    if session.ends_early(reason, context.now) {
+        let name = if reason == EndReason::Expired { "idle_timeout" } else { reason.as_str() };
+        context.record(
+            PendingEvent::new(REVOKED, session.user)
+                .with("sessionId", session.id.to_string().as_str())
+                .with("reason", name),
+        );
+    }
+    context.end_session(session, reason)?;
+    for dependent in session.dependents(&context.view(), reason)? {
+        end(context, user, &dependent, reason)?;
+    }
+    Ok(())
+}
+
+/// Ends all sessions of an account that passes to its owner, and removes their devices.
+pub(super) fn revoke_access(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+) -> Result<(), ApplyError> {
+    end_all(context, user, None, EndReason::Revoked)?;
+    user.devices.clear();
+    Ok(())
+}
+
+/// Ends every session of `user` but `except` and its browser's, and returns their number. The caller saves the user.
+///
+/// Invariant: a change of the address that was requested in one of them is not completed afterwards.
+pub(crate) fn end_all(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    except: Option<SessionId>,
+    reason: EndReason,
+) -> Result<u32, StorageError> {
+    let mut ended = 0;
+    let sessions = context.list::<Session>(user.profile.id)?;
+    let current = sessions.iter().find(|session| Some(session.id) == except);
+    let spared = [except, current.and_then(Session::browser_session)];
+    for session in &sessions {
+        if !spared.contains(&Some(session.id)) {
+            end(context, user, session, reason)?;
+            ended += 1;
+        }
+    }
+    user.profile.pending_email = None;
+    Ok(ended)
+}
+
+/// Ends the sessions that are restricted to an organization which the user has left.
+pub(crate) fn end_restricted(
+    context: &mut ApplyContext<'_, '_>,
+    mut user: User,
+    organization: OrganizationId,
+) -> Result<(), StorageError> {
+    let id = user.profile.id;
+    for session in context.list::<Session>(id)? {
+        if access::restriction(&context.view(), id, session.connection)? == Some(organization) {
+            end(context, &mut user, &session, EndReason::Revoked)?;
+            user.save(context)?;
+        }
+    }
+    Ok(())
+}
+
+/// Ends the oldest sessions of `user` until `new` is within the limit. The browser's session of `new` remains.
+///
+/// Invariant: restricted sessions end first, and displace only each other, so that the provider of an organization cannot
+/// sign a guest out elsewhere. Offline sessions end next, and displace only each other, so that an OAuth client cannot
+/// either. Without another one of its kind, such a session exceeds the limit.
+pub(super) fn make_room(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    new: &Session,
+    max: u32,
+) -> Result<(), StorageError> {
+    let (view, id) = (context.view(), user.profile.id);
+    let max = max.max(1);
+    if user.sessions < max {
+        return Ok(());
+    }
+    let new_restriction = access::restriction(&view, id, new.connection)?;
+    let mut sessions = Vec::new();
+    for session in view.list::<Session>(id)? {
+        let is_ordinary = session.client_id().is_none();
+        if is_ordinary && new.client_id().is_some() {
+            continue;
+        }
+        let is_of_other_client =
+            new.client_id().is_some() && session.client_id() != new.client_id();
+        let restriction = access::restriction(&view, id, session.connection)?;
+        if new_restriction.is_some() && restriction.is_none() {
+            continue;
+        }
+        let by_restriction = (restriction.is_none(), restriction != new_restriction);
+        sessions.push(((is_of_other_client, by_restriction, is_ordinary), session));
+    }
+    sessions.sort_by_key(|(rank, _)| *rank);
+    for (_, session) in &sessions {
+        if user.sessions >= max && new.origin_session() != Some(session.id) {
+            end(context, user, session, EndReason::Displaced)?;
+        }
+    }
+    Ok(())
+}
+
+impl View<'_> {
+    /// The rejection of a token whose session has ended or never existed.
+    pub fn rejection_of_ended(&self, session: SessionId) -> Result<Rejection, StorageError> {
+        let ended = self.get::<EndedSession>(session)?;
+        Ok(ended.map_or(Rejection::InvalidToken, |ended| ended.reason.rejection()))
+    }
+}

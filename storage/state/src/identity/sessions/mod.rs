@@ -1,0 +1,315 @@
+//! Sessions: started by a login, continued by a rotating refresh token, and ended permanently.
+
+mod browser;
+mod end;
+mod offline;
+mod refresh;
+mod selection;
+mod start;
+mod transfer;
+
+pub use browser::{Browser, BrowserLogin, Holder, NewCookie, PresentedCookie, RecordVisit};
+pub use end::{EndAll, EndReason, EndedSession, Expire, LogOut, Revoke, RevokeOthers};
+pub(crate) use end::{end_all, end_restricted, revoke};
+use janua_base::error::StorageError;
+use janua_base::ids::{ConnectionId, DeviceId, OrganizationId, SessionId, UserId};
+use janua_base::refresh_token::TokenHashes;
+use janua_base::timestamp::Timestamp;
+pub use refresh::{PREDECESSOR_GRACE, Refresh, RefreshedSession, Rotation};
+pub use selection::SelectOrganization;
+use serde::{Deserialize, Serialize};
+pub(crate) use start::start;
+pub use start::{NewSession, StartedSession};
+pub use transfer::{SessionTransfer, Transfer};
+
+use crate::frame::capability::{Capability, CommandType, Hooks, RecordType, TokenType};
+use crate::frame::command::{ApplyError, Rejection, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::{EventType, Origin};
+use crate::frame::event_type::details::{EMAIL, METHOD, PROVIDER, REASON, SESSION_ID, SUCCESS};
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+use crate::identity::organizations::access::SessionRequest;
+use crate::identity::organizations::{Timeouts, access};
+use crate::identity::roles::Grants;
+use crate::identity::users::{Activity, User};
+
+/// Registration of the capability.
+pub const CAPABILITY: Capability = Capability {
+    commands: &[
+        CommandType::of::<Refresh>(),
+        CommandType::of::<LogOut>(),
+        CommandType::of::<Revoke>(),
+        CommandType::of::<RevokeOthers>(),
+        CommandType::of::<Expire>(),
+        CommandType::of::<EndAll>(),
+        CommandType::of::<Transfer>(),
+        CommandType::of::<SelectOrganization>(),
+        CommandType::of::<RecordVisit>(),
+    ],
+    records: &[RecordType::of::<Session>(), RecordType::of::<EndedSession>()],
+    tokens: &[TokenType::of::<SessionTransfer>()],
+    events: &[LOGGED_IN, LOGIN_FAILED, LOGGED_OUT, CREATED, REVOKED, REUSE_DETECTED],
+    hooks: Hooks { revoke_access: Some(end::revoke_access), ..Hooks::NONE },
+    ..Capability::EMPTY
+};
+
+/// A user has logged in.
+pub const LOGGED_IN: EventType = EventType::new("user.login", "User logged in")
+    .published_as("auth.login")
+    .with(&[METHOD, SUCCESS, PROVIDER]);
+/// A login attempt has failed.
+pub const LOGIN_FAILED: EventType = EventType::new("user.login_failed", "Login attempt failed")
+    .published_as("auth.login_failed")
+    .with(&[EMAIL, METHOD, SUCCESS, REASON]);
+/// A user has logged out.
+pub const LOGGED_OUT: EventType = EventType::new("user.logout", "User logged out")
+    .published_as("auth.logout")
+    .with(&[SESSION_ID]);
+/// A session has started.
+pub const CREATED: EventType =
+    EventType::new("session.created", "Session started").about("sessionId").with(&[SESSION_ID]);
+/// A session was ended before its expiry.
+pub const REVOKED: EventType = EventType::new("session.revoked", "Session ended before its expiry")
+    .about("sessionId")
+    .with(&[SESSION_ID, REASON]);
+/// A refresh token was used a second time.
+pub const REUSE_DETECTED: EventType =
+    EventType::new("session.reuse_detected", "Refresh token used a second time")
+        .about("sessionId")
+        .with(&[SESSION_ID]);
+
+/// Authentication method of a login (RFC 8176). Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Method {
+    /// `pwd`
+    Password,
+    /// `otp`: a code of an authenticator app (RFC 6238).
+    Totp,
+    /// `otp`: a backup code, for users who have lost the other factor.
+    BackupCode,
+    /// `pop`: a passkey that has verified its user.
+    Passkey,
+    /// `email`: a link that was sent to their address.
+    MagicLink,
+    /// `fed`: another identity provider authenticated the user.
+    Federated,
+}
+
+impl Method {
+    /// True if the method is a second factor. A passkey that has verified its user is two factors in one.
+    pub const fn is_second_factor(self) -> bool {
+        matches!(self, Self::Totp | Self::BackupCode | Self::Passkey)
+    }
+
+    /// The value in the `amr` claim (RFC 8176 §2).
+    pub const fn amr(self) -> &'static str {
+        match self {
+            Self::Password => "pwd",
+            Self::Totp | Self::BackupCode => "otp",
+            Self::Passkey => "pop",
+            Self::MagicLink => "email",
+            Self::Federated => "fed",
+        }
+    }
+
+    /// The name that events and clients use.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Password => "password",
+            Self::Totp => "totp",
+            Self::BackupCode => "backup_code",
+            Self::Passkey => "passkey",
+            Self::MagicLink => "magic_link",
+            Self::Federated => "oauth",
+        }
+    }
+}
+
+/// An active session.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Session {
+    /// Id of the session, the `sid` of its tokens.
+    pub id: SessionId,
+    pub user: UserId,
+    /// The device of the login.
+    pub device: DeviceId,
+    /// Address and user agent of the login.
+    pub origin: Origin,
+    /// The authentication methods of the login.
+    pub methods: Vec<Method>,
+    /// The connection with its organization, if the login was a single sign-on.
+    pub connection: Option<(OrganizationId, ConnectionId)>,
+    /// The organization in which the session acts, if the user has selected one.
+    pub organization: Option<OrganizationId>,
+    /// The organizations whose `sessionTimeout` has elapsed between two activities.
+    pub timed_out: Vec<OrganizationId>,
+    pub holder: Holder,
+    pub created: Timestamp,
+    /// Time of the login. A browser may log in again, and an application inherits the login of its browser.
+    pub authenticated: Timestamp,
+    /// `auth_time`: the same time, or the earlier one that an upstream provider has reported.
+    pub auth_time: Timestamp,
+    /// Time of the last use, with a resolution of some minutes.
+    pub last_active: Timestamp,
+    /// Time of expiry.
+    pub expires: Timestamp,
+    /// Hashes of the current refresh token.
+    pub token: TokenHashes,
+    /// The last rotation, for clients that did not receive its response.
+    pub rotation: Option<Rotation>,
+}
+
+impl Record for Session {
+    const KIND: u8 = 20;
+    const BOUND: Bound = Bound::Setting("sessions.per_user");
+    type Key<'a> = (UserId, SessionId);
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.expires)
+    }
+
+    fn remove(self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
+        match context.get::<User>(self.user)? {
+            Some(mut user) => {
+                end::end(context, &mut user, &self, EndReason::Expired)?;
+                user.save(context)?;
+            }
+            None => context.delete_key(key.to_vec()),
+        }
+        Ok(())
+    }
+}
+
+/// Claims of an access token, except those that are the same for the whole tenant (RFC 7519 §4.1).
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Claims {
+    /// `sub`
+    pub user: UserId,
+    /// `sid`
+    pub session: SessionId,
+    /// `org`
+    pub organization: Option<OrganizationId>,
+    /// The sources of `roles` and `permissions`. A retried request receives those of its first attempt.
+    pub grants: Grants,
+    /// `amr`
+    pub methods: Vec<Method>,
+    /// `auth_time`
+    pub authenticated: Timestamp,
+    /// `iat`
+    pub issued: Timestamp,
+    /// `exp`
+    pub expires: Timestamp,
+    /// `jti`
+    pub token_id: [u8; 16],
+}
+
+impl Reply for Claims {
+    fn user(&self) -> Option<UserId> {
+        Some(self.user)
+    }
+}
+
+/// A new access token: the values that the proposer generates.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AccessGrant {
+    /// `jti`
+    pub token_id: [u8; 16],
+    /// Lifetime in milliseconds.
+    pub ttl_ms: u64,
+}
+
+/// Rejects a request of a session that has ended.
+pub(crate) fn require_live(
+    context: &ApplyContext<'_, '_>,
+    user: UserId,
+    id: SessionId,
+) -> Result<(), ApplyError> {
+    let Some(session) = context.get::<Session>((user, id))? else {
+        return Err(context.view().rejection_of_ended(id)?.into());
+    };
+    if Timeouts::of(&context.view(), user)?.has_ended(&session, context.now) {
+        return Err(Rejection::SessionExpired.into());
+    }
+    Ok(())
+}
+
+/// Records the last activity of a live session. `timeouts` are those of its user.
+pub(crate) fn record_activity(
+    context: &mut ApplyContext<'_, '_>,
+    timeouts: &Timeouts,
+    Activity { user, session, seen }: Activity,
+) -> Result<(), StorageError> {
+    match context.get::<Session>((user, session))? {
+        Some(mut session) if session.last_active < seen => {
+            session.save_activity(context, timeouts, seen)
+        }
+        _ => Ok(()),
+    }
+}
+
+impl Session {
+    /// Saves the session with the time of its last activity, which also counts for its browser's session.
+    ///
+    /// Invariant: an activity does not restore the access to an organization whose timeout has elapsed.
+    fn save_activity(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+        timeouts: &Timeouts,
+        time: Timestamp,
+    ) -> Result<(), StorageError> {
+        self.timed_out.extend(timeouts.newly_elapsed(self, time));
+        self.last_active = time;
+        self.save(context)?;
+        self.extend_browser(context, timeouts)
+    }
+
+    /// Records a refresh. With `ttl_ms`, the session lasts at least that long from now.
+    pub fn renew(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+        ttl_ms: Option<u64>,
+    ) -> Result<(), StorageError> {
+        if let Some(ttl) = ttl_ms {
+            self.expires = self.expires.max(Timestamp(context.now.0.saturating_add(ttl)));
+        }
+        let timeouts = Timeouts::of(&context.view(), self.user)?;
+        self.save_activity(context, &timeouts, context.now)
+    }
+
+    fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        context.put::<Self>((self.user, self.id), self)
+    }
+
+    /// The claims of the next access token, which never outlives the session.
+    fn claims(
+        &self,
+        context: &ApplyContext<'_, '_>,
+        grant: &AccessGrant,
+    ) -> Result<Claims, ApplyError> {
+        Claims::new(&context.view(), context.request_of(self), grant)
+    }
+}
+
+impl Claims {
+    fn new(
+        view: &View<'_>,
+        request: SessionRequest<'_>,
+        grant: &AccessGrant,
+    ) -> Result<Self, ApplyError> {
+        let SessionRequest { session, now, .. } = request;
+        let member = access::membership_of_token(view, request)?;
+        let grants = member.as_ref().map(|member| view.grants(member)).transpose()?;
+        Ok(Self {
+            user: session.user,
+            session: session.id,
+            organization: member.map(|member| member.organization),
+            grants: grants.unwrap_or_default(),
+            methods: session.methods.clone(),
+            authenticated: session.auth_time,
+            issued: now,
+            expires: Timestamp(now.0.saturating_add(grant.ttl_ms)).min(session.expires),
+            token_id: grant.token_id,
+        })
+    }
+}

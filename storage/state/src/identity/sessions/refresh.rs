@@ -1,0 +1,188 @@
+//! Rotation of refresh tokens (RFC 9700 §4.14). A repeated request receives the same successor; a
+//! later reuse of the token revokes its session.
+
+use std::net::IpAddr;
+use std::time::Duration;
+
+use janua_base::ids::UserId;
+use janua_base::refresh_token::PresentedToken;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::end::{self, EndReason, EndedSession, Expire};
+use super::{AccessGrant, Claims, REUSE_DETECTED, Session};
+use crate::frame::command::{ApplyError, Command, Rejection, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::PendingEvent;
+use crate::frame::view::View;
+use crate::identity::organizations::access::{Authentication, SessionRequest};
+use crate::identity::organizations::{Timeouts, access};
+use crate::identity::users::User;
+
+/// Time for which the previous token still returns the current one, for two concurrent tabs or a
+/// lost response.
+pub const PREDECESSOR_GRACE: Duration = Duration::from_secs(10);
+
+/// The rotation that created the current refresh token.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rotation {
+    /// Hash of the previous token's secret.
+    predecessor: SecretHash,
+    at: Timestamp,
+    salt: [u8; 32],
+    idempotency_key: Option<[u8; 32]>,
+}
+
+/// Exchanges a refresh token for the next one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Refresh {
+    pub presented: PresentedToken,
+    /// Random bytes from which the holder of the token derives its successor.
+    pub salt: [u8; 32],
+    /// Hash of the successor's secret.
+    pub successor: SecretHash,
+    /// Digest of the request's `Idempotency-Key`.
+    pub idempotency_key: Option<[u8; 32]>,
+    /// The accompanying access token.
+    pub access: AccessGrant,
+    /// Lifetime of the session from its last use, in milliseconds, if its expiry moves with its use.
+    pub sliding_ttl_ms: Option<u64>,
+}
+
+/// Reply to a refresh.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RefreshedSession {
+    /// Claims of the new access token.
+    pub claims: Claims,
+    /// The salt of the first request with this token.
+    pub salt: [u8; 32],
+}
+
+impl Reply for RefreshedSession {
+    fn user(&self) -> Option<UserId> {
+        Some(self.claims.user)
+    }
+}
+
+impl Command for Refresh {
+    const NAME: &'static str = "sessions.refresh";
+    type Reply = RefreshedSession;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<RefreshedSession, ApplyError> {
+        let mut session = live_session(context, &self.presented)?;
+        let (view, now) = (context.view(), context.now);
+        if let Some(repeated) = self.repeat(&view, &session, context.address, now)? {
+            return Ok(repeated);
+        }
+        access::accept_login(&view, Authentication::from(&session))?;
+        if session.token != self.presented.hashes {
+            return revoke_reused(context, &session);
+        }
+        if session.rotation.as_ref().is_some_and(|rotation| self.has_key_of(rotation)) {
+            return Err(Rejection::IdempotencyConflict.into());
+        }
+        let Self { salt, idempotency_key, .. } = self;
+        let predecessor = std::mem::replace(&mut session.token.secret, self.successor);
+        session.rotation = Some(Rotation { predecessor, at: now, salt, idempotency_key });
+        session.renew(context, self.sliding_ttl_ms)?;
+        Ok(RefreshedSession { claims: session.claims(context, &self.access)?, salt })
+    }
+}
+
+impl Refresh {
+    /// Returns the reply if this request repeats the session's last rotation: within the grace period, or with the same
+    /// `Idempotency-Key`. A repetition changes nothing, so a linearizable read can answer it.
+    pub fn repeat(
+        &self,
+        view: &View<'_>,
+        session: &Session,
+        address: Option<IpAddr>,
+        now: Timestamp,
+    ) -> Result<Option<RefreshedSession>, ApplyError> {
+        let is_repeated = |rotation: &&Rotation| {
+            rotation.predecessor == self.presented.hashes.secret
+                && (now.distance(rotation.at) <= PREDECESSOR_GRACE || self.has_key_of(rotation))
+        };
+        let Some(rotation) = session.rotation.as_ref().filter(is_repeated) else { return Ok(None) };
+        session.require_renewable(view, now)?;
+        let claims = Claims::new(view, SessionRequest { session, address, now }, &self.access)?;
+        Ok(Some(RefreshedSession { claims, salt: rotation.salt }))
+    }
+
+    fn has_key_of(&self, rotation: &Rotation) -> bool {
+        self.idempotency_key.is_some() && self.idempotency_key == rotation.idempotency_key
+    }
+}
+
+impl View<'_> {
+    /// The session that has issued a refresh token, which may be an earlier one.
+    ///
+    /// Invariant: a forged token is invalid, and neither changes nor reveals the session that it names.
+    pub fn session_of_token(&self, token: &PresentedToken) -> Result<Session, ApplyError> {
+        let family = token.hashes.family;
+        if let Some(session) = self.get::<Session>((token.user, token.session))?
+            && session.token.family == family
+        {
+            return Ok(session);
+        }
+        let ended = self.get::<EndedSession>(token.session)?.filter(|ended| ended.family == family);
+        Err(ended.map_or(Rejection::InvalidToken, |ended| ended.reason.rejection()).into())
+    }
+}
+
+impl Session {
+    /// Checks that the session may receive another refresh token. A suspended user has no session.
+    pub fn require_renewable(&self, view: &View<'_>, now: Timestamp) -> Result<(), ApplyError> {
+        if Timeouts::of(view, self.user)?.has_ended(self, now) {
+            return Err(Rejection::SessionExpired.into());
+        }
+        access::accept_login(view, Authentication::from(self))
+    }
+}
+
+/// Reads the session of a refresh token, and ends it if its time is over.
+///
+/// Invariant: an expiry is committed before it is reported, so that a longer timeout does not revive the session.
+fn live_session(
+    context: &mut ApplyContext<'_, '_>,
+    token: &PresentedToken,
+) -> Result<Session, ApplyError> {
+    let session = context.view().session_of_token(token)?;
+    if Timeouts::of(&context.view(), session.user)?.has_ended(&session, context.now) {
+        Expire { user: session.user, session: session.id }.apply(context)?;
+        return Err(ApplyError::FailedAttempt(Rejection::SessionExpired));
+    }
+    Ok(session)
+}
+
+/// The session that a refresh token may log out: with its current token, or with the predecessor in its grace period.
+///
+/// Invariant: the token of an ended session and an older token reach no other session of the browser.
+pub(super) fn session_to_log_out(
+    context: &mut ApplyContext<'_, '_>,
+    token: &PresentedToken,
+) -> Result<Session, ApplyError> {
+    let session = live_session(context, token)?;
+    let rotation = session.rotation.as_ref();
+    let recent = rotation.filter(|rotation| context.now.distance(rotation.at) <= PREDECESSOR_GRACE);
+    let predecessor = recent.map(|rotation| rotation.predecessor);
+    if session.token != token.hashes && predecessor != Some(token.hashes.secret) {
+        return revoke_reused(context, &session);
+    }
+    Ok(session)
+}
+
+/// Ends the session of a token that was used a second time, and rejects the request: the token was stolen, and either
+/// the client or another party has used it.
+fn revoke_reused<T>(
+    context: &mut ApplyContext<'_, '_>,
+    session: &Session,
+) -> Result<T, ApplyError> {
+    let mut user = context.get::<User>(session.user)?.ok_or(Rejection::InvalidToken)?;
+    let detected = PendingEvent::new(REUSE_DETECTED, session.user);
+    context.record(detected.with("sessionId", session.id.to_string().as_str()));
+    end::end(context, &mut user, session, EndReason::ReuseDetected)?;
+    user.save(context)?;
+    Err(ApplyError::FailedAttempt(Rejection::TokenUsed))
+}

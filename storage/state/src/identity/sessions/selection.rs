@@ -1,0 +1,35 @@
+//! Selection of the organization in which a session acts.
+
+use serde::{Deserialize, Serialize};
+
+use super::{AccessGrant, Claims};
+use crate::frame::command::{ApplyError, Charge, Command};
+use crate::frame::context::ApplyContext;
+use crate::frame::priority::Priority;
+use crate::identity::organizations;
+
+/// Selects the organization of the request for the current session, and issues an access token for it. A hidden
+/// membership becomes visible.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SelectOrganization {
+    /// The access token.
+    pub access: AccessGrant,
+}
+
+impl Command for SelectOrganization {
+    const NAME: &'static str = "sessions.select_organization";
+    const PRIORITY: Option<Priority> = Some(Priority::Interactive);
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = Claims;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Claims, ApplyError> {
+        let organization = context.organization()?.id;
+        let mut session = context.session()?;
+        organizations::reveal_membership(context, organization, session.user)?;
+        if session.organization != Some(organization) {
+            session.organization = Some(organization);
+            session.save(context)?;
+        }
+        session.claims(context, &self.access)
+    }
+}

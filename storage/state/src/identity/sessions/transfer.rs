@@ -1,0 +1,127 @@
+//! Transfer of a browser's login to an application, by a one-time code. Tokens never travel in a URL.
+
+use janua_base::ids::{ConnectionId, OrganizationId, SessionId, UserId};
+use janua_base::pkce::Challenge;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{Holder, Method, NewSession, Session, StartedSession, start};
+use crate::features::upstream::CODE_TTL_MS;
+use crate::frame::command::{ApplyError, Charge, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::one_time_token::{Grant, OneTimeToken, TokenPayload};
+use crate::frame::subject_index::Subject;
+use crate::identity::users::User;
+
+/// Issues a code by which an application obtains a session that belongs to the current one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Transfer {
+    pub code: SecretHash,
+    /// The challenge of the application (RFC 7636), if it has sent one.
+    pub challenge: Option<Challenge>,
+}
+
+/// The payload of such a code.
+///
+/// Invariant: it contains the login at the time of its issue. A kept code gains nothing by a later login in that browser.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SessionTransfer {
+    pub user: UserId,
+    pub session: SessionId,
+    methods: Vec<Method>,
+    connection: Option<(OrganizationId, ConnectionId)>,
+    authenticated: Timestamp,
+    auth_time: Timestamp,
+    timed_out: Vec<OrganizationId>,
+}
+
+impl From<Session> for SessionTransfer {
+    fn from(session: Session) -> Self {
+        let Session { id, user, methods, connection, authenticated, auth_time, timed_out, .. } =
+            session;
+        Self { user, session: id, methods, connection, authenticated, auth_time, timed_out }
+    }
+}
+
+impl TokenPayload for SessionTransfer {
+    const NAME: &'static str = "sessions.transfer";
+
+    fn subject(&self) -> Option<Subject<'_>> {
+        Some(Subject::User(self.user))
+    }
+
+    fn grant(&self) -> Grant {
+        Grant::Session { user: self.user, session: self.session }
+    }
+}
+
+impl Command for Transfer {
+    const NAME: &'static str = "sessions.transfer";
+    const CHARGE: Charge = Charge::Separate;
+    const ALLOWS_RESTRICTED_SESSION: bool = true;
+    type Reply = ();
+
+    /// Invariant: only a browser's session issues codes. An access token therefore never yields a refresh token.
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let session = context.session()?;
+        session.as_browser().ok_or(Rejection::InvalidToken)?;
+        session.require_renewable(&context.view(), context.now)?;
+        let payload = SessionTransfer::from(session);
+        let (code, challenge) = (self.code, self.challenge);
+        OneTimeToken::issue_with_challenge(context, code, &payload, CODE_TTL_MS, challenge)?;
+        Ok(())
+    }
+}
+
+impl SessionTransfer {
+    /// Starts the session of the application. It inherits the login of the browser, with its restriction and timeouts.
+    pub(crate) fn complete(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        new: &NewSession,
+    ) -> Result<StartedSession, ApplyError> {
+        // The code of an application must not yield a cookie.
+        if new.browser.is_some() {
+            return Err(Rejection::InvalidToken.into());
+        }
+        let Some(mut parent) = context.get::<Session>((self.user, self.session))? else {
+            return Err(context.view().rejection_of_ended(self.session)?.into());
+        };
+        let mut user = context.get::<User>(self.user)?.ok_or(Rejection::InvalidToken)?;
+        let now = context.now;
+        let mut session = Session {
+            id: new.session,
+            holder: Holder::Application { browser: parent.id },
+            created: now,
+            expires: Timestamp(now.0.saturating_add(new.ttl_ms)).min(parent.expires),
+            token: new.token,
+            rotation: None,
+            methods: self.methods,
+            connection: self.connection,
+            authenticated: self.authenticated,
+            auth_time: self.auth_time,
+            timed_out: self.timed_out,
+            ..parent.clone()
+        };
+        session.require_renewable(&context.view(), now)?;
+        start::admit(context, &mut user, &session, new.max)?;
+        let siblings = parent.applications(&context.view())?;
+        if let Holder::Browser(browser) = &mut parent.holder {
+            browser.applications = siblings.iter().chain([&session]).map(|one| one.id).collect();
+        }
+        parent.save(context)?;
+        session.renew(context, None)?;
+        user.profile.last_active = now;
+        user.save(context)?;
+        let (claims, device) = (session.claims(context, &new.access)?, session.device);
+        // A copied cookie must not yield device tokens.
+        Ok(StartedSession {
+            profile: user.profile,
+            device,
+            has_device_token: false,
+            claims,
+            password_removed: false,
+        })
+    }
+}

@@ -1,0 +1,370 @@
+//! Connections of organizations to their identity providers.
+//!
+//! Decision: a connection is a provider like any other one (`capability/upstream`). Its id is the name of the provider.
+
+use janua_base::error::StorageError;
+use janua_base::ids::{ConnectionId, OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
+use janua_base::url_source::UrlSource;
+use serde::{Deserialize, Serialize};
+
+use super::authority::{SetupChange, require_authority};
+use super::{
+    CONNECTION_CREATED, CONNECTION_DELETED, CONNECTION_UPDATED, ConnectionChanges, OidcSettings,
+    Protocol, TestLogin, saml,
+};
+use crate::features::administrators::Ending;
+use crate::frame::authorization::Principal;
+use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::{EventType, PendingEvent};
+use crate::frame::notice::Item;
+use crate::frame::permission::Permissions;
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+use crate::identity::organizations::{Feature, Member, Withdrawal};
+use crate::identity::roles::{RoleId, SystemRole};
+use crate::identity::scim::Remapping;
+use crate::identity::{organizations, roles};
+
+/// Maximum number of connections of an organization.
+const MAX_CONNECTIONS: usize = 10;
+
+/// The role that a connection may give to everybody, whoever creates it.
+const BASIC_ROLE: RoleId = RoleId::System(SystemRole::Member);
+
+/// A connection to an identity provider.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Connection {
+    pub id: ConnectionId,
+    pub organization: OrganizationId,
+    /// The member who has chosen the issuer or its metadata; `None` if a server did.
+    pub author: Option<UserId>,
+    /// The source of the issuer, or of the URL of the metadata.
+    pub url_source: UrlSource,
+    pub protocol: Protocol,
+    /// The role of members who join by their first login or by SCIM.
+    pub default_role: RoleId,
+    /// Roles by the groups of the provider. The first entry with a group of the user counts.
+    pub role_mapping: Vec<(String, RoleId)>,
+    /// True if a login adds a user who is neither a member nor invited.
+    pub allows_jit_provisioning: bool,
+    /// True if members can sign in with it.
+    pub is_enabled: bool,
+    /// Time of creation.
+    pub created: Timestamp,
+}
+
+impl Record for Connection {
+    const KIND: u8 = 53;
+    const BOUND: Bound = Bound::Quota;
+    const OF_ORGANIZATION: bool = true;
+    type Key<'a> = (OrganizationId, ConnectionId);
+
+    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+        Ok(self.delete(context)?)
+    }
+}
+
+impl Reply for Connection {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+/// The organization of a connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ConnectionOwner(pub OrganizationId);
+
+impl Record for ConnectionOwner {
+    const KIND: u8 = 54;
+    const BOUND: Bound = Bound::Per("Connection");
+    type Key<'a> = ConnectionId;
+}
+
+/// Creates a connection in the organization of the request.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CreateConnection {
+    pub connection: Connection,
+}
+
+/// Changes a connection.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UpdateConnection {
+    pub id: ConnectionId,
+    pub changes: ConnectionChanges,
+}
+
+/// Deletes a connection. Users can no longer sign in with it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeleteConnection {
+    pub id: ConnectionId,
+}
+
+impl Connection {
+    /// Creates an OpenID Connect connection that needs an issuer and a client id before it can be used.
+    pub fn new(id: ConnectionId, organization: OrganizationId, created: Timestamp) -> Self {
+        Self {
+            id,
+            organization,
+            author: None,
+            url_source: UrlSource::Stranger,
+            protocol: Protocol::Oidc(OidcSettings::default()),
+            default_role: BASIC_ROLE,
+            role_mapping: Vec::new(),
+            allows_jit_provisioning: true,
+            is_enabled: false,
+            created,
+        }
+    }
+
+    /// Disables the connection, because a stranger may have chosen its issuer.
+    fn disable(mut self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        self.is_enabled = false;
+        context.record(self.event(CONNECTION_UPDATED).without_origin());
+        self.put(context)
+    }
+
+    /// Writes the record. Another mapping applies to the existing groups and members.
+    pub(super) fn put(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        let before = context.get::<Self>((self.organization, self.id))?;
+        if before.as_ref().map_or(&[][..], Self::active_mapping) != self.active_mapping() {
+            Remapping::start(context, self.organization)?;
+        }
+        let known = before.as_ref().and_then(Self::metadata);
+        saml::update_timers(context, self.id, known, self.metadata())?;
+        context.put::<Self>((self.organization, self.id), self)
+    }
+
+    fn active_mapping(&self) -> &[(String, RoleId)] {
+        if self.is_enabled { &self.role_mapping } else { &[] }
+    }
+
+    fn delete(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        context.delete::<Self>((self.organization, self.id));
+        context.delete::<ConnectionOwner>(self.id);
+        saml::update_timers(context, self.id, self.metadata(), None)
+    }
+
+    fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        if self.is_enabled && !self.is_complete() {
+            return Err(Rejection::InvalidInput.into());
+        }
+        context.record_author::<ConnectionOwner>(self.id, Ending::listed("connection", self.id))?;
+        context.put::<ConnectionOwner>(self.id, &ConnectionOwner(self.organization))?;
+        Ok(self.put(context)?)
+    }
+
+    /// An event about the connection.
+    pub(super) fn event(&self, event_type: EventType) -> PendingEvent {
+        let event = organizations::event(event_type, None, self.organization);
+        event.with("connectionId", self.id.to_string().as_str())
+    }
+
+    /// Removes the mapping of roles, and lowers the default role to at most `member`. The holder of a setup link must
+    /// not gain the roles that an owner has granted to another issuer.
+    fn drop_privileged_roles(
+        &mut self,
+        context: &ApplyContext<'_, '_>,
+    ) -> Result<(), StorageError> {
+        self.role_mapping.clear();
+        let is_basic = match self.default_role {
+            RoleId::System(role) => role <= SystemRole::Member,
+            custom => context.view().role(self.organization, custom)?.is_some_and(|role| {
+                role.permissions.iter().all(|permission| SystemRole::Member.includes(permission))
+            }),
+        };
+        if !is_basic {
+            self.default_role = BASIC_ROLE;
+        }
+        Ok(())
+    }
+
+    /// The roles that logins give, each with its group if it needs one.
+    fn grants(&self) -> impl Iterator<Item = (Option<&str>, RoleId)> {
+        let mapped = self.role_mapping.iter().map(|(group, role)| (Some(group.as_str()), *role));
+        std::iter::once((None, self.default_role)).chain(mapped)
+    }
+
+    /// Rejects roles that do not exist, and those that the principal could not give to a member.
+    /// Another claim or attribute for the groups gives all mapped roles anew.
+    fn require_roles(
+        &self,
+        context: &ApplyContext<'_, '_>,
+        before: Option<&Self>,
+    ) -> Result<(), ApplyError> {
+        let has_same_claim =
+            before.is_some_and(|before| before.groups_source() == self.groups_source());
+        for grant @ (group, role) in self.grants() {
+            let is_known = before.is_some_and(|before| before.grants().any(|known| known == grant));
+            if role == BASIC_ROLE || (is_known && (has_same_claim || group.is_none())) {
+                continue;
+            }
+            if !is_known {
+                roles::require_role(context, self.organization, role)?;
+            }
+            let none = Permissions::default();
+            roles::require_grantable(context, self.organization, [role], &none)?;
+        }
+        Ok(())
+    }
+}
+
+/// Reads a connection of the organization of the request.
+fn find(context: &ApplyContext<'_, '_>, id: ConnectionId) -> Result<Connection, ApplyError> {
+    let organization = context.organization()?.id;
+    Ok(context.get::<Connection>((organization, id))?.ok_or(Rejection::NotFound)?)
+}
+
+impl Command for CreateConnection {
+    const NAME: &'static str = "single_sign_on.create_connection";
+    type Reply = Connection;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Connection, ApplyError> {
+        require_authority(context, SetupChange::Connection)?;
+        context.require_feature(Feature::Sso)?;
+        let organization = context.organization()?.id;
+        if context.contains::<ConnectionOwner>(self.connection.id)? {
+            return Err(Rejection::AlreadyExists.into());
+        }
+        if context.list::<Connection>(organization)?.len() >= MAX_CONNECTIONS {
+            return Err(Rejection::TooMany.into());
+        }
+        let author = organizations::authors::current(context)?;
+        let (url_source, created) = (context.principal.url_source(), context.now);
+        let connection =
+            Connection { organization, author, url_source, created, ..self.connection };
+        connection.require_roles(context, None)?;
+        connection.save(context)?;
+        context.record(connection.event(CONNECTION_CREATED));
+        Ok(connection)
+    }
+}
+
+impl Command for UpdateConnection {
+    const NAME: &'static str = "single_sign_on.update_connection";
+    type Reply = Connection;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Connection, ApplyError> {
+        if self.changes == (ConnectionChanges { is_enabled: Some(false), ..Default::default() }) {
+            context.charge = Charge::Separate;
+        }
+        require_authority(context, SetupChange::Connection)?;
+        let before = find(context, self.id)?;
+        let disables = self.changes.is_enabled == Some(false);
+        let mut connection = self.changes.merge_into(before.clone());
+        if !disables || connection != (Connection { is_enabled: false, ..before.clone() }) {
+            context.require_feature(Feature::Sso)?;
+        }
+        let has_other_issuer = connection.issuer() != before.issuer();
+        // Anybody can write metadata with a known entity id. Its keys decide who can sign in.
+        if has_other_issuer || connection.metadata() != before.metadata() {
+            connection.author = organizations::authors::current(context)?;
+        }
+        if connection.called_url() != before.called_url() {
+            connection.url_source = context.principal.url_source();
+        }
+        let has_other_keys = connection
+            .metadata()
+            .zip(before.metadata())
+            .is_some_and(|(metadata, before)| metadata.adds_keys_to(before));
+        if (has_other_issuer || has_other_keys)
+            && let Principal::SetupLink(_) = context.principal
+        {
+            connection.drop_privileged_roles(context)?;
+        }
+        if connection == before {
+            return Ok(before);
+        }
+        connection.require_roles(context, Some(&before))?;
+        connection.save(context)?;
+        if has_other_issuer || connection.client_id() != before.client_id() {
+            TestLogin::forget(context, &connection)?;
+        }
+        context.record(connection.event(CONNECTION_UPDATED));
+        Ok(connection)
+    }
+}
+
+impl Command for DeleteConnection {
+    const NAME: &'static str = "single_sign_on.delete_connection";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        require_authority(context, SetupChange::Connection)?;
+        let connection = find(context, self.id)?;
+        connection.delete(context)?;
+        if !connection.active_mapping().is_empty() {
+            Remapping::start(context, connection.organization)?;
+        }
+        TestLogin::forget(context, &connection)?;
+        context.record(connection.event(CONNECTION_DELETED));
+        Ok(())
+    }
+}
+
+impl View<'_> {
+    /// The connections of an organization, in the order of their creation.
+    pub fn connections_of(
+        &self,
+        organization: OrganizationId,
+    ) -> Result<Vec<Connection>, StorageError> {
+        self.list(organization)
+    }
+
+    /// The connections with which members can sign in.
+    pub(crate) fn enabled_connections(
+        &self,
+        id: OrganizationId,
+    ) -> Result<Vec<Connection>, StorageError> {
+        Ok(self.connections_of(id)?.into_iter().filter(|one| one.is_enabled).collect())
+    }
+
+    /// Adds the organization to the connection of a login, if it has one. The connection must still exist.
+    pub(crate) fn connection_key(
+        &self,
+        id: Option<ConnectionId>,
+    ) -> Result<Option<(OrganizationId, ConnectionId)>, ApplyError> {
+        let Some(id) = id else { return Ok(None) };
+        let ConnectionOwner(organization) = self.get(id)?.ok_or(Rejection::InvalidToken)?;
+        Ok(Some((organization, id)))
+    }
+
+    /// The connection with an id.
+    pub fn connection(&self, id: ConnectionId) -> Result<Option<Connection>, StorageError> {
+        match self.get::<ConnectionOwner>(id)? {
+            Some(ConnectionOwner(organization)) => self.get((organization, id)),
+            None => Ok(None),
+        }
+    }
+}
+
+/// Lists the connections that a member has set up.
+pub(super) fn list_authored(view: &View<'_>, author: &Member) -> Result<Vec<Item>, StorageError> {
+    let all = view.connections_of(author.organization)?;
+    let authored = all.iter().filter(|one| one.author == Some(author.user));
+    let items = authored.map(|one| Item::Text {
+        english: format!("connection {}, set up by {}", one.id, author.user),
+        spanish: format!("conexión {}, configurada por {}", one.id, author.user),
+    });
+    Ok(items.collect())
+}
+
+/// Disables the connections that a stranger may have created.
+pub(super) fn disable_authored(
+    context: &mut ApplyContext<'_, '_>,
+    withdrawal: &Withdrawal,
+    disabled: &mut Vec<Item>,
+) -> Result<bool, StorageError> {
+    let mut connections = context.view().connections_of(withdrawal.organization())?;
+    connections.retain(|one| one.is_enabled && withdrawal.concerns(one.author));
+    for connection in connections {
+        if !context.has_room() {
+            return Ok(false);
+        }
+        disabled.push(Item::Connection(connection.id));
+        connection.disable(context)?;
+    }
+    Ok(true)
+}

@@ -1,0 +1,146 @@
+//! Rules for logins with a connection: the addresses that it may verify, and the membership that a login creates.
+
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::upstream_account::Account;
+
+use super::Connection;
+use crate::frame::command::{ApplyError, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::view::View;
+use crate::identity::organizations;
+use crate::identity::organizations::{LoginGroup, Member, RoleSources};
+use crate::identity::roles::{RoleId, SystemRole};
+use crate::identity::users::User;
+
+/// The connection that is the provider of an account, if it is one. It must be enabled.
+///
+/// Invariant: an identity provider verifies addresses of its organization's domains only. The address of another domain
+/// counts as unverified, whatever the provider says.
+pub(crate) fn enabled_connection(
+    context: &ApplyContext<'_, '_>,
+    account: &mut Account,
+) -> Result<Option<Connection>, ApplyError> {
+    let Some(id) = account.connection() else { return Ok(None) };
+    let connection = context.view().connection(id)?.filter(|connection| connection.is_enabled);
+    let connection = connection.ok_or(Rejection::NotFound)?;
+    connection.check_address(context, account)?;
+    Ok(Some(connection))
+}
+
+/// The groups of a member's logins, with the roles that these connections map to them now.
+pub(crate) fn remap(
+    view: &View<'_>,
+    connections: &[Connection],
+    member: &Member,
+) -> Result<Vec<LoginGroup>, StorageError> {
+    let mut groups = Vec::new();
+    for login in member.sources.logins.chunk_by(|one, next| one.connection == next.connection) {
+        let id = login.first().map(|group| group.connection);
+        if let Some(connection) = connections.iter().find(|one| Some(one.id) == id) {
+            groups.extend(
+                connection
+                    .mapped_groups(view, |name| login.iter().any(|group| group.name == *name))?,
+            );
+        }
+    }
+    Ok(groups)
+}
+
+impl Connection {
+    /// Marks the address of an account as unverified if it belongs to no domain of the organization.
+    pub(super) fn check_address(
+        &self,
+        context: &ApplyContext<'_, '_>,
+        account: &mut Account,
+    ) -> Result<(), StorageError> {
+        let email = account.email.as_deref().unwrap_or_default();
+        account.email_verified &= context.view().manages(self.organization, email)?;
+        Ok(())
+    }
+
+    /// The entries of the mapping with a group of the user. An entry whose role was deleted does not count.
+    fn mapped_groups(
+        &self,
+        view: &View<'_>,
+        has_group: impl Fn(&String) -> bool,
+    ) -> Result<Vec<LoginGroup>, StorageError> {
+        let mut groups = Vec::new();
+        for (name, role) in self.role_mapping.iter().filter(|(name, _)| has_group(name)) {
+            if view.has_role(self.organization, *role)? {
+                groups.push(LoginGroup { connection: self.id, name: name.clone(), role: *role });
+            }
+        }
+        Ok(groups)
+    }
+
+    /// The default role; `member` if it was deleted.
+    fn existing_default_role(&self, view: &View<'_>) -> Result<RoleId, StorageError> {
+        let exists = view.has_role(self.organization, self.default_role)?;
+        Ok(if exists { self.default_role } else { RoleId::System(SystemRole::Member) })
+    }
+
+    /// The role with which a user with these groups joins.
+    pub(super) fn role(&self, view: &View<'_>, groups: &[String]) -> Result<RoleId, StorageError> {
+        let mapped = self.mapped_groups(view, |name| groups.contains(name))?;
+        mapped.first().map_or_else(|| self.existing_default_role(view), |group| Ok(group.role))
+    }
+
+    /// The sources with the groups of a login. If the provider has omitted groups, those of the last login count too.
+    fn sources_after(
+        &self,
+        view: &View<'_>,
+        mut sources: RoleSources,
+        account: &Account,
+    ) -> Result<RoleSources, StorageError> {
+        let last: Vec<_> =
+            sources.logins.extract_if(.., |group| group.connection == self.id).collect();
+        let has_group = |name: &String| {
+            account.groups.contains(name)
+                || (account.has_more_groups && last.iter().any(|group| group.name == *name))
+        };
+        sources.logins.extend(self.mapped_groups(view, has_group)?);
+        sources.logins.sort_by_key(|group| group.connection);
+        Ok(sources)
+    }
+
+    /// Rejects a link by a user who is no active member.
+    pub fn require_linkable(&self, view: &View<'_>, user: UserId) -> Result<(), ApplyError> {
+        match view.get::<Member>((self.organization, user))? {
+            Some(member) if member.is_suspended => Err(Rejection::AccountSuspended.into()),
+            Some(_) => Ok(()),
+            None => Err(Rejection::MembershipRequired.into()),
+        }
+    }
+
+    /// Adds a managed user to the organization at the first login; a guest is a member already. An invitation
+    /// of the address applies. Later logins update the role that comes from their groups.
+    pub(crate) fn admit(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        user: &User,
+        account: &Account,
+    ) -> Result<(), ApplyError> {
+        let organization = organizations::find(context, self.organization)?;
+        let (view, profile) = (context.view(), &user.profile);
+        let default = Some(self.existing_default_role(&view)?);
+        if let Some(member) = view.get::<Member>((organization.id, profile.id))? {
+            if account.has_more_groups && self.saml().is_some() {
+                return Ok(());
+            }
+            let sources = self.sources_after(&view, member.sources.clone(), account)?;
+            return member.set_group_roles(context, sources, default);
+        }
+        let sources = RoleSources { default, ..RoleSources::default() };
+        let sources = self.sources_after(&view, sources, account)?;
+        if let Some(invitation) = view.invitation_for(user, organization.id, context.now)? {
+            return invitation.accept_at_login(context, profile, sources);
+        }
+        if !self.allows_jit_provisioning {
+            return Err(Rejection::MembershipRequired.into());
+        }
+        organization.require_address(&profile.email)?;
+        Member::from_sources(organization.id, profile.id, sources, context.now)
+            .add(context, profile)
+    }
+}

@@ -1,0 +1,72 @@
+//! Address and name of managed members, which follow the identity provider.
+
+use janua_base::upstream_account::Account;
+
+use super::Connection;
+use crate::features::upstream::Identity;
+use crate::frame::command::{ApplyError, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::identity::organizations;
+use crate::identity::organizations::Member;
+use crate::identity::scim::{ScimUser, Scope};
+use crate::identity::users::{Changes, EmailOwner, UpdateAccount, User};
+
+impl Connection {
+    /// Gives a user the address and the name of a login. An address that the user cannot have is ignored.
+    ///
+    /// Invariant: only a verified domain reaches an account. Both the present and the new address are in one.
+    ///
+    /// Decision: a user whom a directory provisions follows only the values that have changed since the last login.
+    /// Otherwise directory and provider would overwrite each other.
+    pub(crate) fn update_profile(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        user: User,
+        account: &Account,
+    ) -> Result<User, ApplyError> {
+        let (view, profile) = (context.view(), &user.profile);
+        if !view.manages(self.organization, &profile.email)? {
+            return Ok(user);
+        }
+        let scope = Scope::Organization(self.organization);
+        let is_provisioned = context.contains::<ScimUser>((scope, profile.id))?;
+        let last = view.get::<Identity>((profile.id, &account.provider))?;
+        let last = last.as_ref().map_or(account, |identity| &identity.account);
+        let newer = |sent: &Option<String>, last: &Option<String>, present: Option<&String>| {
+            let applies = !is_provisioned || sent != last;
+            sent.clone().filter(|sent| applies && Some(sent) != present)
+        };
+        let first_name = newer(&account.first_name, &last.first_name, profile.first_name.as_ref());
+        let last_name = newer(&account.last_name, &last.last_name, profile.last_name.as_ref());
+        let mut email = newer(&account.email, &last.email, Some(&profile.email));
+        if let Some(new) = &email
+            && !(account.email_verified
+                && organizations::find(context, self.organization)?.accepts_address(new)
+                && !context.contains::<EmailOwner>(new)?)
+        {
+            email = None;
+        }
+        if first_name.is_none() && last_name.is_none() && email.is_none() {
+            return Ok(user);
+        }
+        if let Some(new) = &email
+            && context.contains::<Member>((self.organization, profile.id))?
+        {
+            organizations::revoke_invitation(context, new, self.organization)?;
+        }
+        user.save(context)?;
+        let (first_name, last_name) = (first_name.map(Some), last_name.map(Some));
+        let update = UpdateAccount {
+            user: profile.id,
+            changes: Changes { first_name, last_name, ..Changes::default() },
+            email_verified: email.is_some().then_some(true),
+            email,
+            phone_verified: None,
+            external_id: None,
+            app_metadata: None,
+            password: None,
+        };
+        update.apply(context)?;
+        Ok(context.get::<User>(profile.id)?.ok_or(Rejection::NotFound)?)
+    }
+}

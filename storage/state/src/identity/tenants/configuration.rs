@@ -1,0 +1,100 @@
+//! Changes of the name and the settings of a tenant.
+
+use serde::{Deserialize, Serialize};
+
+use super::Tenant;
+use crate::features::administrators::Role;
+use crate::frame::authorization::Principal;
+use crate::frame::command::{ApplyError, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::identity::growth;
+use crate::identity::impact::Impact;
+
+/// The settings and sections that have no influence on where logins, tokens and codes go.
+///
+/// Decision: a setting that is missing here needs `users:write`, so that a new one is safe by default.
+const WITHOUT_ROUTING: &[&str] = &[
+    "allowedOrigins",
+    "applicationUrl",
+    "branding",
+    "hideExistingAccounts",
+    "lockout",
+    "magicLinkSignup",
+    "mail",
+    "openidProvider.offlineTtl",
+    "organizations",
+    "passwords",
+    "registration",
+    "requireVerifiedEmail",
+    "tokens.accessTtl",
+    "tokens.sessionTtl",
+    "tokens.signingAlgorithm",
+    "tokens.slidingSession",
+    "webauthn.rpName",
+];
+
+/// Replaces name and settings, if their revision is still the one that the proposer has validated.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Configure {
+    /// The revision on which the change is based.
+    pub revision: u64,
+    /// The display name.
+    pub name: String,
+    /// The complete new settings.
+    pub settings: String,
+    /// Maximum size of the tenant's records, if there is one.
+    pub storage_quota: Option<u64>,
+    /// The changed paths, such as `settings.redirectUrls`. Without any, nothing is written.
+    pub paths: Vec<String>,
+    /// False if only the source of the values changes: the tenant, or the deployment.
+    pub changes_values: bool,
+}
+
+impl Configure {
+    /// The path of the storage quota. Only an operator changes it.
+    pub const QUOTA_PATH: &str = "storageQuota";
+}
+
+impl Command for Configure {
+    const NAME: &'static str = "tenants.configure";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
+        if tenant.revision != self.revision {
+            return Err(Rejection::Stale.into());
+        }
+        if self.paths.is_empty() {
+            return Ok(());
+        }
+        if self.changes_values {
+            for setting in self.paths.iter().filter_map(|path| path.strip_prefix("settings.")) {
+                context.require(impact_of(setting))?;
+            }
+        }
+        if self.paths.iter().any(|path| path == Self::QUOTA_PATH) {
+            if !matches!(
+                context.principal,
+                Principal::Operator | Principal::Administrator { role: Role::Operator, .. }
+            ) {
+                return Err(Rejection::InsufficientPermissions.into());
+            }
+            growth::set_quota(context, self.storage_quota)?;
+        }
+        let (name, settings, revision) = (self.name, self.settings, self.revision + 1);
+        let tenant = Tenant { name, settings, revision, ..tenant };
+        Ok(tenant.updated(context, &self.paths.join(","))?)
+    }
+}
+
+/// The impact of a changed setting. Each one may weaken a rule.
+fn impact_of(setting: &str) -> Impact {
+    let section = setting.split_once('.').map_or(setting, |(section, _)| section);
+    if setting == "auditRetentionDays" {
+        Impact::ChangeRetention
+    } else if WITHOUT_ROUTING.contains(&setting) || WITHOUT_ROUTING.contains(&section) {
+        Impact::WeakenRule
+    } else {
+        Impact::RouteLogins
+    }
+}

@@ -1,0 +1,360 @@
+//! Tenants, their settings and signing keys, and the tenant registry of the cluster.
+
+mod configuration;
+mod reset;
+mod tenant_registry;
+
+pub use configuration::Configure;
+use janua_base::encryption::Encrypted;
+use janua_base::error::StorageError;
+use janua_base::ids::{TenantId, TenantNumber};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+pub use reset::{Cause, Erase, RESTORED, ResetClusterId, ResetOperator, ResetTenantKeys};
+use serde::{Deserialize, Serialize};
+pub use tenant_registry::{
+    BackupRecipient, IncompleteTenant, Publish, RemoveIncomplete, Rename, Reserve, SetRecoveryKey,
+    TenantRegistryEntry, Unpublish,
+};
+use tenant_registry::{LastTenantNumber, SlugOwner, TenantCount};
+
+use super::audit;
+use crate::frame::capability::{Capability, CommandType, RecordType};
+use crate::frame::command::{ApplyError, Charge, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::{EventType, PendingEvent};
+use crate::frame::event_type::details::FIELDS;
+use crate::frame::event_type::{DetailType, Resource};
+use crate::frame::priority::Priority;
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+use crate::identity::api_keys::ApiKey;
+use crate::identity::growth;
+use crate::identity::growth::Growth;
+
+/// Registration of the capability.
+pub const CAPABILITY: Capability = Capability {
+    commands: &[
+        CommandType::of::<Create>(),
+        CommandType::of::<CreateCluster>(),
+        CommandType::of::<Configure>(),
+        CommandType::of::<Rename>(),
+        CommandType::of::<RotateSigningKey>(),
+        CommandType::of::<RevokeSigningKeys>(),
+        CommandType::of::<Reserve>(),
+        CommandType::of::<Publish>(),
+        CommandType::of::<Unpublish>(),
+        CommandType::of::<RemoveIncomplete>(),
+        CommandType::of::<SetRecoveryKey>(),
+        CommandType::of::<Erase>(),
+        CommandType::of::<ResetClusterId>(),
+        CommandType::of::<ResetOperator>(),
+        CommandType::of::<ResetTenantKeys>(),
+    ],
+    records: &[
+        RecordType::of::<Tenant>(),
+        RecordType::of::<SigningKey>(),
+        RecordType::of::<Cluster>(),
+        RecordType::of::<BootstrapKey>(),
+        RecordType::of::<TenantRegistryEntry>(),
+        RecordType::of::<SlugOwner>(),
+        RecordType::of::<LastTenantNumber>(),
+        RecordType::of::<IncompleteTenant>(),
+        RecordType::of::<BackupRecipient>(),
+        RecordType::of::<TenantCount>(),
+        RecordType::of::<reset::PartialErasure>(),
+    ],
+    events: &[CREATED, UPDATED, DELETED, SIGNING_KEYS_REVOKED, RESTORED],
+    ..Capability::EMPTY
+};
+
+const TENANT_ID: DetailType =
+    DetailType::text("tenantId", "Id of the tenant", "ten_01jhmvcca0000000000000000t");
+
+/// A tenant was created.
+pub const CREATED: EventType = EventType::new("tenant.created", "Tenant created")
+    .about("tenantId")
+    .with(&[TENANT_ID])
+    .showing(Resource::Tenant);
+/// The name, the settings or the signing key of a tenant were changed.
+pub const UPDATED: EventType = EventType::new("tenant.updated", "Tenant settings changed")
+    .about("tenantId")
+    .with(&[TENANT_ID, FIELDS])
+    .showing(Resource::Tenant);
+/// A tenant was deleted. Only the log of the console has the event.
+pub const DELETED: EventType =
+    EventType::new("tenant.deleted", "Tenant deleted").about("tenantId").with(&[TENANT_ID]);
+/// All signing keys of a tenant were replaced at once.
+pub const SIGNING_KEYS_REVOKED: EventType =
+    EventType::new("tenant.signing_keys_revoked", "All earlier access tokens are invalid")
+        .about("tenantId")
+        .with(&[TENANT_ID]);
+
+/// A tenant.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Tenant {
+    /// Public id of the tenant.
+    pub id: TenantId,
+    /// Internal number of the tenant.
+    pub number: TenantNumber,
+    /// The display name.
+    pub name: String,
+    /// The name in URLs.
+    pub slug: String,
+    /// Time of creation.
+    pub created: Timestamp,
+    /// Settings that differ from the deployment's configuration, as a JSON object.
+    pub settings: String,
+    /// Number of changes of `name` and `settings`.
+    pub revision: u64,
+    /// The tenant's key, encrypted with the cluster key.
+    pub key: Encrypted,
+    /// Number of the current signing key.
+    pub signing_key: u32,
+}
+
+impl Record for Tenant {
+    const KIND: u8 = 16;
+    const BOUND: Bound = Bound::Single;
+    type Key<'a> = ();
+}
+
+/// Signature algorithm of a token (RFC 7518 §3.1, RFC 8037). Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Algorithm {
+    /// ECDSA on P-256 with SHA-256.
+    ES256,
+    /// Ed25519.
+    EdDSA,
+    /// RSASSA-PKCS1-v1_5 with SHA-256.
+    RS256,
+    /// HMAC with SHA-256; never published.
+    HS256,
+}
+
+/// A key that signs access tokens.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SigningKey {
+    /// Number of the key in the tenant: 1, 2, 3 …
+    pub number: u32,
+    /// `kid` of its tokens.
+    pub kid: String,
+    /// The signature algorithm.
+    pub algorithm: Algorithm,
+    /// Time of creation.
+    pub created: Timestamp,
+    /// Time at which its last token has expired and it is no longer published. `None` while it
+    /// signs.
+    pub retires: Option<Timestamp>,
+    /// The private key (PKCS #8), or the secret of HMAC, encrypted with the tenant's key.
+    pub private: Encrypted,
+    /// The public key as a JWK (RFC 7517) in text form; `None` for HMAC.
+    pub public: Option<String>,
+}
+
+impl Record for SigningKey {
+    const KIND: u8 = 17;
+    const BOUND: Bound = Bound::Servers;
+    type Key<'a> = u32;
+
+    fn expires(&self) -> Option<Timestamp> {
+        self.retires
+    }
+
+    fn remove(self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
+        context.delete_key(key.to_vec());
+        context.tenant_changed();
+        Ok(())
+    }
+}
+
+/// The cluster.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cluster {
+    /// Random id, generated when the cluster is created.
+    pub id: [u8; 16],
+    /// Time of creation.
+    pub founded: Timestamp,
+    /// The stored hash of the operator's token.
+    pub operator_token: SecretHash,
+}
+
+impl Record for Cluster {
+    const KIND: u8 = 3;
+    const BOUND: Bound = Bound::Single;
+    type Key<'a> = ();
+}
+
+/// The tenant of an API key from the configuration, which does not contain its tenant.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct BootstrapKey(pub TenantNumber);
+
+impl Record for BootstrapKey {
+    const KIND: u8 = 5;
+    const BOUND: Bound = Bound::Servers;
+    type Key<'a> = SecretHash;
+}
+
+/// A new tenant with its first keys.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Create {
+    pub tenant: Tenant,
+    /// First signing key of the tenant.
+    pub signing_key: SigningKey,
+    /// First API keys of the tenant.
+    pub api_keys: Vec<ApiKey>,
+    /// Maximum size of the tenant's records, if there is one.
+    pub storage_quota: Option<u64>,
+    /// True if the command replaces the remains of an unfinished creation.
+    pub replace: bool,
+}
+
+/// Creates the cluster, after its tenants.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CreateCluster {
+    pub cluster: Cluster,
+    pub tenants: Vec<TenantRegistryEntry>,
+    /// Tenants of the keys that do not contain their tenant.
+    pub keys: Vec<(SecretHash, TenantNumber)>,
+}
+
+/// Replaces the signing key. The old one stays published until its last token has expired.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RotateSigningKey {
+    /// The new signing key.
+    pub key: SigningKey,
+    /// Lifetime of the longest-lived token, in milliseconds.
+    pub max_ttl_ms: u64,
+}
+
+/// Replaces all signing keys at once. Their tokens are invalid, and sessions continue with a refresh.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RevokeSigningKeys {
+    /// The new signing key.
+    pub key: SigningKey,
+}
+
+impl Tenant {
+    pub(super) fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        context.put::<Self>((), self)?;
+        context.tenant_changed();
+        super::organizations::quota::configure(context, &self.settings)?;
+        audit::configure_retention(context, &self.settings)
+    }
+
+    /// Removes all signing keys of the tenant, and stores the next one.
+    fn replace_keys(
+        context: &mut ApplyContext<'_, '_>,
+        key: &SigningKey,
+    ) -> Result<Self, ApplyError> {
+        let mut tenant = context.get::<Self>(())?.ok_or(Rejection::NotFound)?;
+        if key.number != tenant.signing_key + 1 {
+            return Err(Rejection::Stale.into());
+        }
+        for old in context.list::<SigningKey>(())? {
+            context.delete::<SigningKey>(old.number);
+        }
+        tenant.signing_key = key.number;
+        context.put::<SigningKey>(key.number, key)?;
+        tenant.save(context)?;
+        Ok(tenant)
+    }
+
+    fn event(&self, event_type: EventType) -> PendingEvent {
+        PendingEvent::new(event_type, None).with("tenantId", self.id.as_str())
+    }
+
+    fn updated(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        fields: &str,
+    ) -> Result<(), StorageError> {
+        self.save(context)?;
+        context.record(self.event(UPDATED).with("fields", fields));
+        Ok(())
+    }
+}
+
+impl Command for Create {
+    const NAME: &'static str = "tenants.create";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        // `Reserve` has admitted the tenant.
+        context.growth = Growth::Never;
+        if !self.replace && context.contains::<Tenant>(())? {
+            return Err(Rejection::AlreadyExists.into());
+        }
+        context.put::<SigningKey>(self.signing_key.number, &self.signing_key)?;
+        for key in &self.api_keys {
+            key.create(context)?;
+        }
+        self.tenant.save(context)?;
+        growth::set_quota(context, self.storage_quota)?;
+        // In the log of the console, the event stands for other tenants.
+        if context.tenant != TenantNumber::CLUSTER {
+            context.record(self.tenant.event(CREATED));
+        }
+        Ok(())
+    }
+}
+
+impl Command for CreateCluster {
+    const NAME: &'static str = "tenants.create_cluster";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        if context.contains::<Cluster>(())? {
+            return Err(Rejection::AlreadyExists.into());
+        }
+        context.put::<Cluster>((), &self.cluster)?;
+        for entry in &self.tenants {
+            entry.add(context)?;
+        }
+        for (hash, number) in &self.keys {
+            context.put::<BootstrapKey>(*hash, &BootstrapKey(*number))?;
+        }
+        context.tenant_changed();
+        Ok(())
+    }
+}
+
+impl Command for RotateSigningKey {
+    const NAME: &'static str = "tenants.rotate_signing_key";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        context.charge = Charge::Separate;
+        let mut tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
+        if self.key.number != tenant.signing_key + 1 {
+            return Err(Rejection::Stale.into());
+        }
+        if let Some(mut old) = context.get::<SigningKey>(tenant.signing_key)? {
+            old.retires = Some(Timestamp(context.now.0.saturating_add(self.max_ttl_ms)));
+            context.put::<SigningKey>(old.number, &old)?;
+        }
+        tenant.signing_key = self.key.number;
+        context.put::<SigningKey>(self.key.number, &self.key)?;
+        Ok(tenant.updated(context, "signingKey")?)
+    }
+}
+
+impl Command for RevokeSigningKeys {
+    const NAME: &'static str = "tenants.revoke_signing_keys";
+    const PRIORITY: Option<Priority> = Some(Priority::Revocation);
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        context.growth = Growth::Never;
+        let tenant = Tenant::replace_keys(context, &self.key)?;
+        context.record(tenant.event(SIGNING_KEYS_REVOKED));
+        Ok(())
+    }
+}
+
+impl View<'_> {
+    /// The tenant itself.
+    pub fn tenant(&self) -> Result<Option<Tenant>, StorageError> {
+        self.get(())
+    }
+}

@@ -1,0 +1,293 @@
+//! Administration of accounts by other principals.
+
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{
+    Changes, EmailOwner, NewUser, Profile, Status, SuspendedBy, UPDATED, User, erasure, reactivate,
+    search, suspend,
+};
+use crate::features::passkeys::Passkey;
+use crate::features::{mfa, phones, upstream};
+use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::PendingEvent;
+use crate::frame::priority::Priority;
+use crate::frame::subject_index;
+use crate::frame::view::View;
+use crate::identity::organizations::suspensions;
+use crate::identity::passwords::Lockout;
+use crate::identity::sessions::EndReason;
+use crate::identity::{device_tokens, email_verification, organizations, passwords, sessions};
+
+/// Creates an account.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Create {
+    /// The account.
+    pub user: NewUser,
+}
+
+/// Changes an account.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UpdateAccount {
+    pub user: UserId,
+    /// Changes that users may make themselves.
+    pub changes: Changes,
+    /// Another normalized address; unverified unless `email_verified` is true.
+    pub email: Option<String>,
+    /// True if the address is verified.
+    pub email_verified: Option<bool>,
+    /// True if the phone number is verified.
+    pub phone_verified: Option<bool>,
+    /// Id in another system; `Some(None)` clears it.
+    pub external_id: Option<Option<String>>,
+    /// A JSON object in text form, which replaces the old one.
+    pub app_metadata: Option<String>,
+    /// PHC string of another password. It ends all sessions.
+    pub password: Option<String>,
+}
+
+impl std::fmt::Debug for UpdateAccount {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("UpdateAccount").field("user", &self.user).finish_non_exhaustive()
+    }
+}
+
+/// Applies an action of an administrator to a user.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Manage {
+    pub user: UserId,
+    pub action: Action,
+}
+
+/// An action of an administrator. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Action {
+    /// Ends all sessions and prevents logins.
+    Suspend,
+    /// Ends the suspension of the account. Without one, it ends those of the memberships.
+    Reactivate,
+    /// Removes failed attempts.
+    Unlock,
+    /// Removes the authenticator app, the backup codes and the lock of codes, and ends all sessions.
+    ResetMfa,
+}
+
+/// Ends every session of a user.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EndSessions {
+    pub user: UserId,
+}
+
+/// Deletes an account.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Delete {
+    pub user: UserId,
+}
+
+/// A user, as administrators see them.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ManagedUser {
+    /// The part that the user may see.
+    pub profile: Profile,
+    /// Status of the account.
+    pub status: Status,
+    /// True if the user can log in with a password.
+    pub has_password: bool,
+    /// End of the lockout, if there is one.
+    pub locked_until: Option<Timestamp>,
+    /// The number of live sessions.
+    pub sessions: u32,
+    /// The number of known devices.
+    pub devices: u32,
+    /// The providers at which an account is linked.
+    pub providers: Vec<String>,
+    /// The number of passkeys.
+    pub passkeys: u32,
+    /// Id in another system, or in the directory of the tenant itself.
+    pub external_id: Option<String>,
+    /// A JSON object in text form that only servers change.
+    pub app_metadata: String,
+}
+
+impl Reply for ManagedUser {
+    fn user(&self) -> Option<UserId> {
+        Some(self.profile.id)
+    }
+}
+
+impl ManagedUser {
+    /// A user with further data from the records, at the time `now`.
+    pub fn new(view: &View<'_>, mut user: User, now: Timestamp) -> Result<Self, StorageError> {
+        let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
+        let id = user.profile.id;
+        let external_id = user.shown_external_id().map(String::from);
+        let lockout = view.get::<Lockout>(&user.profile.email)?;
+        user.profile.pending_email.take_if(|pending| pending.expires <= now);
+        Ok(Self {
+            status: user.status,
+            has_password: user.password.is_some(),
+            locked_until: lockout.and_then(|lockout| lockout.closed(now)),
+            sessions: user.sessions,
+            devices: count(user.devices.len()),
+            providers: view
+                .identities_of(id)?
+                .into_iter()
+                .map(|one| one.account.provider)
+                .collect(),
+            passkeys: count(view.list::<Passkey>(id)?.len()),
+            external_id,
+            app_metadata: user.app_metadata,
+            profile: user.profile,
+        })
+    }
+}
+
+impl Command for Create {
+    const NAME: &'static str = "users.create";
+    type Reply = ManagedUser;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ManagedUser, ApplyError> {
+        let user = self.user.create(context, "administrator")?;
+        user.save(context)?;
+        Ok(ManagedUser::new(&context.view(), user, context.now)?)
+    }
+}
+
+impl Command for UpdateAccount {
+    const NAME: &'static str = "users.update_account";
+    type Reply = ManagedUser;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ManagedUser, ApplyError> {
+        let mut user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
+        let before = user.profile.clone();
+        let mut fields = self.changes.merge_into(&mut user.profile);
+        if fields.contains(&"phoneNumber") {
+            phones::withdraw(context, self.user)?;
+        }
+        if let Some(email) = self.email.filter(|email| *email != user.profile.email) {
+            change_email(context, &mut user, email)?;
+            email_verification::end_undo_links(context, self.user)?;
+            fields.push("email");
+        }
+        search::update(context, &before, &user.profile)?;
+        if let Some(verified) = self.email_verified {
+            user.owner_verified = verified;
+        }
+        set("emailVerified", &mut user.profile.email_verified, self.email_verified, &mut fields);
+        if user.profile.email_verified {
+            user.verify_email();
+        }
+        let has_number = user.profile.phone_number.is_some();
+        let phone_verified = self.phone_verified.map(|verified| verified && has_number);
+        set("phoneVerified", &mut user.profile.phone_verified, phone_verified, &mut fields);
+        if let Some(id) = self.external_id.filter(|id| *id != user.external_id) {
+            user.set_external_id(context, id)?;
+            fields.push("externalId");
+        }
+        if let Some(data) = self.app_metadata.filter(|data| *data != user.app_metadata) {
+            user.app_metadata = data;
+            fields.push("appMetadata");
+        }
+        if !fields.is_empty() {
+            let updated = PendingEvent::new(UPDATED, self.user);
+            context.record(updated.with("fields", fields.join(",").as_str()));
+        }
+        if let Some(phc) = self.password {
+            user.set_password(phc, context.now);
+            device_tokens::end_all(context, self.user);
+            passwords::unlock(context, &user)?;
+            context.record(PendingEvent::new(passwords::CHANGED, self.user));
+            sessions::end_all(context, &mut user, None, EndReason::PasswordChanged)?;
+            subject_index::revoke_tokens(context, &user)?;
+        }
+        user.save(context)?;
+        Ok(ManagedUser::new(&context.view(), user, context.now)?)
+    }
+}
+
+/// Replaces the address of a user by an unverified one. The caller saves the user.
+pub(crate) fn change_email(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    email: String,
+) -> Result<(), ApplyError> {
+    if context.contains::<EmailOwner>(&email)? {
+        return Err(Rejection::EmailAlreadyExists.into());
+    }
+    context.delete::<EmailOwner>(&user.profile.email);
+    erasure::give_up_address(context, user)?;
+    upstream::unlink_address(context, &user.profile, &email)?;
+    subject_index::revoke_tokens(context, user)?;
+    context.put::<EmailOwner>(&email, &EmailOwner(user.profile.id))?;
+    user.profile.email = email;
+    user.profile.email_verified = false;
+    user.profile.pending_email = None;
+    user.owner_verified = false;
+    Ok(upstream::unlink_former_organizations(context, &user.profile)?)
+}
+
+fn set(name: &'static str, field: &mut bool, value: Option<bool>, changed: &mut Vec<&'static str>) {
+    if let Some(value) = value.filter(|value| value != field) {
+        *field = value;
+        changed.push(name);
+    }
+}
+
+impl Command for Manage {
+    const NAME: &'static str = "users.manage";
+    const PRIORITY: Option<Priority> = Some(Priority::Revocation);
+    type Reply = ManagedUser;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ManagedUser, ApplyError> {
+        let mut user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
+        match self.action {
+            Action::Suspend => suspend(context, &mut user, SuspendedBy::Server)?,
+            Action::Reactivate if user.status == Status::Suspended => {
+                reactivate(context, &mut user, SuspendedBy::Server)?;
+            }
+            Action::Reactivate => suspensions::lift_all(context, self.user)?,
+            Action::Unlock => unlock(context, &user)?,
+            Action::ResetMfa => mfa::reset(context, &mut user)?,
+        }
+        user.save(context)?;
+        Ok(ManagedUser::new(&context.view(), user, context.now)?)
+    }
+}
+
+/// Removes wrong passwords and wrong codes.
+fn unlock(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyError> {
+    let id = user.profile.id;
+    if passwords::unlock(context, user)? | mfa::unlock(context, id)? {
+        context.record(PendingEvent::new(UPDATED, id).with("fields", "lockedUntil"));
+    }
+    Ok(())
+}
+
+impl Command for EndSessions {
+    const NAME: &'static str = "users.end_sessions";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = u32;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
+        let mut user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
+        let ended = sessions::end_all(context, &mut user, None, EndReason::Revoked)?;
+        subject_index::revoke_tokens(context, &user)?;
+        user.save(context)?;
+        Ok(ended)
+    }
+}
+
+impl Command for Delete {
+    const NAME: &'static str = "users.delete";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
+        organizations::require_other_owners(context, self.user)?;
+        erasure::delete(context, user)
+    }
+}

@@ -1,0 +1,397 @@
+//! Import of accounts from another system.
+//!
+//! Invariant: an import changes an account only while the account is as an import has left it. After the first login
+//! or any other change, it can only suspend the account. It never merges two accounts.
+
+use std::time::Duration;
+
+use janua_base::codec;
+use janua_base::encryption::Encrypted;
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, TenantNumber, UserId};
+use janua_base::records::Records;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use janua_base::transaction::Transaction;
+use janua_base::upstream_account::Account;
+use serde::{Deserialize, Serialize};
+
+use super::{
+    Changes, NewUser, Profile, Status, SuspendedBy, UPDATED, UpdateAccount, User, reactivate,
+    suspend,
+};
+use crate::features::mfa;
+use crate::features::mfa::Factors;
+use crate::features::passkeys::Passkey;
+use crate::features::upstream::Identity;
+use crate::frame::authorization::Authorization;
+use crate::frame::command::{ApplyError, Command, Rejection, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::PendingEvent;
+use crate::frame::priority::Priority;
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+use crate::identity::impact::Impact;
+use crate::identity::organizations::{Member, Organization};
+use crate::identity::roles::{RoleId, SystemRole};
+
+/// Time for which no import restores a deleted account.
+const DELETION_TTL: Duration = Duration::from_secs(365 * 24 * 3600);
+
+/// Marker of an imported account that was used and then deleted. Its key is the digest of the external id.
+///
+/// Decision: an account without a login leaves no marker, so a faulty import can be deleted and repeated.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct DeletedImport(Timestamp);
+
+impl Record for DeletedImport {
+    const KIND: u8 = 190;
+    const BOUND: Bound = Bound::Per("Event");
+    type Key<'a> = SecretHash;
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.0.after(DELETION_TTL))
+    }
+}
+
+impl DeletedImport {
+    /// Leaves the marker for an account that ends, if it needs one.
+    pub(super) fn mark(
+        context: &mut ApplyContext<'_, '_>,
+        user: &User,
+    ) -> Result<(), StorageError> {
+        match &user.external_id {
+            Some(id) if user.import_digest.is_some() && !user.devices.is_empty() => {
+                let marker = Self(context.now);
+                context.put::<Self>(SecretHash::of(id), &marker)
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Imports accounts of another system.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Import {
+    pub users: Vec<ImportedUser>,
+}
+
+/// An account of another system. An absent value removes nothing.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ImportedUser {
+    /// Id of a new account.
+    pub id: UserId,
+    /// Id that the account keeps instead, unless another account has it.
+    pub kept_id: Option<UserId>,
+    /// Id in the other system. It identifies the account in a later import.
+    pub external_id: Option<String>,
+    /// Time of creation in the other system.
+    pub created: Option<Timestamp>,
+    /// Normalized address.
+    pub email: String,
+    pub email_verified: Option<bool>,
+    /// Names, phone number, picture and metadata.
+    pub profile: Changes,
+    pub phone_verified: Option<bool>,
+    /// A JSON object, as text.
+    pub app_metadata: Option<String>,
+    /// A password hash that nodes can verify.
+    pub password: Option<String>,
+    /// Seed of an authenticator app. The same seed has the same ciphertext in each import.
+    pub totp_seed: Option<Encrypted>,
+    /// Accounts at providers. The issuer is empty if it is not known yet.
+    pub identities: Vec<Account>,
+    /// Organizations in which the user becomes a member.
+    pub organizations: Vec<OrganizationId>,
+    pub suspended: Option<bool>,
+}
+
+impl std::fmt::Debug for ImportedUser {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("ImportedUser").field("id", &self.id).finish_non_exhaustive()
+    }
+}
+
+/// Effect of an import on one account. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ImportResult {
+    Created,
+    Updated,
+    Unchanged,
+    /// Another account has the address. Nothing has changed.
+    EmailTaken,
+    /// The account was imported, used and deleted. Nothing has changed.
+    Deleted,
+}
+
+/// Reply for one account.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ImportOutcome {
+    pub result: ImportResult,
+    /// The account, unless the address is taken.
+    pub user: Option<UserId>,
+    /// Providers whose identity was not linked, because of another link of the identity or of the user.
+    pub lost_identities: Vec<String>,
+    /// Organizations that do not exist, or whose rules reject the user.
+    pub lost_memberships: Vec<OrganizationId>,
+    /// True if the account has no second factor, and has changed since the import before.
+    pub has_lost_totp: bool,
+}
+
+impl ImportOutcome {
+    /// An outcome without losses.
+    pub fn new(result: ImportResult, user: Option<UserId>) -> Self {
+        let (lost_identities, lost_memberships) = (Vec::new(), Vec::new());
+        Self { result, user, lost_identities, lost_memberships, has_lost_totp: false }
+    }
+}
+
+impl Reply for Vec<ImportOutcome> {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+impl Command for Import {
+    const NAME: &'static str = "users.import";
+    const PRIORITY: Option<Priority> = Some(Priority::Bulk);
+    /// The outcomes of the first accounts, at least one. The others need another entry.
+    type Reply = Vec<ImportOutcome>;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Self::Reply, ApplyError> {
+        let mut outcomes = Vec::with_capacity(self.users.len());
+        for user in self.users {
+            outcomes.push(user.import(context)?);
+            if !context.has_room() {
+                break;
+            }
+        }
+        Ok(outcomes)
+    }
+}
+
+impl Import {
+    /// Returns the reply that the command would have. Nothing is stored.
+    pub fn dry_run(
+        self,
+        records: &dyn Records,
+        tenant: TenantNumber,
+        now: Timestamp,
+        authorization: &Authorization,
+    ) -> Result<Vec<ImportOutcome>, ApplyError> {
+        let mut transaction = Transaction::new(records);
+        self.apply(&mut ApplyContext::new(&mut transaction, tenant, now, authorization))
+    }
+}
+
+impl ImportedUser {
+    /// An account with only an address.
+    pub fn with_email(id: UserId, email: String) -> Self {
+        Self {
+            id,
+            kept_id: None,
+            external_id: None,
+            created: None,
+            email,
+            email_verified: None,
+            profile: Changes::default(),
+            phone_verified: None,
+            app_metadata: None,
+            password: None,
+            totp_seed: None,
+            identities: Vec::new(),
+            organizations: Vec::new(),
+            suspended: None,
+        }
+    }
+
+    fn import(self, context: &mut ApplyContext<'_, '_>) -> Result<ImportOutcome, ApplyError> {
+        if !self.organizations.is_empty() {
+            context.require(Impact::AddMembers)?;
+        }
+        let holder = context.view().user_by_email(&self.email)?;
+        let is_taken =
+            |user: Option<UserId>| holder.is_some() && holder.as_ref().map(id_of) != user;
+        let taken = ImportOutcome::new(ImportResult::EmailTaken, None);
+        let Some(mut user) = self.find(&context.view(), holder.as_ref())? else {
+            let marker = self.external_id.as_deref().map(SecretHash::of);
+            if marker.map_or(Ok(false), |key| context.contains::<DeletedImport>(key))? {
+                return Ok(ImportOutcome::new(ImportResult::Deleted, None));
+            }
+            return if is_taken(None) { Ok(taken) } else { self.create(context) };
+        };
+        let id = id_of(&user);
+        if user.import_digest != Some(digest(&context.view(), &user)?) {
+            let mut outcome = ImportOutcome::new(ImportResult::Unchanged, Some(id));
+            outcome.has_lost_totp = self.totp_seed.is_some() && !user.profile.mfa_enabled;
+            if self.suspended == Some(true) && !user.suspended_by.contains(&SuspendedBy::Server) {
+                suspend(context, &mut user, SuspendedBy::Server)?;
+                // The suspension may restore the imported values, but the account has changed since.
+                user.import_digest = user.import_digest.map(|_| SecretHash::of(""));
+                user.save(context)?;
+                outcome.result = ImportResult::Updated;
+            }
+            return Ok(outcome);
+        }
+        if is_taken(Some(id)) {
+            return Ok(taken);
+        }
+        let is_of_earlier_attempt = id.random() == self.id.random();
+        let outcome = self.update(context, user)?;
+        let result = if is_of_earlier_attempt { ImportResult::Created } else { outcome.result };
+        Ok(ImportOutcome { result, ..outcome })
+    }
+
+    /// Finds the account of an earlier import. `holder` is the account with the address.
+    ///
+    /// An account whose id has the same random bits was created by an earlier attempt of this request.
+    fn find(&self, view: &View<'_>, holder: Option<&User>) -> Result<Option<User>, StorageError> {
+        let kept_id = self.kept_id.map(|id| id.to_string());
+        let external_id = self.external_id.as_ref().or(kept_id.as_ref());
+        let is_same = |user: &&User| {
+            id_of(user).random() == self.id.random()
+                || self.kept_id == Some(id_of(user))
+                || (external_id.is_some() && user.external_id.as_ref() == external_id)
+        };
+        match (holder.filter(is_same), &self.external_id) {
+            (None, Some(id)) => view.first_user_with_external_id(id),
+            (holder, _) => Ok(holder.cloned()),
+        }
+    }
+
+    fn create(self, context: &mut ApplyContext<'_, '_>) -> Result<ImportOutcome, ApplyError> {
+        let (mut id, mut external_id) = (self.id, self.external_id.clone());
+        match self.kept_id {
+            Some(kept) if !context.contains::<User>(kept)? => id = kept,
+            Some(kept) => external_id = external_id.or(Some(kept.to_string())),
+            None => {}
+        }
+        let (profile, defaults) =
+            (self.profile.clone(), NewUser::with_email(id, self.email.clone()));
+        let new = NewUser {
+            email_verified: self.email_verified.unwrap_or_default(),
+            first_name: profile.first_name.flatten(),
+            last_name: profile.last_name.flatten(),
+            phone_number: profile.phone_number.flatten(),
+            phone_verified: self.phone_verified.unwrap_or_default(),
+            avatar: profile.avatar.flatten(),
+            metadata: profile.metadata.unwrap_or_else(|| defaults.metadata.clone()),
+            app_metadata: self
+                .app_metadata
+                .clone()
+                .unwrap_or_else(|| defaults.app_metadata.clone()),
+            password: self.password.clone(),
+            external_id,
+            created: self.created,
+            ..defaults
+        };
+        let user = new.create(context, "import")?;
+        self.complete(context, user, ImportResult::Created)
+    }
+
+    fn update(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        user: User,
+    ) -> Result<ImportOutcome, ApplyError> {
+        let present = user.password.as_ref().map(|password| &password.phc);
+        let update = UpdateAccount {
+            user: id_of(&user),
+            changes: self.profile.clone(),
+            email: Some(self.email.clone()),
+            email_verified: self.email_verified,
+            phone_verified: self.phone_verified,
+            external_id: None,
+            app_metadata: self.app_metadata.clone(),
+            password: self.password.clone().filter(|hash| Some(hash) != present),
+        };
+        update.apply(context)?;
+        let user = context.get::<User>(id_of(&user))?.ok_or(Rejection::NotFound)?;
+        self.complete(context, user, ImportResult::Updated)
+    }
+
+    /// Imports the values beside the profile, and saves the user.
+    fn complete(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        mut user: User,
+        result: ImportResult,
+    ) -> Result<ImportOutcome, ApplyError> {
+        let id = id_of(&user);
+        let mut outcome = ImportOutcome::new(result, Some(id));
+        let mut fields = Vec::new();
+        if let Some(seed) = self.totp_seed
+            && mfa::import_app(context, &mut user, seed)?
+        {
+            fields.push("totpSecret");
+        }
+        for account in self.identities {
+            let provider = account.provider.clone();
+            match Identity::import(context, id, account) {
+                Ok(is_new) => fields.extend(is_new.then_some("identities")),
+                Err(ApplyError::Rejected(_)) => outcome.lost_identities.push(provider),
+                Err(error) => return Err(error),
+            }
+        }
+        fields.dedup();
+        if result == ImportResult::Updated && !fields.is_empty() {
+            context
+                .record(PendingEvent::new(UPDATED, id).with("fields", fields.join(",").as_str()));
+        }
+        user.save(context)?;
+        for organization in self.organizations {
+            match join(context, organization, &user.profile) {
+                Ok(()) | Err(ApplyError::Rejected(Rejection::MemberAlreadyExists)) => {}
+                Err(ApplyError::Rejected(_)) => outcome.lost_memberships.push(organization),
+                Err(error) => return Err(error),
+            }
+        }
+        match (self.suspended, user.status) {
+            (Some(true), Status::Active) => suspend(context, &mut user, SuspendedBy::Server)?,
+            (Some(false), Status::Suspended) => {
+                reactivate(context, &mut user, SuspendedBy::Server)?
+            }
+            _ => {}
+        }
+        let digest = Some(digest(&context.view(), &user)?);
+        if std::mem::replace(&mut user.import_digest, digest) == digest {
+            outcome.result = ImportResult::Unchanged;
+        }
+        user.save(context)?;
+        Ok(outcome)
+    }
+}
+
+fn id_of(user: &User) -> UserId {
+    user.profile.id
+}
+
+/// Adds a member. A rejection changes nothing.
+fn join(
+    context: &mut ApplyContext<'_, '_>,
+    id: OrganizationId,
+    profile: &Profile,
+) -> Result<(), ApplyError> {
+    let organization = context.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?;
+    organization.require_address(&profile.email)?;
+    let role = RoleId::System(SystemRole::Member);
+    Member::new(id, profile.id, role, context.now).add(context, profile)
+}
+
+/// Digest of all values that an import, a login or a change of the account writes.
+fn digest(view: &View<'_>, user: &User) -> Result<SecretHash, StorageError> {
+    let Profile { id, email, first_name, last_name, phone_number, avatar, metadata, .. } =
+        &user.profile;
+    let profile =
+        (email, first_name, last_name, phone_number, avatar, metadata, &user.app_metadata);
+    let verified = (user.profile.email_verified, user.profile.phone_verified, user.owner_verified);
+    let identities = view.list::<Identity>(*id)?;
+    let login_methods = (
+        user.password.as_ref().map(|password| &password.phc),
+        view.get::<Factors>(*id)?.and_then(|factors| factors.totp).map(|app| app.seed),
+        identities.iter().map(|identity| identity.account.digest()).collect::<Vec<_>>(),
+        view.list::<Passkey>(*id)?.is_empty(),
+    );
+    let usage = (user.devices.is_empty(), &user.suspended_by, view.organization_ids(*id)?);
+    Ok(SecretHash::of_bytes(&codec::encode(&(profile, verified, login_methods, usage))?))
+}

@@ -1,0 +1,368 @@
+//! Accounts and profiles.
+
+mod activity;
+mod administration;
+mod erasure;
+mod external_ids;
+mod import;
+mod registration;
+pub(crate) mod search;
+mod support;
+mod suspension;
+
+use std::collections::BTreeSet;
+
+pub use activity::{Activity, RecordActivity};
+pub(crate) use administration::change_email;
+pub use administration::{Action, Create, Delete, EndSessions, Manage, ManagedUser, UpdateAccount};
+pub(crate) use erasure::delete;
+pub use erasure::{Erasure, FormerAddress};
+pub use import::{Import, ImportOutcome, ImportResult, ImportedUser};
+use janua_base::error::StorageError;
+use janua_base::ids::{DeviceId, UserId};
+use janua_base::password::Password;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+pub use registration::{NewUser, RegisteredUser, Registration};
+pub use search::Order;
+use serde::{Deserialize, Serialize};
+pub(crate) use support::record_mail;
+pub use support::{Credential, MAIL_SENT, RemoveCredential};
+pub use suspension::SuspendedBy;
+pub(crate) use suspension::{reactivate, suspend};
+
+use crate::features::passkeys::Passkey;
+use crate::features::phones;
+use crate::frame::capability::{Capability, CommandType, RecordType};
+use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::{EventType, PendingEvent};
+use crate::frame::event_type::Resource;
+use crate::frame::event_type::details::{EMAIL, FIELDS, METHOD, PROVIDER};
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+use crate::identity::organizations;
+use crate::identity::passwords::confirmed_user;
+
+/// Registration of the capability.
+pub const CAPABILITY: Capability = Capability {
+    commands: &[
+        CommandType::of::<Update>(),
+        CommandType::of::<DeleteOwnAccount>(),
+        CommandType::of::<RecordActivity>(),
+        CommandType::of::<Create>(),
+        CommandType::of::<Import>(),
+        CommandType::of::<UpdateAccount>(),
+        CommandType::of::<Manage>(),
+        CommandType::of::<EndSessions>(),
+        CommandType::of::<Delete>(),
+        CommandType::of::<RemoveCredential>(),
+    ],
+    records: &[
+        RecordType::of::<User>(),
+        RecordType::of::<EmailOwner>(),
+        RecordType::of::<external_ids::ExternalIdHolder>(),
+        RecordType::of::<import::DeletedImport>(),
+        RecordType::of::<Erasure>(),
+        RecordType::of::<FormerAddress>(),
+        RecordType::of::<search::NameHolder>(),
+        RecordType::of::<search::NewestFirst>(),
+    ],
+    events: &[CREATED, UPDATED, DELETED, SUSPENDED, REACTIVATED, MAIL_SENT],
+    ..Capability::EMPTY
+};
+
+/// An account was created.
+pub const CREATED: EventType = EventType::new("user.created", "User account created")
+    .with(&[EMAIL, METHOD, PROVIDER])
+    .showing(Resource::User);
+/// An account was changed.
+pub const UPDATED: EventType =
+    EventType::new("user.updated", "User profile updated").with(&[FIELDS]).showing(Resource::User);
+/// An account was deleted.
+pub const DELETED: EventType = EventType::new("user.deleted", "User account deleted");
+/// An administrator has suspended a user.
+pub const SUSPENDED: EventType =
+    EventType::new("user.suspended", "User suspended by an administrator").showing(Resource::User);
+/// An administrator has ended the suspension of a user.
+pub const REACTIVATED: EventType =
+    EventType::new("user.reactivated", "Suspension of a user ended").showing(Resource::User);
+
+/// Maximum number of devices in a user's record; the least recently seen one is removed first.
+const DEVICES: usize = 20;
+
+/// The part of an account that its user may see.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Profile {
+    /// Permanent id of the user.
+    pub id: UserId,
+    /// Normalized address, unique in the tenant.
+    pub email: String,
+    /// Given name.
+    pub first_name: Option<String>,
+    /// Family name.
+    pub last_name: Option<String>,
+    /// True if the user has verified the address.
+    pub email_verified: bool,
+    /// Address that will replace the current one when its reader confirms it.
+    pub pending_email: Option<PendingEmail>,
+    /// Phone number (E.164).
+    pub phone_number: Option<String>,
+    /// True if the user has verified the number.
+    pub phone_verified: bool,
+    /// URL of a picture.
+    pub avatar: Option<String>,
+    /// True if logins require a second factor.
+    pub mfa_enabled: bool,
+    /// Time of creation.
+    pub created: Timestamp,
+    /// Time of the last activity, with a resolution of some minutes.
+    pub last_active: Timestamp,
+    /// A JSON object in text form.
+    pub metadata: String,
+}
+
+/// A requested address.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PendingEmail {
+    /// The normalized address.
+    pub address: String,
+    /// Expiry of the request.
+    pub expires: Timestamp,
+}
+
+impl Profile {
+    /// The requested address, if the request has not expired.
+    pub fn pending_email(&self, now: Timestamp) -> Option<&str> {
+        let pending = self.pending_email.as_ref().filter(|pending| pending.expires > now);
+        pending.map(|pending| pending.address.as_str())
+    }
+}
+
+/// Status of an account.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Status {
+    /// The user may act.
+    Active,
+    /// The user may not act until an administrator reactivates the account.
+    Suspended,
+}
+
+/// A device that a user has logged in from.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Device {
+    /// Id of the device, the same in all sessions.
+    pub id: DeviceId,
+    /// Digest of the fingerprint or, without one, of the user agent.
+    pub fingerprint: [u8; 16],
+    /// Time of the last login from the device.
+    pub last_seen: Timestamp,
+}
+
+/// A user's record.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct User {
+    /// The part that the user may read.
+    pub profile: Profile,
+    /// The password. Absent for users who log in by other means.
+    pub password: Option<Password>,
+    /// Status of the account.
+    pub status: Status,
+    /// The authors of the account's suspension. The status is `Suspended` while there is one.
+    pub suspended_by: BTreeSet<SuspendedBy>,
+    /// Devices from which the user logged in.
+    pub devices: Vec<Device>,
+    /// Number of active sessions.
+    pub sessions: u32,
+    /// True once the same person has used the account and read the mail of its address.
+    ///
+    /// Invariant: the address is verified then.
+    pub owner_verified: bool,
+    /// True from the removal of the password by a proof of the address until a login has reported it.
+    pub password_removed: bool,
+    /// Id in another system.
+    pub external_id: Option<String>,
+    /// The directory that has provisioned the account, and its id of the user.
+    pub directory_id: Option<(super::scim::Scope, String)>,
+    /// A JSON object in text form that only servers change.
+    pub app_metadata: String,
+    /// Digest of the account as the last import has left it.
+    pub import_digest: Option<SecretHash>,
+}
+
+impl Record for User {
+    const KIND: u8 = 32;
+    const BOUND: Bound = Bound::Rate(&["authentication", "account_changes"]);
+    type Key<'a> = UserId;
+}
+
+impl Reply for Profile {
+    fn user(&self) -> Option<UserId> {
+        Some(self.id)
+    }
+}
+
+/// The user with a normalized address.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EmailOwner(pub UserId);
+
+impl Record for EmailOwner {
+    const KIND: u8 = 33;
+    const BOUND: Bound = Bound::Per("User");
+    type Key<'a> = &'a str;
+}
+
+/// Changes of the profile: `None` leaves a field, `Some(None)` clears it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Changes {
+    /// Given name.
+    pub first_name: Option<Option<String>>,
+    /// Family name.
+    pub last_name: Option<Option<String>>,
+    /// Phone number (E.164). A changed number is unverified.
+    pub phone_number: Option<Option<String>>,
+    /// URL of a picture.
+    pub avatar: Option<Option<String>>,
+    /// A JSON object in text form, which replaces the old one.
+    pub metadata: Option<String>,
+}
+
+/// Changes the profile of the current user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Update {
+    pub changes: Changes,
+}
+
+/// Deletes the account of the current user, after they have confirmed their identity.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeleteOwnAccount {
+    /// Generation of the password that was verified; `None` for a user without one.
+    pub verified: Option<u32>,
+}
+
+impl User {
+    /// Generation of the current password; 0 if there is none. Mailed tokens are only valid for one
+    /// generation.
+    pub fn generation(&self) -> u32 {
+        self.password_generation().unwrap_or_default()
+    }
+
+    /// The number of login methods. Mail does not count, because its delivery depends on other
+    /// servers.
+    pub(crate) fn login_methods(
+        &self,
+        context: &ApplyContext<'_, '_>,
+    ) -> Result<usize, StorageError> {
+        let id = self.profile.id;
+        let others = context.view().identities_of(id)?.len() + context.list::<Passkey>(id)?.len();
+        Ok(usize::from(self.password.is_some()) + others)
+    }
+
+    /// Rejects the removal of the last login method.
+    pub(crate) fn require_other_login_method(
+        &self,
+        context: &ApplyContext<'_, '_>,
+    ) -> Result<(), ApplyError> {
+        let has_other = self.login_methods(context)? > 1;
+        if has_other { Ok(()) } else { Err(Rejection::LastLoginMethod.into()) }
+    }
+
+    /// Writes the record.
+    pub(crate) fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        context.put::<Self>(self.profile.id, self)
+    }
+
+    /// Returns the id of the device with this fingerprint, and records the device.
+    pub(crate) fn device(
+        &mut self,
+        new: DeviceId,
+        fingerprint: [u8; 16],
+        now: Timestamp,
+    ) -> DeviceId {
+        if let Some(known) = self.devices.iter_mut().find(|known| known.fingerprint == fingerprint)
+        {
+            known.last_seen = now;
+            return known.id;
+        }
+        if self.devices.len() >= DEVICES
+            && let Some(oldest) = (0..DEVICES).min_by_key(|at| self.devices[*at].last_seen)
+        {
+            self.devices.remove(oldest);
+        }
+        self.devices.push(Device { id: new, fingerprint, last_seen: now });
+        new
+    }
+}
+
+impl Command for Update {
+    const NAME: &'static str = "users.update";
+    type Reply = Profile;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Profile, ApplyError> {
+        let mut user = context.user()?;
+        let before = user.profile.clone();
+        let fields = self.changes.merge_into(&mut user.profile);
+        search::update(context, &before, &user.profile)?;
+        if fields.contains(&"phoneNumber") {
+            phones::withdraw(context, user.profile.id)?;
+        }
+        if !fields.is_empty() {
+            let updated = PendingEvent::new(UPDATED, user.profile.id);
+            context.record(updated.with("fields", fields.join(",").as_str()));
+            user.save(context)?;
+        }
+        Ok(user.profile)
+    }
+}
+
+impl Changes {
+    /// Changes the profile and returns the names of the changed fields.
+    pub(super) fn merge_into(self, profile: &mut Profile) -> Vec<&'static str> {
+        let mut changed = Vec::new();
+        let mut set = |name, field: &mut Option<String>, value: Option<Option<String>>| {
+            if let Some(value) = value
+                && *field != value
+            {
+                *field = value;
+                changed.push(name);
+            }
+        };
+        set("firstName", &mut profile.first_name, self.first_name);
+        set("lastName", &mut profile.last_name, self.last_name);
+        set("phoneNumber", &mut profile.phone_number, self.phone_number);
+        set("avatar", &mut profile.avatar, self.avatar);
+        if changed.contains(&"phoneNumber") {
+            profile.phone_verified = false;
+        }
+        if let Some(metadata) = self.metadata
+            && profile.metadata != metadata
+        {
+            profile.metadata = metadata;
+            changed.push("metadata");
+        }
+        changed
+    }
+}
+
+impl Command for DeleteOwnAccount {
+    const NAME: &'static str = "users.delete_own_account";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let user = confirmed_user(context, self.verified)?;
+        context.view().require_no_directory(&user.profile)?;
+        organizations::require_other_owners(context, user.profile.id)?;
+        erasure::delete(context, user)
+    }
+}
+
+impl View<'_> {
+    /// The user with a normalized address.
+    pub fn user_by_email(&self, address: &str) -> Result<Option<User>, StorageError> {
+        match self.get::<EmailOwner>(address)? {
+            Some(EmailOwner(id)) => self.get(id),
+            None => Ok(None),
+        }
+    }
+}

@@ -1,0 +1,183 @@
+//! New accounts.
+
+use std::collections::BTreeSet;
+
+use janua_base::ids::UserId;
+use janua_base::password::Password;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{CREATED, EmailOwner, Profile, Status, User, search};
+use crate::frame::command::{ApplyError, Rejection, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::PendingEvent;
+use crate::identity::sessions;
+use crate::identity::sessions::{Method, NewSession, StartedSession};
+
+/// A new account.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NewUser {
+    pub id: UserId,
+    /// Normalized address.
+    pub email: String,
+    /// True if the user has verified the address.
+    pub email_verified: bool,
+    /// Given name.
+    pub first_name: Option<String>,
+    /// Family name.
+    pub last_name: Option<String>,
+    /// Phone number (E.164).
+    pub phone_number: Option<String>,
+    /// True if the user has verified the number.
+    pub phone_verified: bool,
+    /// URL of a picture.
+    pub avatar: Option<String>,
+    /// A JSON object, as text.
+    pub metadata: String,
+    /// A JSON object that only servers change, as text.
+    pub app_metadata: String,
+    /// A password hash that nodes can verify; absent for users who log in by other means.
+    pub password: Option<String>,
+    /// Id in another system.
+    pub external_id: Option<String>,
+    /// Time of creation in another system; `None` for now.
+    pub created: Option<Timestamp>,
+}
+
+impl std::fmt::Debug for NewUser {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("NewUser").field("id", &self.id).finish_non_exhaustive()
+    }
+}
+
+impl NewUser {
+    /// Creates an account without a password, with only an address.
+    pub fn with_email(id: UserId, email: String) -> Self {
+        Self {
+            id,
+            email,
+            email_verified: false,
+            first_name: None,
+            last_name: None,
+            phone_number: None,
+            phone_verified: false,
+            avatar: None,
+            metadata: "{}".into(),
+            app_metadata: "{}".into(),
+            password: None,
+            external_id: None,
+            created: None,
+        }
+    }
+
+    fn profile(self, now: Timestamp) -> Profile {
+        Profile {
+            id: self.id,
+            email: self.email,
+            first_name: self.first_name,
+            last_name: self.last_name,
+            email_verified: self.email_verified,
+            pending_email: None,
+            phone_verified: self.phone_verified && self.phone_number.is_some(),
+            phone_number: self.phone_number,
+            avatar: self.avatar,
+            mfa_enabled: false,
+            created: self.created.unwrap_or(now).min(now),
+            last_active: now,
+            metadata: self.metadata,
+        }
+    }
+
+    /// Creates the account. The caller saves the user. A rejection changes nothing, so that other accounts of the
+    /// same command can be created.
+    pub(crate) fn create(
+        mut self,
+        context: &mut ApplyContext<'_, '_>,
+        method: &str,
+    ) -> Result<User, ApplyError> {
+        if context.contains::<EmailOwner>(&self.email)? {
+            return Err(Rejection::EmailAlreadyExists.into());
+        }
+        if context.contains::<User>(self.id)? {
+            return Err(Rejection::AlreadyExists.into());
+        }
+        context.put::<EmailOwner>(&self.email, &EmailOwner(self.id))?;
+        context.record(
+            PendingEvent::new(CREATED, self.id)
+                .with("method", method)
+                .with_personal("email", &self.email),
+        );
+        let changed = context.now;
+        let password = |phc| Password::new(phc, 1, changed);
+        let external_id = self.external_id.take();
+        let mut user = User {
+            password: self.password.take().map(password),
+            status: Status::Active,
+            suspended_by: BTreeSet::new(),
+            devices: Vec::new(),
+            sessions: 0,
+            owner_verified: self.email_verified,
+            password_removed: false,
+            external_id: None,
+            directory_id: None,
+            app_metadata: std::mem::take(&mut self.app_metadata),
+            import_digest: None,
+            profile: self.profile(context.now),
+        };
+        user.set_external_id(context, external_id)?;
+        search::add(context, &user.profile)?;
+        Ok(user)
+    }
+}
+
+/// A registration with a password.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Registration {
+    /// The account.
+    pub user: NewUser,
+    /// First session of the user; `None` if the address must be verified first.
+    pub session: Option<NewSession>,
+    /// True if neither the reply nor a login may reveal that the address had an account.
+    pub hides_accounts: bool,
+}
+
+/// Reply to a registration.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RegisteredUser {
+    /// The account. If the address already had one and the tenant hides that, no user has this id.
+    pub profile: Profile,
+    /// First session of the user.
+    pub session: Option<StartedSession>,
+    /// The user with the address.
+    pub email_owner: UserId,
+}
+
+impl Reply for RegisteredUser {
+    fn user(&self) -> Option<UserId> {
+        Some(self.email_owner)
+    }
+}
+
+impl Registration {
+    /// Creates the account and its session.
+    pub(crate) fn complete(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+    ) -> Result<RegisteredUser, ApplyError> {
+        if self.hides_accounts
+            && let Some(EmailOwner(email_owner)) = context.get(&*self.user.email)?
+        {
+            let profile = self.user.profile(context.now);
+            return Ok(RegisteredUser { profile, session: None, email_owner });
+        }
+        let mut user = self.user.create(context, Method::Password.name())?;
+        if let Some(password) = &mut user.password {
+            password.awaits_verification = self.hides_accounts;
+        }
+        let start = |new| sessions::start(context, &mut user, new, vec![Method::Password]);
+        let session = self.session.map(start).transpose()?;
+        user.save(context)?;
+        let email_owner = user.profile.id;
+        Ok(RegisteredUser { profile: user.profile, session, email_owner })
+    }
+}

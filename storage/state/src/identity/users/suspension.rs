@@ -1,0 +1,74 @@
+//! Suspension of accounts.
+//!
+//! Invariant: a suspension belongs to its author. A directory ends only its own; a server with `users:support` ends all.
+
+use janua_base::ids::{ApiKeyId, OrganizationId};
+use serde::{Deserialize, Serialize};
+
+use super::{REACTIVATED, SUSPENDED, Status, UPDATED, User};
+use crate::frame::command::ApplyError;
+use crate::frame::context::ApplyContext;
+use crate::frame::event::PendingEvent;
+use crate::frame::subject_index;
+use crate::identity::impact::Impact;
+use crate::identity::organizations::{suspensions, withdrawal};
+use crate::identity::sessions;
+use crate::identity::sessions::EndReason;
+
+/// The author of a suspension.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum SuspendedBy {
+    /// A server that may end all suspensions.
+    Server,
+    /// The directory of the organization that managed the user.
+    ScimClient(OrganizationId),
+    /// A secret key that may end only its own suspensions.
+    ApiKey(ApiKeyId),
+}
+
+/// Suspends an account. The caller saves the user.
+///
+/// Invariant: a suspended user has no live session, so that no session checks the status.
+pub(crate) fn suspend(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    author: SuspendedBy,
+) -> Result<(), ApplyError> {
+    let is_new_author = user.suspended_by.insert(author);
+    if user.status != Status::Suspended {
+        user.status = Status::Suspended;
+        context.record(PendingEvent::new(SUSPENDED, user.profile.id));
+    } else if is_new_author {
+        context.record(PendingEvent::new(UPDATED, user.profile.id).with("fields", "suspension"));
+    }
+    if is_new_author {
+        suspensions::record_for_account(context, user.profile.id, author, true)?;
+    }
+    sessions::end_all(context, user, None, EndReason::Suspended)?;
+    Ok(withdrawal::after_suspension(context, user.profile.id)?)
+}
+
+/// Ends the suspensions that this author may end. The caller saves the user.
+///
+/// Earlier proofs are rejected during the suspension, and worthless after it.
+pub(crate) fn reactivate(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    author: SuspendedBy,
+) -> Result<(), ApplyError> {
+    let before = user.suspended_by.clone();
+    let is_own = |other: &SuspendedBy| *other == author && author != SuspendedBy::Server;
+    if context.principal.is_server() && !before.iter().all(is_own) {
+        context.require(Impact::LiftSuspension)?;
+    }
+    user.suspended_by.retain(|other| author != SuspendedBy::Server && *other != author);
+    if user.suspended_by.is_empty() && user.status != Status::Active {
+        user.status = Status::Active;
+        subject_index::revoke_tokens(context, user)?;
+        context.record(PendingEvent::new(REACTIVATED, user.profile.id));
+    }
+    for ended in before.difference(&user.suspended_by) {
+        suspensions::record_for_account(context, user.profile.id, *ended, false)?;
+    }
+    Ok(())
+}
