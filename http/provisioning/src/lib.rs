@@ -1,0 +1,1 @@
+//! Endpoints of SCIM, and pages of setup links.
