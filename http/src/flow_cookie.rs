@@ -1,7 +1,7 @@
 //! Cookie that binds a login with an upstream provider to the browser that started it.
 
 use http::HeaderValue;
-use janua_actors::capability::upstream::{FLOW_SECONDS, StartedFlow};
+use janua_identity::upstream::{FLOW_SECONDS, StartedFlow};
 
 use crate::call::Call;
 use crate::cookies;

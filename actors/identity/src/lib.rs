@@ -1,1 +1,16 @@
 //! Use cases of users, login methods, organizations, roles, single sign-on and audit.
+
+pub mod audit;
+pub mod email_verification;
+pub mod magic_links;
+pub mod mfa;
+pub mod organizations;
+pub mod passkeys;
+pub mod password_reset;
+pub mod passwords;
+pub mod phones;
+pub mod roles;
+pub mod single_sign_on;
+pub mod statistics;
+pub mod upstream;
+pub mod users;

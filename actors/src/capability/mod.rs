@@ -2,20 +2,6 @@
 
 pub mod administrators;
 pub mod api_keys;
-pub mod audit;
-pub mod email_verification;
-pub mod magic_links;
-pub mod mfa;
-pub mod organizations;
-pub mod passkeys;
-pub mod password_reset;
-pub mod passwords;
-pub mod phones;
-pub mod roles;
 pub mod scim;
 pub mod sessions;
-pub mod single_sign_on;
-pub mod statistics;
 pub mod tenants;
-pub mod upstream;
-pub mod users;

@@ -1,8 +1,9 @@
 //! A sample mail, for the preview of a tenant's branding.
 
+use janua_identity::email_verification::TTL;
+
 use super::message::{MailContent, MailKind};
 use super::render::render;
-use crate::capability::email_verification::TTL;
 use crate::error::RequestError;
 use crate::outbox::millis;
 use crate::settings::Settings;

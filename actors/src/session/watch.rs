@@ -9,6 +9,7 @@ use bytes::Bytes;
 use futures::{StreamExt, stream};
 use janua_base::codec;
 use janua_base::ids::{SessionId, TenantNumber, UserId};
+use janua_identity::audit::StreamPermit;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::organizations::Timeouts;
@@ -19,7 +20,6 @@ use tokio::time::{Instant, sleep};
 
 use super::actor::{IDLE, SessionMessage};
 use super::registry::Demand;
-use crate::capability::audit::StreamPermit;
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::gateway::{Kind, ReplyContent};

@@ -1,12 +1,12 @@
 //! Validation of a tenant's settings.
 
+use janua_identity::passkeys;
 use janua_services::outbound::is_web_url;
 use janua_state::identity::organizations::quota::MAX_QUOTA;
 use url::Url;
 
 use super::branding::check_link;
 use super::{MAX_ACCESS_TTL, Passwords, Settings, UpstreamProvider};
-use crate::capability::passkeys;
 use crate::error::RequestError;
 use crate::mail;
 use crate::redirect::{self, is_listable};

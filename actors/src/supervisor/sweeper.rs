@@ -7,13 +7,13 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use janua_base::timestamp::Timestamp;
+use janua_identity::single_sign_on::ScheduledRefresh;
 use janua_state::frame::expiry::RemoveExpired;
 use janua_state::frame::idempotency::RecordedOutcome;
 use janua_state::frame::record::Record;
 use janua_state::frame::{expiry, record};
 use janua_state::identity::users::Erasure;
 
-use crate::capability::single_sign_on::ScheduledRefresh;
 use crate::error::RequestError;
 use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;

@@ -1,7 +1,6 @@
 //! Verification of email addresses.
 
 use garde::Validate;
-use janua_actors::capability::email_verification::TokenHolder;
 use janua_actors::mail::PostLoginRedirect;
 use janua_base::secret::Purpose;
 use janua_http::call::Call;
@@ -12,6 +11,7 @@ use janua_http::fields::{Email, FieldValue, Password, Token};
 use janua_http::input::{Empty, Json};
 use janua_http::limits::counted::Counted;
 use janua_http::output::Done;
+use janua_identity::email_verification::TokenHolder;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

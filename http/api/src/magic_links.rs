@@ -8,8 +8,6 @@ use std::time::Duration;
 
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::magic_links::{LinkRequest, MagicLinkResult, TTL_SECONDS, USUAL_TTL};
-use janua_actors::capability::mfa::LoginResult;
 use janua_actors::mail::PostLoginRedirect;
 use janua_actors::pkce;
 use janua_base::ids::UserId;
@@ -25,6 +23,8 @@ use janua_http::limits::counted::Counted;
 use janua_http::output::{Data, Output, Redirect, Response};
 use janua_http::query::Query;
 use janua_http::serialize;
+use janua_identity::magic_links::{LinkRequest, MagicLinkResult, TTL_SECONDS, USUAL_TTL};
+use janua_identity::mfa::LoginResult;
 use janua_state::features::magic_links::MagicLinkId;
 use janua_state::identity::users::Profile;
 use serde::{Deserialize, Serialize};

@@ -1,8 +1,6 @@
 //! Passkeys (WebAuthn Level 3).
 
 use garde::Validate;
-use janua_actors::capability::mfa::LoginResult;
-use janua_actors::capability::passkeys::PasskeyOwner;
 use janua_base::ids::{CredentialId, UserId};
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
@@ -17,6 +15,8 @@ use janua_http::webauthn::{
     AttestedCredential, CreationOptions, RequestOptions, Selection, SignedCredential,
 };
 use janua_http::{json, serialize};
+use janua_identity::mfa::LoginResult;
+use janua_identity::passkeys::PasskeyOwner;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

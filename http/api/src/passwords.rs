@@ -1,8 +1,6 @@
 //! Registration and login with a password.
 
 use garde::Validate;
-use janua_actors::capability::passwords::Credentials;
-use janua_actors::capability::users::{self, Registered};
 use janua_actors::context::{self, Context};
 use janua_actors::mail::PostLoginRedirect;
 use janua_base::ids::UserId;
@@ -17,6 +15,9 @@ use janua_http::input::Json;
 use janua_http::openapi::Tag;
 use janua_http::output::{CreatedWith, Data};
 use janua_http::{json, serialize};
+use janua_identity::passwords::Credentials;
+use janua_identity::users;
+use janua_identity::users::Registered;
 use janua_state::identity::users::Profile;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

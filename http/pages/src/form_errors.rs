@@ -1,7 +1,7 @@
 //! Errors of a form, in the visitor's language and beside the fields that they concern.
 
-use janua_actors::capability::passwords::MAX_PASSWORD_LENGTH;
 use janua_http::error::{Code, Detail, Error, Problem};
+use janua_identity::passwords::MAX_PASSWORD_LENGTH;
 
 use super::frame::Frame;
 use super::texts::{Texts, fill};
@@ -125,8 +125,9 @@ fn in_field(detail: &Detail, frame: &Frame) -> Option<(&'static str, String)> {
 mod tests {
     use std::time::Duration;
 
-    use super::*;
     use janua_http::language::Language;
+
+    use super::*;
 
     fn explain(error: Error) -> FormErrors {
         let frame = Frame { min_password_length: 8, ..Frame::plain(Language::English) };

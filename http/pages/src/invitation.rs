@@ -6,7 +6,6 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::organizations::{NewMember, ReceivedInvitation};
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
 use janua_base::secret::{Purpose, Secret};
@@ -16,6 +15,7 @@ use janua_http::error::{Code, Error, NEW_PASSWORD};
 use janua_http::fields::{FieldValue, Name, Password};
 use janua_http::input::{self, Empty, Form};
 use janua_http::output::Raw;
+use janua_identity::organizations::{NewMember, ReceivedInvitation};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::roles::{RoleId, SystemRole};
 use serde::Deserialize;

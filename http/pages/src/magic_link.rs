@@ -1,7 +1,6 @@
 //! Hosted pages for the login by magic link: one requests the link, the other redeems it.
 
 use http::StatusCode;
-use janua_actors::capability::magic_links::{LinkRequest, USUAL_TTL};
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -9,6 +8,7 @@ use janua_http::error::{Code, Error};
 use janua_http::fields::{Email, FieldValue};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
+use janua_identity::magic_links::{LinkRequest, USUAL_TTL};
 
 use super::hosted_flow::parameter;
 use super::mailed::{AddressForm, AddressPage, Confirm, TokenForm, incomplete};

@@ -3,8 +3,6 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::mfa::{Factor, LoginResult};
-use janua_actors::capability::passkeys::PasskeyOwner;
 use janua_actors::context::DeviceInfo;
 use janua_actors::error::RequestError;
 use janua_base::secret::Secret;
@@ -15,6 +13,8 @@ use janua_http::fields::{FieldValue, OneTimeCode};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Data, Raw};
 use janua_http::webauthn::RequestOptions;
+use janua_identity::mfa::{Factor, LoginResult};
+use janua_identity::passkeys::PasskeyOwner;
 use janua_state::features::mfa::SecondFactor;
 use janua_state::frame::command::Rejection;
 use serde::Deserialize;

@@ -2,7 +2,6 @@
 
 use http::header::REFRESH;
 use http::{HeaderValue, StatusCode};
-use janua_actors::capability::mfa::{LoginResult, MfaChallenge};
 use janua_actors::capability::sessions::{MAX_COOKIE_LIFETIME, RevokedSessions, SessionCookie};
 use janua_actors::redirect::ReturnUrl;
 use janua_actors::runtime::SessionCaller;
@@ -10,6 +9,7 @@ use janua_base::ids::{SessionId, UserId};
 use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::output::{Raw, Response};
+use janua_identity::mfa::{LoginResult, MfaChallenge};
 use janua_state::features::mfa::SecondFactor;
 use url::Url;
 

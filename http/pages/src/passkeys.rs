@@ -4,7 +4,6 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use http::header::ORIGIN;
-use janua_actors::capability::passkeys::{AssertionResponse, AttestationResponse, PasskeyOwner};
 use janua_actors::context::DeviceInfo;
 use janua_actors::unlisted;
 use janua_http::call::Call;
@@ -16,6 +15,7 @@ use janua_http::output::{Data, Raw};
 use janua_http::webauthn::{
     AttestedCredential, CreationOptions, RequestOptions, Selection, SignedCredential,
 };
+use janua_identity::passkeys::{AssertionResponse, AttestationResponse, PasskeyOwner};
 use janua_state::features::passkeys::Passkey;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;

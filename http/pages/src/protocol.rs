@@ -2,7 +2,6 @@
 
 use http::request::Parts;
 use http::{HeaderMap, HeaderValue};
-use janua_actors::capability::upstream::HOSTED_PAGE;
 use janua_base::ids::TenantId;
 use janua_base::secret::Secret;
 use janua_http::app::App;
@@ -13,6 +12,7 @@ use janua_http::openapi;
 use janua_http::output::Response;
 use janua_http::protocol::{Protocol, Rest};
 use janua_http::request_head::RequestHead;
+use janua_identity::upstream::HOSTED_PAGE;
 use utoipa::openapi::{ContentBuilder, ResponseBuilder};
 
 use super::cookies::Cookie;

@@ -3,8 +3,6 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::mfa::LoginResult;
-use janua_actors::capability::passwords::Credentials;
 use janua_actors::context::DeviceInfo;
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
@@ -17,6 +15,8 @@ use janua_http::fields::{Email, FieldValue, Password};
 use janua_http::input::{self, Empty, Form};
 use janua_http::language::Language;
 use janua_http::output::Raw;
+use janua_identity::mfa::LoginResult;
+use janua_identity::passwords::Credentials;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

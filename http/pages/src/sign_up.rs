@@ -3,13 +3,13 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::users::{Registered, Registration};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error, NEW_PASSWORD};
 use janua_http::fields::{Email, FieldValue, Name, Password};
 use janua_http::input::{self, Empty, Form};
 use janua_http::output::Raw;
+use janua_identity::users::{Registered, Registration};
 use serde::Deserialize;
 use utoipa::ToSchema;
 

@@ -11,9 +11,6 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use http::header::SET_COOKIE;
-use janua_actors::capability::upstream::{
-    FlowParams, HOSTED_PAGE, ProviderInfo, ProviderLogin, StartedFlow,
-};
 use janua_actors::error::RequestError;
 use janua_base::ids::ConnectionId;
 use janua_base::pkce::{Challenge, Proof};
@@ -24,6 +21,7 @@ use janua_http::error::{Code, Error};
 use janua_http::flow_cookie;
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
+use janua_identity::upstream::{FlowParams, HOSTED_PAGE, ProviderInfo, ProviderLogin, StartedFlow};
 use janua_state::frame::command::Rejection;
 use serde::Deserialize;
 use utoipa::ToSchema;

@@ -4,7 +4,6 @@
 
 use askama::Template;
 use http::StatusCode;
-use janua_actors::capability::email_verification::TokenHolder;
 use janua_actors::error::RequestError;
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
@@ -13,6 +12,7 @@ use janua_http::error::{Code, Error};
 use janua_http::fields::FieldValue;
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
+use janua_identity::email_verification::TokenHolder;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::email_verification::Confirmation;
 use janua_state::identity::users::User;

@@ -1,8 +1,8 @@
 //! Export of all personal data that is stored about a user.
 
-use janua_actors::capability::users::EventsPage;
 use janua_base::ids::DeviceId;
 use janua_base::timestamp::Timestamp;
+use janua_identity::users::EventsPage;
 use janua_state::features::upstream::Identity;
 use janua_state::identity::users::Device;
 use serde::Serialize;

@@ -10,6 +10,10 @@ use janua_base::encryption::Encrypted;
 use janua_base::ids::{TenantNumber, UserId};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
+use janua_identity::mfa::Enrolment;
+use janua_identity::passkeys;
+use janua_identity::passkeys::{AttestationResponse, RegistrationOptions};
+use janua_identity::passwords::Rules;
 use janua_services::hashing::Plaintext;
 use janua_state::features::administrators::{
     AdministratorId, IssueFirstLink, IssueLink, Link, LoginMethod, NewLink, Operators, Redeem,
@@ -20,9 +24,6 @@ use janua_state::frame::outbox::OutgoingMessage;
 use serde::{Deserialize, Serialize};
 
 use super::Console;
-use crate::capability::mfa::Enrolment;
-use crate::capability::passkeys::{self, AttestationResponse, RegistrationOptions};
-use crate::capability::passwords::Rules;
 use crate::capability::sessions::LoggedIn;
 use crate::context::{Context, DeviceInfo};
 use crate::error::RequestError;

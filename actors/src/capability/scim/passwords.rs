@@ -1,5 +1,6 @@
 //! Passwords in requests of directories. They are hashed before the change is computed, and never stored in a resource.
 
+use janua_identity::passwords::Rules;
 use janua_scim::path::{self, Attributes};
 use janua_scim::schema::ResourceType;
 use janua_services::hashing::Plaintext;
@@ -8,7 +9,6 @@ use serde_json::Value;
 
 use super::ScimService;
 use super::write::{Action, Operation};
-use crate::capability::passwords::Rules;
 use crate::context::Context;
 use crate::error::RequestError;
 

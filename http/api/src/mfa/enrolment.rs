@@ -1,7 +1,6 @@
 //! Enrolment and removal of the current user's second factor.
 
 use garde::Validate;
-use janua_actors::capability::mfa::Enrolment;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
@@ -11,6 +10,7 @@ use janua_http::input::{Empty, Json, OptionalJson};
 use janua_http::output::{Data, Done};
 use janua_http::resources::SecondFactorStatus;
 use janua_http::serialize;
+use janua_identity::mfa::Enrolment;
 use serde::{Deserialize, Serialize, Serializer};
 use utoipa::ToSchema;
 

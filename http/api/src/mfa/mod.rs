@@ -4,7 +4,6 @@
 mod enrolment;
 
 use garde::Validate;
-use janua_actors::capability::mfa::{Factor, LoginResult, MfaChallenge};
 use janua_actors::capability::sessions::LoggedIn;
 use janua_actors::error::RequestError;
 use janua_base::ids::{DeviceId, UserId};
@@ -19,6 +18,7 @@ use janua_http::input::Json;
 use janua_http::output::Data;
 use janua_http::webauthn::SignedCredential;
 use janua_http::{json, serialize, validation};
+use janua_identity::mfa::{Factor, LoginResult, MfaChallenge};
 use janua_state::identity::users::Profile;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

@@ -1,9 +1,6 @@
 //! Invitations to an organization.
 
 use garde::Validate;
-use janua_actors::capability::organizations::{
-    AcceptedInvitation, NewInvitation, NewMember, ReceivedInvitation,
-};
 use janua_base::ids::OrganizationId;
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
@@ -17,6 +14,9 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::serialize;
+use janua_identity::organizations::{
+    AcceptedInvitation, NewInvitation, NewMember, ReceivedInvitation,
+};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::organizations as storage;
 use janua_state::identity::organizations::InvitationId;

@@ -1,9 +1,9 @@
 //! Filters of the lists of organizations, members and invitations.
 
 use garde::Validate;
-use janua_actors::capability::organizations::OrganizationFilter;
 use janua_http::error::Error;
 use janua_http::fields::{ExternalId, FieldValue, Role, UserId};
+use janua_identity::organizations::OrganizationFilter;
 use janua_state::identity::organizations::ListFilter;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

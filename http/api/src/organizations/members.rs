@@ -1,7 +1,6 @@
 //! Members of an organization.
 
 use garde::Validate;
-use janua_actors::capability::organizations::MemberInfo;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
@@ -13,6 +12,7 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::resources::UserStatus;
 use janua_http::serialize;
+use janua_identity::organizations::MemberInfo;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::roles::{RoleId, SystemRole};
 use serde::{Deserialize, Serialize};

@@ -7,7 +7,6 @@ mod members;
 mod requests;
 
 use garde::Validate;
-use janua_actors::capability::organizations::{AccessToken, OrganizationInfo};
 use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
@@ -21,6 +20,7 @@ use janua_http::openapi::Tag;
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::serialize;
+use janua_identity::organizations::{AccessToken, OrganizationInfo};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::organizations as storage;
 use janua_state::identity::roles::RoleId;

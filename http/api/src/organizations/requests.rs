@@ -1,13 +1,13 @@
 //! Requests that create or change an organization.
 
 use garde::Validate;
-use janua_actors::capability::organizations::NewOrganization;
 use janua_http::error::Error;
 use janua_http::fields::{
     self, Domain, Domains, ExternalId, FieldValue, HttpsUrl, IpRanges, Metadata, Name,
     RequiredName, Slug,
 };
 use janua_http::json;
+use janua_identity::organizations::NewOrganization;
 use janua_state::identity::organizations::quota::MAX_QUOTA;
 use janua_state::identity::organizations::{Changes, Settings, SettingsChanges};
 use serde::Deserialize;

@@ -4,9 +4,6 @@ mod permissions;
 mod resources;
 
 use garde::Validate;
-use janua_actors::capability::roles::{
-    NewRole, PermissionCheck, PermissionResult, RoleChanges, RoleInfo,
-};
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
@@ -16,6 +13,7 @@ use janua_http::input::{Empty, Json};
 use janua_http::openapi::Tag;
 use janua_http::output::{Created, Data, Done};
 use janua_http::{access, json, serialize};
+use janua_identity::roles::{NewRole, PermissionCheck, PermissionResult, RoleChanges, RoleInfo};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::roles::{RoleId, Source};
 use serde::{Deserialize, Serialize};

@@ -3,7 +3,6 @@
 use std::fmt;
 
 use garde::Validate;
-use janua_actors::capability::single_sign_on::{ConnectionKind, ConnectionUpdate, MetadataSource};
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::ConnectionId;
 use janua_base::secret::Secret;
@@ -17,6 +16,7 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::{json, serialize};
+use janua_identity::single_sign_on::{ConnectionKind, ConnectionUpdate, MetadataSource};
 use janua_state::identity::single_sign_on;
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};

@@ -1,7 +1,6 @@
 //! Domains of organizations, which a TXT record verifies.
 
 use garde::Validate;
-use janua_actors::capability::single_sign_on::txt_name;
 use janua_http::call::Call;
 use janua_http::endpoint::{Endpoint, Limit, delete, get, post};
 use janua_http::error::{Code, Error};
@@ -10,6 +9,7 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::{fields, validation};
+use janua_identity::single_sign_on::txt_name;
 use janua_state::identity::single_sign_on;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

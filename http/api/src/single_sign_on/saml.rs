@@ -3,7 +3,6 @@
 use garde::Validate;
 use http::header::CONTENT_TYPE;
 use http::{HeaderValue, StatusCode};
-use janua_actors::capability::single_sign_on::{NextPage, PostedResponse};
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::ConnectionId;
 use janua_base::secret::Secret;
@@ -15,6 +14,7 @@ use janua_http::input::{Empty, Form, plain_text};
 use janua_http::output::{Raw, Redirect, Response};
 use janua_http::stream::Body;
 use janua_http::{json, serialize};
+use janua_identity::single_sign_on::{NextPage, PostedResponse};
 use janua_state::identity::single_sign_on::saml;
 use janua_state::identity::single_sign_on::saml::{Certificate, Failure, Warning};
 use serde::{Deserialize, Deserializer, Serialize};

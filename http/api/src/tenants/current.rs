@@ -2,7 +2,6 @@
 
 use garde::Validate;
 use janua_actors::capability::tenants::TenantInfo;
-use janua_actors::capability::upstream::{self, ProviderSetup};
 use janua_actors::settings::Settings;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
@@ -12,6 +11,8 @@ use janua_http::input::{Empty, Json};
 use janua_http::openapi::Tag;
 use janua_http::output::{Data, Tagged};
 use janua_http::query::Query;
+use janua_identity::upstream;
+use janua_identity::upstream::ProviderSetup;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::statistics::{DayCounts, KEPT_DAYS};
 use serde::{Deserialize, Serialize};

@@ -1,11 +1,11 @@
 //! Responses to logins through an identity provider and to linked identities.
 
-use janua_actors::capability::mfa::LoginResult;
-use janua_actors::capability::upstream::ProviderLogin;
 use janua_base::ids::UserId;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_http::serialize;
+use janua_identity::mfa::LoginResult;
+use janua_identity::upstream::ProviderLogin;
 use janua_state::features::upstream::Identity;
 use janua_state::identity::users::Profile;
 use serde::Serialize;

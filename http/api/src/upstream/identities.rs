@@ -1,7 +1,6 @@
 //! Identities: accounts at identity providers that are login methods of the caller.
 
 use garde::Validate;
-use janua_actors::capability::upstream::FlowParams;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
 use janua_http::error::{Code, Error, REAUTHENTICATION};
@@ -9,6 +8,7 @@ use janua_http::fields::{FieldValue, Password};
 use janua_http::flow_cookie;
 use janua_http::input::{Empty, Json, OptionalJson};
 use janua_http::output::{Data, Done, WithCookies};
+use janua_identity::upstream::FlowParams;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -9,21 +9,20 @@ mod posted;
 
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::upstream::{
-    CallbackParams, CallbackRedirect, FlowOwner, FlowParams, Outcome, ProviderResponse,
-};
 use janua_actors::pkce;
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::capability::Capability;
-use janua_http::cookies;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Detail, Error};
 use janua_http::fields::{self, FieldValue, Token};
-use janua_http::flow_cookie;
 use janua_http::input::Empty;
 use janua_http::output::{Data, Redirect};
 use janua_http::query::Query;
+use janua_http::{cookies, flow_cookie};
+use janua_identity::upstream::{
+    CallbackParams, CallbackRedirect, FlowOwner, FlowParams, Outcome, ProviderResponse,
+};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

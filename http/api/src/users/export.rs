@@ -1,12 +1,12 @@
 //! Export of all personal data that is stored about the current user.
 
 use garde::Validate;
-use janua_actors::capability::users::{EventsPage, MAX_EVENTS};
 use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::output::Data;
 use janua_http::query::Query;
 use janua_http::resources::Exported;
+use janua_identity::users::{EventsPage, MAX_EVENTS};
 use serde::Deserialize;
 use utoipa::ToSchema;
 

@@ -1,7 +1,6 @@
 //! User management for administrators: servers with a secret key, or the operator.
 
 use garde::Validate;
-use janua_actors::capability::users::{NewUser, Search, UserUpdate};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error, NEW_PASSWORD};
@@ -14,6 +13,7 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::resources::{ManagedUser, UserStatus};
+use janua_identity::users::{NewUser, Search, UserUpdate};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::users::{Action, Changes, Order, Status};
 use serde::{Deserialize, Serialize};

@@ -9,7 +9,6 @@ mod support;
 use std::sync::Arc;
 
 use garde::Validate;
-use janua_actors::capability::users::NewEmail;
 use janua_actors::session::ActiveSession;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
@@ -26,6 +25,7 @@ use janua_http::openapi::Tag;
 use janua_http::output::{Data, Done, DoneWith};
 use janua_http::resources::Profile;
 use janua_http::{json, serialize};
+use janua_identity::users::NewEmail;
 use janua_state::identity::users;
 use janua_state::identity::users::Changes;
 use serde::{Deserialize, Serialize, Serializer};

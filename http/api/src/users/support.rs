@@ -1,8 +1,6 @@
 //! Support for users who cannot sign in: their login methods, sessions and organizations, and mails to them.
 
 use garde::Validate;
-use janua_actors::capability::organizations::{OrganizationFilter, OrganizationInfo};
-use janua_actors::capability::users::SupportMail;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
@@ -15,6 +13,8 @@ use janua_http::pagination::{ListId, PageQuery};
 use janua_http::query::Query;
 use janua_http::resources::{ManagedUser, Passkey, SecondFactorStatus, Session};
 use janua_http::serialize;
+use janua_identity::organizations::{OrganizationFilter, OrganizationInfo};
+use janua_identity::users::SupportMail;
 use janua_state::frame::event::Event;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::identity::users::Credential;

@@ -3,7 +3,6 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::mfa::Enrolment;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -11,6 +10,7 @@ use janua_http::error::{Code, Error};
 use janua_http::fields::{FieldValue, OneTimeCode, Password};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
+use janua_identity::mfa::Enrolment;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

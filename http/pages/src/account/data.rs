@@ -4,7 +4,6 @@ use askama::Template;
 use garde::Validate;
 use http::header::CONTENT_DISPOSITION;
 use http::{HeaderValue, StatusCode};
-use janua_actors::capability::users::{EventsPage, MAX_EVENTS};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
@@ -12,6 +11,7 @@ use janua_http::fields::{Confirmation, FieldValue, Password};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, json};
 use janua_http::resources::Exported;
+use janua_identity::users::{EventsPage, MAX_EVENTS};
 use serde::Deserialize;
 use utoipa::ToSchema;
 

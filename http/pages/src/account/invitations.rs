@@ -1,9 +1,9 @@
 //! The invitations of the user, on the account page.
 
-use janua_actors::capability::organizations::ReceivedInvitation;
 use janua_http::call::Call;
 use janua_http::error::{Code, Error};
 use janua_http::output::Raw;
+use janua_identity::organizations::ReceivedInvitation;
 use janua_state::frame::pagination::PageRequest;
 
 use super::{AccountForm, PATH, render};

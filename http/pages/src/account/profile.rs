@@ -3,13 +3,13 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::users::NewEmail;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::{self, Email, FieldValue, HttpsUrl, Name, OneTimeCode, Phone};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
+use janua_identity::users::NewEmail;
 use janua_state::identity::users::{Changes, Profile};
 use serde::Deserialize;
 use utoipa::ToSchema;

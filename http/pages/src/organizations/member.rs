@@ -3,12 +3,12 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::organizations::MemberInfo;
 use janua_base::ids::UserId;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::{FieldValue, Role};
 use janua_http::output::{Raw, Response};
+use janua_identity::organizations::MemberInfo;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::roles::RoleId;
 use serde::Deserialize;

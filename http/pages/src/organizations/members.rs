@@ -3,13 +3,13 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::organizations::{MemberInfo, NewInvitation};
-use janua_actors::capability::roles::RoleInfo;
 use janua_base::ids::UserId;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Detail, Error};
 use janua_http::fields::{Email, FieldValue, Role};
 use janua_http::output::{Raw, Response};
+use janua_identity::organizations::{MemberInfo, NewInvitation};
+use janua_identity::roles::RoleInfo;
 use janua_state::frame::pagination::PageRequest;
 use janua_state::frame::permission::{Permission, Permissions};
 use janua_state::identity::organizations::{Invitation, InvitationId, ListFilter};

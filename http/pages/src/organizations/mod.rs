@@ -12,9 +12,6 @@ mod settings;
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::organizations::{
-    NewOrganization, OrganizationFilter, OrganizationInfo,
-};
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::settings::Creation;
@@ -25,6 +22,7 @@ use janua_http::error::{Code, Error, IN_ORGANIZATION};
 use janua_http::fields::{FieldValue, RequiredName};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, Response};
+use janua_identity::organizations::{NewOrganization, OrganizationFilter, OrganizationInfo};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::PageRequest;
 use janua_state::frame::permission::Permission;

@@ -3,11 +3,11 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::roles::{NewRole, RoleChanges, RoleInfo};
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::{self, FieldValue, RequiredName};
 use janua_http::output::{Raw, Response};
+use janua_identity::roles::{NewRole, RoleChanges, RoleInfo};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::roles::RoleId;
 use serde::Deserialize;

@@ -12,10 +12,6 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use janua_actors::capability::scim::{GRACE, SERVICE_PATH};
-use janua_actors::capability::single_sign_on::{
-    ConnectionKind, ServiceProviderUrls, Setup, txt_name, without_scheme,
-};
-use janua_actors::capability::upstream::SETUP_PAGE;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_base::secret::{Purpose, Secret};
@@ -24,6 +20,10 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, Response};
+use janua_identity::single_sign_on::{
+    ConnectionKind, ServiceProviderUrls, Setup, txt_name, without_scheme,
+};
+use janua_identity::upstream::SETUP_PAGE;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::organizations::{Feature, Features};
 use janua_state::identity::single_sign_on::{Connection, Domain};

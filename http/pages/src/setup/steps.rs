@@ -2,7 +2,7 @@
 //!
 //! The page contains the forms of all steps and shows one. The script can then change the step without losing input.
 
-use janua_actors::capability::single_sign_on::Setup;
+use janua_identity::single_sign_on::Setup;
 use janua_state::identity::organizations::Feature;
 use janua_state::identity::single_sign_on::TestResult;
 

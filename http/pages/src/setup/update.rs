@@ -1,8 +1,8 @@
 //! The connection that the form `connect` describes.
 
-use janua_actors::capability::single_sign_on::{ConnectionKind, ConnectionUpdate, MetadataSource};
 use janua_base::secret::Secret;
 use janua_http::error::{Detail, Error};
+use janua_identity::single_sign_on::{ConnectionKind, ConnectionUpdate, MetadataSource};
 use janua_state::identity::single_sign_on::Connection;
 
 use super::SetupForm;

@@ -4,8 +4,6 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use garde::Validate;
-use janua_actors::capability::mfa::Seed;
-use janua_actors::capability::users::{ForeignHash, ImportedUser};
 use janua_base::ids::OrganizationId;
 use janua_http::error::{Detail, Error};
 use janua_http::fields::{
@@ -14,6 +12,8 @@ use janua_http::fields::{
 };
 use janua_http::lines::Line;
 use janua_http::{input, json};
+use janua_identity::mfa::Seed;
+use janua_identity::users::{ForeignHash, ImportedUser};
 use janua_state::identity::users::Changes;
 use serde::Deserialize;
 use serde_json::{Map, Value};

@@ -4,7 +4,6 @@ mod line;
 mod summary;
 
 use garde::Validate;
-use janua_actors::capability::users::{BATCH, ImportStart, ImportedUser, RunningImport};
 use janua_actors::context::Context;
 use janua_http::call::Call;
 use janua_http::error::{Code, Detail, Error};
@@ -12,6 +11,7 @@ use janua_http::input::{Input, Schemas};
 use janua_http::lines::{Line, Lines};
 use janua_http::output::Data;
 use janua_http::query::Query;
+use janua_identity::users::{BATCH, ImportStart, ImportedUser, RunningImport};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use janua_actors::capability::mfa::Seed;
+use janua_identity::mfa::Seed;
 use serde_json::Value;
 
 use super::export::{Sink, Source};

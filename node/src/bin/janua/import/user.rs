@@ -1,9 +1,9 @@
 //! A user of an export, in the form that all sources share.
 
-use janua_actors::capability::mfa::{InvalidSeed, Seed};
 use janua_base::timestamp::Timestamp;
 use janua_http::fields::{FieldValue, Metadata};
 use janua_http::json;
+use janua_identity::mfa::{InvalidSeed, Seed};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

@@ -1,0 +1,237 @@
+//! Event streams. A node delivers the events of its own replica, so that a stream continues while leaders change.
+//! A node without a replica relays the stream of the leader.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::event_notifier::Subscription;
+use janua_actors::runtime::{LocalNode, Runtime};
+use janua_actors::shard::ShardHandle;
+use janua_actors::tenant::TenantRef;
+use janua_base::codec;
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_engine::View as ShardView;
+use janua_state::frame::authorization::{Authorization, Principal};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::event::{Event, EventType};
+use janua_state::frame::view::View;
+use janua_state::identity::audit::{EventBatch, EventFilter};
+use janua_state::identity::tenants::SigningKey;
+use serde::{Deserialize, Serialize};
+use tokio::time::{sleep, timeout};
+
+use super::open_streams::StreamPermit;
+
+/// Maximum number of events that a stream reads at once.
+const AT_ONCE: usize = 100;
+
+/// Maximum time without a message.
+const KEEP_ALIVE: Duration = Duration::from_secs(15);
+
+/// Interval at which a new stream checks whether the replica has caught up with the leader.
+const CATCH_UP_POLL: Duration = Duration::from_millis(10);
+
+/// An accepted request for an event stream. The leader accepts it, and any node with a replica can serve it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StreamRequest {
+    tenant: TenantNumber,
+    authorization: Authorization,
+    address: Option<IpAddr>,
+    /// Audit names of the types.
+    types: Vec<String>,
+    after: u64,
+    /// Number of the key that has signed the access token, if the request has one.
+    signing_key: Option<u32>,
+    /// Index of the leader's next log entry when it accepted the request.
+    next_index: u64,
+}
+
+/// An open event stream.
+pub struct EventStream {
+    node: Arc<LocalNode>,
+    request: StreamRequest,
+    filter: EventFilter,
+    changes: Subscription,
+    replica_leaves: BoxFuture<'static, ()>,
+    _permit: StreamPermit,
+}
+
+impl StreamRequest {
+    /// Encodes the request for another node.
+    pub fn encode(&self) -> Result<Vec<u8>, RequestError> {
+        Ok(codec::encode(self)?)
+    }
+
+    /// Decodes the request of another node.
+    pub fn decode(bytes: &[u8]) -> Result<Self, RequestError> {
+        Ok(codec::decode(bytes)?)
+    }
+}
+
+impl TenantRef {
+    /// Reads the next events of the tenant, or of the organization in which the caller acts.
+    pub async fn next_events(
+        &self,
+        authorization: &Authorization,
+        types: Vec<EventType>,
+        after: u64,
+        max: usize,
+    ) -> Result<EventBatch, RequestError> {
+        let organization = authorization.organization;
+        let filter = EventFilter { types, organization, ..EventFilter::default() };
+        let (tenant, records) = (self.0.clone(), self.0.shard.read().await?);
+        self.check_position(&records, after)?;
+        self.scan(self.party(organization), move || {
+            Ok(tenant.view(&records).next_events(&filter, after, max)?)
+        })
+        .await
+    }
+
+    /// Accepts a request for an event stream. It starts behind a sequence, or with the next event.
+    pub async fn accept_stream(
+        &self,
+        context: &Context,
+        types: Vec<EventType>,
+        after: Option<u64>,
+        signing_key: Option<u32>,
+    ) -> Result<StreamRequest, RequestError> {
+        let records = self.0.shard.read().await?;
+        let after = match after {
+            Some(after) => self.check_position(&records, after)?,
+            None => self.0.view(&records).audit_head()?.sequence,
+        };
+        Ok(StreamRequest {
+            tenant: self.number(),
+            authorization: context.authorization.clone(),
+            address: context.ip,
+            types: types.iter().map(|one| one.audit_name.to_owned()).collect(),
+            after,
+            signing_key,
+            next_index: records.next_index(),
+        })
+    }
+
+    /// Rejects a position behind the last event. A client has one after the restore of an earlier state. It would miss
+    /// all new events up to this position.
+    fn check_position(&self, records: &ShardView, after: u64) -> Result<u64, RequestError> {
+        let last = self.0.view(records).audit_head()?.sequence;
+        if after <= last {
+            return Ok(after);
+        }
+        let message = format!("must be at most {last}, the sequence number of the last event");
+        Err(RequestError::field("after", message))
+    }
+}
+
+impl Runtime {
+    /// True if this node can serve event streams of a shard's tenants.
+    pub fn has_replica(&self, shard: ShardId) -> bool {
+        self.node().shards.get(shard).is_some_and(ShardHandle::has_current_replica)
+    }
+
+    /// Opens an event stream on this node, unless its holder has too many.
+    pub fn open_stream(&self, request: StreamRequest) -> Result<EventStream, RequestError> {
+        let types = request.types.iter().filter_map(|name| EventType::by_name(name)).copied();
+        let organization = request.authorization.organization;
+        let filter = EventFilter { types: types.collect(), organization, ..EventFilter::default() };
+        let principal = request.authorization.principal;
+        let permit = self.node().open_streams.admit(request.tenant, principal)?;
+        let user = match principal {
+            Principal::User { user, .. } => Some(user),
+            _ => None,
+        };
+        let changes =
+            self.node().event_notifier.subscribe_stream(request.tenant, organization, user);
+        let replica_leaves = self.node().shards.of(request.tenant).clone().replica_leaves().boxed();
+        let node = self.node().clone();
+        Ok(EventStream { node, request, filter, changes, replica_leaves, _permit: permit })
+    }
+
+    /// Ends all event streams of this node, because it stops. Their clients continue on another node.
+    pub fn end_streams(&self) {
+        self.node().event_notifier.close();
+    }
+}
+
+impl EventStream {
+    /// Returns the sequence number of the last event that the stream has passed.
+    pub fn position(&self) -> u64 {
+        self.request.after
+    }
+
+    /// Waits for the next events. Returns none after a time without events, and `None` at the end of the stream.
+    pub async fn next(&mut self) -> Result<Option<Vec<Event>>, RequestError> {
+        let events = self.wait_for_events().await?;
+        let (principal, tenant) = (self.request.authorization.principal, self.request.tenant);
+        // Boxed to keep the future of every stream small.
+        Box::pin(self.node.verify_administrator(principal, tenant)).await?;
+        Ok(events)
+    }
+
+    async fn wait_for_events(&mut self) -> Result<Option<Vec<Event>>, RequestError> {
+        self.catch_up().await?;
+        loop {
+            self.changes.mark_unchanged();
+            let batch = self.read()?;
+            if !batch.events.is_empty() {
+                return Ok(Some(batch.events));
+            }
+            if batch.has_more {
+                tokio::task::yield_now().await;
+                continue;
+            }
+            let changed = tokio::select! {
+                changed = timeout(KEEP_ALIVE, self.changes.changed()) => changed,
+                () = &mut self.replica_leaves => return Ok(None),
+            };
+            match changed {
+                Ok(Ok(())) => {}
+                Ok(Err(_)) => return Ok(None),
+                // A node without contact to the leader receives no events. The client continues elsewhere.
+                Err(_) => {
+                    let is_current =
+                        self.node.shards.of(self.request.tenant).known_leader().is_some();
+                    return Ok(is_current.then(Vec::new));
+                }
+            }
+        }
+    }
+
+    /// Waits until the replica has the state in which the leader accepted the request. An earlier state may lack the
+    /// session or the key.
+    async fn catch_up(&mut self) -> Result<(), RequestError> {
+        let shard = self.node.shards.of(self.request.tenant);
+        while shard.follow()?.next_index() < self.request.next_index {
+            if !shard.has_current_replica() {
+                return Err(shard.not_leader());
+            }
+            sleep(CATCH_UP_POLL).await;
+        }
+        Ok(())
+    }
+
+    /// Reads the next events.
+    ///
+    /// Invariant: the authorization is verified after the read. A stream therefore delivers no event that is later than
+    /// the end of its session, its API key or the signing key of its token.
+    fn read(&mut self) -> Result<EventBatch, RequestError> {
+        let records = self.node.shards.of(self.request.tenant).follow()?;
+        let view = View::new(&records, self.request.tenant);
+        let batch = view.next_events(&self.filter, self.request.after, AT_ONCE)?;
+        self.request.authorization.verify_read(
+            &view,
+            self.node.clock.now(),
+            self.request.address,
+        )?;
+        if let Some(key) = self.request.signing_key {
+            view.get::<SigningKey>(key)?.ok_or(Rejection::InvalidToken)?;
+        }
+        self.request.after = batch.last;
+        Ok(batch)
+    }
+}

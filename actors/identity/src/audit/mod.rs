@@ -1,0 +1,168 @@
+//! The audit log: queries, verification, signed heads, proofs, exports and event streams.
+
+mod events;
+mod names;
+mod open_streams;
+
+use std::sync::Arc;
+
+use janua_actors::error::RequestError;
+use janua_actors::tenant::{LimitKey, TenantInner, TenantRef};
+use janua_base::ids::EventId;
+use janua_engine::View as ShardView;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::event::Event;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::identity::audit;
+use janua_state::identity::audit::{
+    AuditKey, EventFilter, Head, HeadLine, Proof, SignedHead, Verification,
+};
+
+pub use self::events::{EventStream, StreamRequest};
+pub(crate) use self::open_streams::{OpenStreams, StreamPermit};
+
+/// Number of events in one chunk of an export.
+const EVENTS_PER_CHUNK: usize = 200;
+
+/// A proof that an event is in the audit log.
+#[derive(Debug, Clone)]
+pub struct EventProof {
+    pub event: Event,
+    pub proof: Proof,
+    /// The signed head of the tree.
+    pub head: SignedHead,
+}
+
+/// A running export: a signed head, the events, and a second signed head.
+pub struct AuditExport {
+    tenant: Arc<TenantInner>,
+    records: ShardView,
+    /// Sequence of the last exported event.
+    reached: u64,
+    /// Sequence of the last event of the export.
+    last: u64,
+    /// The first line, until it was read.
+    start: Option<String>,
+    /// The last line, until it was read.
+    end: Option<String>,
+}
+
+impl TenantRef {
+    /// Finds events, newest first. Returns each with the result of its verification.
+    pub async fn find_events(
+        &self,
+        filter: EventFilter,
+        request: PageRequest,
+    ) -> Result<Page<(Event, bool)>, RequestError> {
+        let (tenant, records) = (self.0.clone(), self.0.shard.read().await?);
+        self.scan(self.party(filter.organization), move || {
+            Ok(tenant.view(&records).find_events(&filter, &request)?)
+        })
+        .await
+    }
+
+    /// Verifies the stored chain. Returns the signed head up to which it was verified.
+    pub async fn verify_audit_log(&self) -> Result<(Verification, SignedHead), RequestError> {
+        let (tenant, records) = (self.0.clone(), self.0.shard.read().await?);
+        let permit = self.enter(LimitKey::AuditVerifications, 1).await?;
+        let verify = move || {
+            let _permit = permit;
+            Ok(audit::verify(&records, tenant.number)?)
+        };
+        let verification = self.scan(self.party(None), verify).await?;
+        let head = self.sign_head(&self.0.shard.read().await?, verification.head.clone()).await?;
+        Ok((verification, head))
+    }
+
+    /// Returns the signed end of the audit log.
+    pub async fn audit_head(&self) -> Result<SignedHead, RequestError> {
+        let records = self.0.shard.read().await?;
+        let head = self.0.view(&records).audit_head()?;
+        self.sign_head(&records, head).await
+    }
+
+    /// Returns the public key of signed heads, base64url.
+    pub async fn audit_public_key(&self) -> Result<String, RequestError> {
+        Ok(self.audit_key().await?.public_key())
+    }
+
+    /// Proves that an event is in the audit log.
+    pub async fn prove_event(&self, id: EventId) -> Result<EventProof, RequestError> {
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let event = view.event_by_id(id)?.ok_or(Rejection::NotFound)?;
+        let head = view.audit_head()?;
+        let proof =
+            view.inclusion_proof(event.sequence, head.sequence)?.ok_or(Rejection::NotFound)?;
+        Ok(EventProof { event, proof, head: self.sign_head(&records, head).await? })
+    }
+
+    /// Proves that the log of the first `from` events was only appended to. `to` is the number of events of the later
+    /// log, by default the current one. Returns the root of the earlier tree as well.
+    pub async fn prove_consistency(
+        &self,
+        from: u64,
+        to: Option<u64>,
+    ) -> Result<([u8; 32], Proof), RequestError> {
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let to = to.map_or_else(|| view.audit_head().map(|head| head.sequence), Ok)?;
+        let proof = view.consistency_proof(from, to)?;
+        let proof = proof.ok_or_else(|| {
+            RequestError::field(
+                "from",
+                "must be from 1 to the value of `to`, within the events that are kept",
+            )
+        })?;
+        Ok((view.audit_root(from)?, proof))
+    }
+
+    /// Starts an export of all events.
+    pub async fn export_audit_log(&self) -> Result<AuditExport, RequestError> {
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let (head, removed) = (view.audit_head()?, view.audit_checkpoint()?);
+        let (last, reached) = (head.sequence, removed.sequence);
+        let removed = Head { sequence: removed.sequence, hash: removed.hash };
+        let public_key = self.audit_public_key().await?;
+        let mut lines = Vec::new();
+        for head in [removed, head] {
+            let head = self.sign_head(&records, head).await?;
+            let line = serde_json::to_string(&HeadLine { head, public_key: public_key.clone() });
+            lines.push(line.map_err(|error| RequestError::unavailable(error.to_string()))?);
+        }
+        let (end, start) = (lines.pop(), lines.pop());
+        Ok(AuditExport { tenant: self.0.clone(), records, reached, last, start, end })
+    }
+
+    async fn audit_key(&self) -> Result<AuditKey, RequestError> {
+        Ok(AuditKey::derive(&self.cached().await?.key)?)
+    }
+
+    async fn sign_head(&self, records: &ShardView, head: Head) -> Result<SignedHead, RequestError> {
+        let (key, now) = (self.audit_key().await?, self.0.node.clock.now());
+        Ok(key.sign(&self.0.view(records), self.id(), head, now)?)
+    }
+}
+
+impl AuditExport {
+    /// Returns the next lines, or `None` at the end.
+    pub async fn next(&mut self) -> Result<Option<String>, RequestError> {
+        if let Some(start) = self.start.take() {
+            return Ok(Some(start + "\n"));
+        }
+        if self.reached == self.last {
+            return Ok(self.end.take().map(|end| end + "\n"));
+        }
+        // Other requests run between two chunks.
+        tokio::task::yield_now().await;
+        let max =
+            EVENTS_PER_CHUNK.min(usize::try_from(self.last - self.reached).unwrap_or(usize::MAX));
+        let events = self.tenant.view(&self.records).events_after(self.reached, max)?;
+        if events.first().is_none_or(|event| event.sequence != self.reached + 1) {
+            return Err(RequestError::unavailable("events were removed during their export"));
+        }
+        self.reached = events.last().map_or(self.last, |event| event.sequence);
+        Ok(Some(events.iter().map(|event| audit::to_line(event) + "\n").collect()))
+    }
+}

@@ -1,0 +1,100 @@
+//! Names of the users, actors and organizations of events.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures::future::try_join_all;
+use janua_actors::error::RequestError;
+use janua_actors::tenant::TenantRef;
+use janua_base::error::StorageError;
+use janua_base::ids::{ApiKeyId, OrganizationId, TenantNumber, UserId};
+use janua_state::features::administrators::AdministratorId;
+use janua_state::frame::event::{ACTOR, Event};
+use janua_state::frame::view::View;
+use janua_state::identity::organizations::{Member, Organization};
+use janua_state::identity::users::{Profile, User};
+use tokio::time::timeout;
+
+/// Maximum time to read the names of administrators from shard 0.
+const ADMINISTRATORS_TIMEOUT: Duration = Duration::from_secs(2);
+
+impl TenantRef {
+    /// Returns the present names for the ids in some events. Deleted users, keys and organizations have none.
+    ///
+    /// Invariant: a `reader` that is an organization learns only the names in its list of members, and its own.
+    pub async fn names_in(
+        &self,
+        events: &[(Event, bool)],
+        reader: Option<OrganizationId>,
+    ) -> Result<BTreeMap<String, String>, RequestError> {
+        let mut ids = BTreeSet::new();
+        for (event, _) in events {
+            ids.extend(event.user.map(|id| id.to_string()));
+            ids.extend(event.organization.map(|id| id.to_string()));
+            ids.extend(event.text(ACTOR).map(str::to_owned));
+        }
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let mut names = BTreeMap::new();
+        for id in &ids {
+            names.extend(name_of(&view, id, reader)?.map(|name| (id.clone(), name)));
+        }
+        if reader.is_none() {
+            // The log of a tenant stays readable while shard 0 is unavailable.
+            let within = self.0.node.extend_limit(ADMINISTRATORS_TIMEOUT);
+            let found = timeout(within, self.administrator_names(ids)).await;
+            names.extend(found.ok().and_then(Result::ok).unwrap_or_default());
+        }
+        Ok(names)
+    }
+
+    async fn administrator_names(
+        &self,
+        ids: BTreeSet<String>,
+    ) -> Result<Vec<(String, String)>, RequestError> {
+        let mut reads = Vec::new();
+        for text in ids {
+            let Ok(id) = text.parse::<AdministratorId>() else { continue };
+            reads.push(async move {
+                let user =
+                    self.0.node.get_anywhere::<User>(TenantNumber::CLUSTER, id.user()).await?;
+                Ok::<_, RequestError>(user.map(|user| (text, person(&user.profile))))
+            });
+        }
+        Ok(try_join_all(reads).await?.into_iter().flatten().collect())
+    }
+}
+
+fn name_of(
+    view: &View<'_>,
+    id: &str,
+    reader: Option<OrganizationId>,
+) -> Result<Option<String>, StorageError> {
+    if let Ok(user) = id.parse::<UserId>() {
+        return Ok(account(view, user, reader)?.map(|user| person(&user.profile)));
+    }
+    if let Ok(organization) = id.parse::<OrganizationId>() {
+        return Ok(view.get::<Organization>(organization)?.map(|found| found.name));
+    }
+    match id.parse::<ApiKeyId>() {
+        Ok(key) if reader.is_none() => Ok(view.api_key_by_id(key)?.map(|found| found.name)),
+        _ => Ok(None),
+    }
+}
+
+fn account(
+    view: &View<'_>,
+    user: UserId,
+    reader: Option<OrganizationId>,
+) -> Result<Option<User>, StorageError> {
+    let Some(organization) = reader else { return view.get(user) };
+    view.get::<Member>((organization, user))?.map_or(Ok(None), |member| view.account_of(&member))
+}
+
+/// Decision: the text always contains the address, because a user can choose the name of anybody else.
+fn person(profile: &Profile) -> String {
+    match profile.full_name() {
+        name if name.trim().is_empty() => profile.email.clone(),
+        name => format!("{name} ({})", profile.email),
+    }
+}

@@ -1,0 +1,23 @@
+//! Features of organizations, for pages and for checks before outgoing calls. The commands decide again.
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::runtime::LocalNode;
+use janua_actors::tenant::TenantRef;
+use janua_state::identity::organizations::Features;
+
+impl LocalNode {
+    /// The setting `tenancy.organization_self_service`.
+    pub(crate) fn default_self_service(&self) -> Features {
+        self.defaults.organizations.self_service.iter().copied().collect()
+    }
+}
+
+impl TenantRef {
+    /// Returns the features that the caller may set up in the organization of the request.
+    pub async fn features(&self, context: &Context) -> Result<Features, RequestError> {
+        let records = self.0.shard.read().await?;
+        let (caller, default) = (&context.authorization, self.0.node.default_self_service());
+        Ok(self.0.view(&records).features(caller.principal, caller.organization, default)?)
+    }
+}

@@ -1,0 +1,359 @@
+//! Invitations to organizations.
+
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use janua_actors::capability::sessions::LoggedIn;
+use janua_actors::context::{Context, DeviceInfo};
+use janua_actors::error::RequestError;
+use janua_actors::mail::{InvitationText, sender_text};
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::runtime::SessionCaller;
+use janua_actors::settings::Registration;
+use janua_actors::tenant::{LimitKey, TenantRef};
+use janua_base::email::EmailAddress;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::secret::{Secret, SecretHash};
+use janua_base::timestamp::Timestamp;
+use janua_services::hashing::Plaintext;
+use janua_state::frame::authorization::Principal;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::limits::Level;
+use janua_state::frame::one_time_token::OneTimeToken;
+use janua_state::frame::outbox::TokenMail;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::frame::permission::Permissions;
+use janua_state::frame::view::View;
+use janua_state::identity::organizations as storage;
+use janua_state::identity::organizations::{
+    AcceptInvitation, AcceptListedInvitation, Invitation, InvitationId, InvitationToken, Invite,
+    ListFilter, Organization, RegisterByInvitation, ResendInvitation, RevokeInvitation,
+};
+use janua_state::identity::roles::RoleId;
+use janua_state::identity::users::{NewUser, Profile, User};
+
+use crate::passwords::Rules;
+
+/// Validity of an invitation.
+const TTL: Duration = Duration::from_secs(7 * 24 * 3600);
+
+/// A new invitation to the organization of the request.
+#[derive(Debug, Clone)]
+pub struct NewInvitation {
+    /// The invited address.
+    pub email: EmailAddress,
+    /// The main role of the new member.
+    pub role: RoleId,
+    /// Permissions of the new member that no role grants.
+    pub permissions: Permissions,
+    /// A message to the invited person.
+    pub message: Option<String>,
+}
+
+/// An invitation, as the invited person sees it.
+#[derive(Debug, Clone)]
+pub struct ReceivedInvitation {
+    pub invitation: Invitation,
+    pub organization: Organization,
+    /// Display name of the role.
+    pub role: String,
+    /// Name or address of the inviting member, as in the mail.
+    pub sender: Option<String>,
+    /// True if the invited address has an account.
+    pub has_account: bool,
+    /// True if the organization manages the address and accepts no other login than single sign-on.
+    pub requires_sso: bool,
+}
+
+/// A person who registers by an invitation.
+#[derive(Debug, Clone, Default)]
+pub struct NewMember {
+    /// The password, which is required unless the address has an account.
+    pub password: Option<Plaintext>,
+    /// Given name.
+    pub first_name: Option<String>,
+    /// Family name.
+    pub last_name: Option<String>,
+}
+
+/// An accepted invitation.
+#[derive(Debug, Clone)]
+pub struct AcceptedInvitation {
+    pub organization: Organization,
+    /// The main role of the new member.
+    pub role: RoleId,
+    /// The account.
+    pub profile: Profile,
+    /// The first session of a new account.
+    pub session: Option<LoggedIn>,
+}
+
+impl ReceivedInvitation {
+    fn new(view: &View<'_>, invitation: Invitation) -> Result<Self, RequestError> {
+        let organization = view.get::<Organization>(invitation.organization)?;
+        let organization = organization.ok_or(Rejection::OrganizationNotFound)?;
+        let role = match (invitation.role, view.role(organization.id, invitation.role)?) {
+            (RoleId::System(role), _) => role.title().to_owned(),
+            (_, Some(role)) => role.name,
+            (id, None) => id.to_string(),
+        };
+        let has_account = view.user_by_email(&invitation.email)?.is_some();
+        let requires_sso = organization.settings.sso_required
+            && view.manages(organization.id, &invitation.email)?;
+        let sender = sender(view, invitation.invited_by)?;
+        Ok(Self { invitation, organization, role, sender, has_account, requires_sso })
+    }
+}
+
+/// Returns the description of the member who invites.
+fn sender(view: &View<'_>, member: Option<UserId>) -> Result<Option<String>, RequestError> {
+    let Some(member) = member else { return Ok(None) };
+    Ok(view.get::<User>(member)?.as_ref().and_then(sender_text))
+}
+
+impl TenantRef {
+    /// Lists the invitations of an organization that were not accepted yet.
+    pub async fn invitations(
+        &self,
+        organization: OrganizationId,
+        filter: ListFilter,
+        request: PageRequest,
+    ) -> Result<Page<Invitation>, RequestError> {
+        let records = self.0.shard.read().await?;
+        let tenant = self.0.clone();
+        self.scan(self.party(Some(organization)), move || {
+            let now = tenant.node.clock.now();
+            let is_listed = |invitation: &Invitation| {
+                let role = std::iter::once(invitation.role);
+                let is_match = filter.matches(&[&invitation.email], role);
+                ControlFlow::Continue(is_match && invitation.expires > now)
+            };
+            let view = tenant.view(&records);
+            let (mut page, definitions) =
+                (view.page(organization, &request, is_listed)?, view.definitions()?);
+            for invitation in &mut page.items {
+                definitions.remove_deleted(&mut invitation.permissions);
+            }
+            Ok(page)
+        })
+        .await
+    }
+
+    /// Invites an address to the organization of the request.
+    pub async fn invite(
+        &self,
+        context: &Context,
+        organization: OrganizationId,
+        new: NewInvitation,
+    ) -> Result<Invitation, RequestError> {
+        let invited = self.propose_with(context, async {
+            let NewInvitation { email, role, permissions, message } = new;
+            let by = match context.authorization.principal {
+                Principal::User { user, .. } => Some(user),
+                _ => None,
+            };
+            let mail =
+                self.invitation_to(organization, by, email.as_str(), message.as_deref()).await?;
+            let (ms, random) = self.0.node.clock.id_bits();
+            let invitation = Invitation {
+                id: InvitationId::new(ms, random),
+                organization,
+                email: email.as_str().into(),
+                role,
+                permissions,
+                message,
+                invited_by: None,
+                token: mail.token,
+                created: Timestamp(ms),
+                expires: Timestamp(ms),
+            };
+            let limit = self.0.node.mail_limits.invitation;
+            PreparedCommand::new(&Invite { invitation, mail, limit })
+        });
+        Ok(invited.await?.reply)
+    }
+
+    /// Sends an invitation again. The link in the earlier mail is no longer valid.
+    pub async fn resend_invitation(
+        &self,
+        context: &Context,
+        organization: OrganizationId,
+        id: InvitationId,
+    ) -> Result<Invitation, RequestError> {
+        let sent = self.propose_with(context, async {
+            let records = self.0.shard.read().await?;
+            let known = self.0.view(&records).get::<Invitation>((organization, id))?;
+            let Invitation { email, message, invited_by, .. } = known.ok_or(Rejection::NotFound)?;
+            let mail =
+                self.invitation_to(organization, invited_by, &email, message.as_deref()).await?;
+            let limit = self.0.node.mail_limits.invitation;
+            PreparedCommand::new(&ResendInvitation { id, mail, limit })
+        });
+        Ok(sent.await?.reply)
+    }
+
+    /// Returns the state of `limits.invitations` for the principal of a request.
+    ///
+    /// Decision: it reads this node's replica and never fails. The mail was already sent, and an error would repeat the
+    /// request.
+    pub fn invitation_level(&self, context: &Context) -> Option<Level> {
+        let (node, authorization) = (&self.0.node, &context.authorization);
+        let (records, organization) = (self.0.shard.follow().ok()?, authorization.organization?);
+        let (view, now) = (self.0.view(&records), node.clock.now());
+        node.mail_limits.invitation.level(&view, authorization.principal, organization, now).ok()?
+    }
+
+    /// Reads an invitation that was not accepted yet.
+    pub async fn invitation(
+        &self,
+        organization: OrganizationId,
+        id: InvitationId,
+    ) -> Result<Option<Invitation>, RequestError> {
+        let records = self.0.shard.read().await?;
+        Ok(self.0.view(&records).invitation(organization, id)?)
+    }
+
+    /// Revokes an invitation to the organization of the request.
+    pub async fn revoke_invitation(
+        &self,
+        context: &Context,
+        id: InvitationId,
+    ) -> Result<(), RequestError> {
+        self.propose(context, RevokeInvitation { id }).await
+    }
+
+    /// Reads the invitation of a mailed token, which remains valid.
+    pub async fn received_invitation(
+        &self,
+        token: &Secret,
+    ) -> Result<ReceivedInvitation, RequestError> {
+        let payload: InvitationToken = self.unused_token(&token.hash()).await?;
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let invitation = view.invitation(payload.organization, payload.invitation)?;
+        ReceivedInvitation::new(&view, invitation.ok_or(Rejection::InvalidToken)?)
+    }
+
+    /// Lists the invitations of the caller's address. It has none before the caller is its verified owner.
+    pub async fn received_invitations(
+        &self,
+        caller: &SessionCaller,
+        request: PageRequest,
+    ) -> Result<Page<ReceivedInvitation>, RequestError> {
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let found = view.invitations_for(&caller.active.user, &request, self.0.node.clock.now())?;
+        found.try_filter_map(|invitation| ReceivedInvitation::new(&view, invitation).map(Some))
+    }
+
+    /// True if the invitation of a mailed token was accepted, and was for the caller's address.
+    pub async fn has_accepted_invitation(
+        &self,
+        caller: &SessionCaller,
+        token: &Secret,
+    ) -> Result<bool, RequestError> {
+        let records = self.0.shard.read().await?;
+        let found = self.0.view(&records).get::<OneTimeToken>(token.hash())?;
+        let Some(used) = found.filter(|found| found.used.is_some()) else { return Ok(false) };
+        let payload = used.payload::<InvitationToken>()?;
+        Ok(payload.is_some_and(|payload| payload.email == caller.active.user.profile.email))
+    }
+
+    /// Accepts one of the caller's `received_invitations`.
+    pub async fn accept_listed_invitation(
+        &self,
+        context: &Context,
+        caller: &SessionCaller,
+        organization: OrganizationId,
+        id: InvitationId,
+    ) -> Result<(), RequestError> {
+        let accept = AcceptListedInvitation { organization, id };
+        self.propose(&context.by(caller), accept).await.map(drop)
+    }
+
+    /// Accepts an invitation as the caller, whose address it must be for.
+    pub async fn accept_invitation(
+        &self,
+        context: &Context,
+        caller: &SessionCaller,
+        token: &Secret,
+    ) -> Result<AcceptedInvitation, RequestError> {
+        let accept = AcceptInvitation { token: token.hash() };
+        let accepted = self.propose(&context.by(caller), accept).await?;
+        Ok(AcceptedInvitation {
+            organization: accepted.organization,
+            role: accepted.member.role,
+            profile: accepted.profile,
+            session: None,
+        })
+    }
+
+    /// Accepts an invitation as a new user. If the address has an account, its user has to sign in first.
+    pub async fn register_by_invitation(
+        &self,
+        context: &Context,
+        token: &Secret,
+        new: NewMember,
+    ) -> Result<AcceptedInvitation, RequestError> {
+        let registering = self.propose_with(context, self.new_member(context, token.hash(), new));
+        let (accepted, seed) = registering.await?.with_secrets()?;
+        let storage::AcceptedInvitation { organization, member, profile, session } = accepted;
+        let session = match session {
+            Some(session) => Some(self.login_response(context, session, seed).await?),
+            None => None,
+        };
+        Ok(AcceptedInvitation { organization, role: member.role, profile, session })
+    }
+
+    async fn new_member(
+        &self,
+        context: &Context,
+        token: SecretHash,
+        new: NewMember,
+    ) -> Result<PreparedCommand<storage::AcceptedInvitation>, RequestError> {
+        let settings = self.settings().await?;
+        let InvitationToken { email, .. } = self.unused_token(&token).await?;
+        let permit = self.enter(LimitKey::Registrations(email.clone()), 1).await?;
+        let NewMember { password, first_name, last_name } = new;
+        // This check only avoids an unnecessary hash: `apply` decides.
+        let password = match (self.has_account(&email).await?, password) {
+            (true, Some(_)) => return Err(Rejection::EmailAlreadyExists.into()),
+            (true, None) => return Err(Rejection::AuthenticationRequired.into()),
+            (false, None) => return Err(RequestError::missing("password")),
+            (false, Some(password)) => password,
+        };
+        if settings.registration == Registration::Closed {
+            return Err(Rejection::InsufficientPermissions.into());
+        }
+        let rules = Rules::of(&settings.passwords, &email, [&first_name, &last_name]);
+        let password = self.hash_new_password(self.party(None), password, rules).await?;
+        let (session, seed) = self.new_session(context, &DeviceInfo::default()).await?;
+        let (ms, random) = self.0.node.clock.id_bits();
+        let user = NewUser {
+            first_name,
+            last_name,
+            password: Some(password),
+            ..NewUser::with_email(UserId::new(ms, random), email)
+        };
+        let register = RegisterByInvitation { token, user, session };
+        Ok(PreparedCommand::new(&register)?.with_secrets(seed).with_permit(Some(permit)))
+    }
+
+    /// Creates the mail that invites an address, with the names of organization and user.
+    async fn invitation_to(
+        &self,
+        organization: OrganizationId,
+        invited_by: Option<UserId>,
+        email: &str,
+        message: Option<&str>,
+    ) -> Result<TokenMail, RequestError> {
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let organization = view.get::<Organization>(organization)?;
+        let organization = organization.ok_or(Rejection::OrganizationNotFound)?.name;
+        let name = view.user_by_email(email)?.and_then(|user| user.profile.first_name);
+        let sender = sender(&view, invited_by)?;
+        let text = InvitationText { organization, sender, message: message.map(str::to_owned) };
+        self.invitation_mail(email, name, TTL, text).await
+    }
+}

@@ -1,0 +1,191 @@
+//! Creation, changes and deletion of organizations.
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::runtime::SessionCaller;
+use janua_actors::settings::Creation;
+use janua_actors::tenant::TenantRef;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::organizations::{
+    Changes, Create, Delete, Features, Leave, Organization, Settings, Transfer, Update,
+};
+use janua_state::identity::roles::{RoleId, SystemRole};
+use unicode_normalization::UnicodeNormalization;
+
+use super::{MembershipInfo, OrganizationInfo};
+
+/// Plan of an organization until a server changes it.
+const PLAN: &str = "free";
+
+/// Status of its subscription until a server changes it.
+const SUBSCRIPTION_STATUS: &str = "active";
+
+/// Maximum number of characters of a slug that is derived from a name. A suffix still fits.
+const MAX_DERIVED_SLUG_LENGTH: usize = 56;
+
+/// A new organization.
+#[derive(Debug, Clone, Default)]
+pub struct NewOrganization {
+    /// Display name of the organization.
+    pub name: String,
+    /// Name of the organization in URLs. It is derived from the display name if it is absent.
+    pub slug: Option<String>,
+    /// Main domain of the organization.
+    pub domain: Option<String>,
+    /// URL of its logo.
+    pub logo: Option<String>,
+    /// Name of its subscription plan. Only that of a server applies, like the status.
+    pub plan: Option<String>,
+    pub subscription_status: Option<String>,
+    /// Maximum size of its records in bytes.
+    pub storage_quota: Option<u64>,
+    /// Id in the tenant's application.
+    pub external_id: Option<String>,
+    /// A JSON object in text form.
+    pub metadata: Option<String>,
+    pub features: Features,
+    pub max_members: Option<u32>,
+    /// The rules for its members.
+    pub settings: Settings,
+    /// First owner of the organization, if a server creates it. A user who creates an organization owns it.
+    pub owner: Option<UserId>,
+}
+
+impl TenantRef {
+    /// Creates an organization.
+    pub async fn create_organization(
+        &self,
+        context: &Context,
+        new: NewOrganization,
+    ) -> Result<OrganizationInfo, RequestError> {
+        let creation = self.settings().await?.organizations.creation;
+        let is_server = context.authorization.principal.is_server();
+        if creation == Creation::Servers && !is_server {
+            return Err(Rejection::ServerRequired.into());
+        }
+        let (ms, random) = self.0.node.clock.id_bits();
+        let has_derived_slug = new.slug.is_none();
+        let organization = Organization {
+            id: OrganizationId::new(ms, random),
+            slug: new.slug.unwrap_or_else(|| slug_of(&new.name)),
+            name: new.name,
+            domain: new.domain,
+            logo: new.logo,
+            plan: new.plan.filter(|_| is_server).unwrap_or_else(|| PLAN.into()),
+            subscription_status: new
+                .subscription_status
+                .filter(|_| is_server)
+                .unwrap_or_else(|| SUBSCRIPTION_STATUS.into()),
+            storage_quota: new.storage_quota,
+            external_id: new.external_id,
+            metadata: new.metadata.unwrap_or_else(|| "{}".into()),
+            features: new.features,
+            max_members: new.max_members,
+            settings: new.settings,
+            // The time of the entry replaces it.
+            created: Timestamp(ms),
+        };
+        let create = Create { organization, has_derived_slug, owner: new.owner };
+        let organization = self.propose(context, create).await?;
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let has_owner = view.member_counts(organization.id)?.total > 0;
+        let role = RoleId::System(SystemRole::Owner);
+        let permissions = view.known_permissions()?;
+        let membership = has_owner.then_some(MembershipInfo { role, permissions });
+        Ok(OrganizationInfo::new(&view, organization, membership)?)
+    }
+
+    /// Reads an organization in which the caller may act.
+    pub async fn organization(&self, id: OrganizationId) -> Result<OrganizationInfo, RequestError> {
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let organization = view.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?;
+        Ok(OrganizationInfo::new(&view, organization, None)?)
+    }
+
+    /// Changes the organization of the request.
+    pub async fn update_organization(
+        &self,
+        context: &Context,
+        changes: Changes,
+    ) -> Result<OrganizationInfo, RequestError> {
+        let organization = self.propose(context, Update { changes }).await?;
+        self.with_member_count(organization).await
+    }
+
+    /// Deletes the organization of the request. Its members keep their accounts.
+    pub async fn delete_organization(&self, context: &Context) -> Result<(), RequestError> {
+        self.propose(context, Delete).await
+    }
+
+    /// Makes another member the owner of the organization of the request.
+    pub async fn transfer_organization(
+        &self,
+        context: &Context,
+        user: UserId,
+    ) -> Result<OrganizationInfo, RequestError> {
+        let organization = self.propose(context, Transfer { user }).await?;
+        self.with_member_count(organization).await
+    }
+
+    /// Ends the caller's membership.
+    pub async fn leave_organization(
+        &self,
+        context: &Context,
+        caller: &SessionCaller,
+        organization: OrganizationId,
+    ) -> Result<(), RequestError> {
+        self.propose(&context.by(caller), Leave { organization }).await
+    }
+
+    async fn with_member_count(
+        &self,
+        organization: Organization,
+    ) -> Result<OrganizationInfo, RequestError> {
+        let records = self.0.shard.read().await?;
+        Ok(OrganizationInfo::new(&self.0.view(&records), organization, None)?)
+    }
+}
+
+/// Derives a slug from a name: lower-case letters and digits without accents, separated by dashes.
+fn slug_of(name: &str) -> String {
+    let mut slug = String::new();
+    // The decomposition separates letters from their accents (UAX #15).
+    for character in name.nfkd().flat_map(char::to_lowercase) {
+        if slug.len() >= MAX_DERIVED_SLUG_LENGTH {
+            break;
+        }
+        if character.is_ascii_alphanumeric() {
+            slug.push(character);
+        } else if !unicode_normalization::char::is_combining_mark(character)
+            && !slug.is_empty()
+            && !slug.ends_with('-')
+        {
+            slug.push('-');
+        }
+    }
+    let slug = slug.trim_end_matches('-');
+    if slug.is_empty() { "organization".into() } else { slug.into() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_slug_is_derived_from_any_name() {
+        let long = "x".repeat(100);
+        for (name, slug) in [
+            ("Acme Corp", "acme-corp"),
+            ("  Café Müller & Söhne, 2nd  ", "cafe-muller-sohne-2nd"),
+            ("株式会社", "organization"),
+            ("--", "organization"),
+            (&long, &long[..MAX_DERIVED_SLUG_LENGTH]),
+        ] {
+            assert_eq!(slug_of(name), slug, "{name}");
+        }
+    }
+}

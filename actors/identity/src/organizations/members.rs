@@ -1,0 +1,107 @@
+//! Members of organizations.
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::tenant::TenantRef;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::frame::permission::{Permission, Permissions};
+use janua_state::identity::organizations::{AddMember, ListFilter, Member, RemoveMember, SetRole};
+use janua_state::identity::roles::RoleId;
+use janua_state::identity::users::User;
+
+use super::MembershipInfo;
+
+/// The offset from which a page of members is a long read.
+const LARGE_OFFSET: usize = 2_000;
+
+/// A member, as other members see them.
+#[derive(Debug, Clone)]
+pub struct MemberInfo {
+    /// The membership.
+    pub member: Member,
+    /// The account.
+    pub user: User,
+    /// Every permission that a role grants or that was granted directly.
+    pub permissions: Vec<Permission>,
+}
+
+impl TenantRef {
+    /// Lists the members of an organization.
+    pub async fn members(
+        &self,
+        organization: OrganizationId,
+        filter: &ListFilter,
+        request: &PageRequest,
+    ) -> Result<Page<MemberInfo>, RequestError> {
+        let records = self.0.shard.read().await?;
+        let is_long = request.offset >= LARGE_OFFSET;
+        let (tenant, filter, request) = (self.0.clone(), filter.clone(), request.clone());
+        let read = move || -> Result<Page<MemberInfo>, RequestError> {
+            let view = tenant.view(&records);
+            let known = view.known_permissions()?;
+            view.members(organization, &filter, &request)?.try_filter_map(|(member, user)| {
+                let permissions = MembershipInfo::new(&view, &member, &known)?.permissions;
+                Ok(Some(MemberInfo { member, user, permissions }))
+            })
+        };
+        if is_long { self.scan(self.party(Some(organization)), read).await } else { read() }
+    }
+
+    /// Reads a member of an organization.
+    pub async fn member(
+        &self,
+        organization: OrganizationId,
+        user: UserId,
+    ) -> Result<MemberInfo, RequestError> {
+        let records = self.0.shard.read().await?;
+        let member = self.0.view(&records).get::<Member>((organization, user))?;
+        self.member_info(member.ok_or(Rejection::NotFound)?).await
+    }
+
+    /// Adds a user to the organization of the request, which a server selects.
+    pub async fn add_member(
+        &self,
+        context: &Context,
+        organization: OrganizationId,
+        user: UserId,
+        role: RoleId,
+        permissions: Permissions,
+    ) -> Result<MemberInfo, RequestError> {
+        self.organization_for_server(Some(organization)).await?;
+        let context = context.in_organization(organization);
+        let member = self.propose(&context, AddMember { user, role, permissions }).await?;
+        self.member_info(member).await
+    }
+
+    /// Changes the main role and the direct permissions of a member. `None` leaves a value.
+    pub async fn set_member_role(
+        &self,
+        context: &Context,
+        user: UserId,
+        role: Option<RoleId>,
+        permissions: Option<Permissions>,
+    ) -> Result<MemberInfo, RequestError> {
+        let member = self.propose(context, SetRole { user, role, permissions }).await?;
+        self.member_info(member).await
+    }
+
+    /// Removes a member from the organization of the request.
+    pub async fn remove_member(&self, context: &Context, user: UserId) -> Result<(), RequestError> {
+        self.propose(context, RemoveMember { user }).await
+    }
+
+    pub(crate) async fn member_info(&self, mut member: Member) -> Result<MemberInfo, RequestError> {
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        // The reply to a retried request has the earlier membership, which may be hidden or have ended since.
+        let present = view.get::<Member>((member.organization, member.user))?;
+        let user = view.account_of(&present.ok_or(Rejection::NotFound)?)?;
+        let user = user.ok_or(Rejection::NotFound)?;
+        let known = view.known_permissions()?;
+        view.definitions()?.remove_deleted(&mut member.permissions);
+        let permissions = MembershipInfo::new(&view, &member, &known)?.permissions;
+        Ok(MemberInfo { member, user, permissions })
+    }
+}

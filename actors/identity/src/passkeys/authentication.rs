@@ -1,0 +1,208 @@
+//! Login by passkey.
+
+use janua_actors::context::{Context, DeviceInfo};
+use janua_actors::error::RequestError;
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::tenant::TenantRef;
+use janua_base::email::EmailAddress;
+use janua_base::secret::Secret;
+use janua_state::features::passkeys::{
+    AllowedUser, Assertion, CeremonyPurpose, LogIn, POSSIBLE_CLONE, Passkey,
+};
+use janua_state::frame::command::Rejection;
+use serde::{Deserialize, Serialize};
+
+use super::relying_party::{ClientData, TIMEOUT, VerificationError, decoy_credentials};
+use super::{PendingCeremony, options};
+use crate::mfa::LoginResult;
+
+/// User whose passkey is requested.
+#[derive(Debug, Clone)]
+pub enum PasskeyOwner {
+    /// Any user with a discoverable credential.
+    Any,
+    /// The user with this address.
+    Address(EmailAddress),
+    /// The user who presented the first factor of this temporary token.
+    SecondFactor(Secret),
+}
+
+/// Options of an authentication ceremony (WebAuthn §5.5).
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct LogInOptions {
+    /// Challenge to sign.
+    pub challenge: Vec<u8>,
+    /// Id of the relying party.
+    pub rp_id: String,
+    /// Credential ids of the accepted passkeys; empty if any passkey is accepted.
+    pub allowed: Vec<Vec<u8>>,
+    /// Timeout in milliseconds.
+    pub timeout_ms: u64,
+}
+
+/// Assertion of an authenticator (WebAuthn §5.2.2).
+#[derive(Debug, Clone)]
+pub struct AssertionResponse {
+    /// Credential id.
+    pub credential: Vec<u8>,
+    /// Client data, as JSON.
+    pub client_data: Vec<u8>,
+    pub authenticator_data: Vec<u8>,
+    /// Signature over authenticator data and client data.
+    pub signature: Vec<u8>,
+    /// User handle: the claimed owner of the passkey.
+    pub user_handle: Option<Vec<u8>>,
+}
+
+/// Assertion that is verified as far as one node can verify it.
+pub(crate) struct VerifiedAssertion(pub Assertion);
+
+impl TenantRef {
+    /// Creates a challenge for a passkey. The response does not reveal if an address has a passkey
+    /// or an account.
+    pub async fn begin_passkey_login(
+        &self,
+        context: &Context,
+        owner: PasskeyOwner,
+    ) -> Result<LogInOptions, RequestError> {
+        let begun = self.propose_with(context, async {
+            let (purpose, allowed) = self.allowed(owner).await?;
+            let challenge = self.relying_party().await?.begin_authentication()?;
+            let options = LogInOptions {
+                challenge: challenge.challenge.clone(),
+                rp_id: self.settings().await?.webauthn.rp_id.clone(),
+                allowed,
+                timeout_ms: u64::try_from(TIMEOUT.as_millis()).unwrap_or(u64::MAX),
+            };
+            self.begin(purpose, &challenge, &options).await
+        });
+        let ((), begun) = begun.await?.with_secrets()?;
+        options(&begun)
+    }
+
+    /// Determines the user who may respond, and the accepted passkeys.
+    async fn allowed(
+        &self,
+        owner: PasskeyOwner,
+    ) -> Result<(CeremonyPurpose, Vec<Vec<u8>>), RequestError> {
+        let credentials = |passkeys: Vec<Passkey>| {
+            passkeys.into_iter().map(|passkey| passkey.credential).collect::<Vec<_>>()
+        };
+        match owner {
+            PasskeyOwner::Any => Ok((CeremonyPurpose::LogIn(AllowedUser::Any), Vec::new())),
+            PasskeyOwner::Address(email) => {
+                let key = self.cached().await?.key.derive("passkey decoys");
+                let decoy_credentials = decoy_credentials(&key, email.as_str())?;
+                let records = self.0.shard.read().await?;
+                let view = self.0.view(&records);
+                let Some(user) = view.user_by_email(email.as_str())? else {
+                    return Ok((CeremonyPurpose::LogIn(AllowedUser::None), decoy_credentials));
+                };
+                let id = user.profile.id;
+                match credentials(view.list(id)?) {
+                    none if none.is_empty() => {
+                        Ok((CeremonyPurpose::LogIn(AllowedUser::None), decoy_credentials))
+                    }
+                    some => Ok((CeremonyPurpose::LogIn(AllowedUser::User(id)), some)),
+                }
+            }
+            PasskeyOwner::SecondFactor(token) => {
+                let token = token.hash();
+                let first = self.first_factor(&token).await?;
+                let records = self.0.shard.read().await?;
+                match credentials(self.0.view(&records).list(first.user)?) {
+                    none if none.is_empty() => Err(Rejection::NotFound.into()),
+                    some => Ok((CeremonyPurpose::SecondFactor(token), some)),
+                }
+            }
+        }
+    }
+
+    /// Logs in with the assertion of a passkey.
+    pub async fn log_in_with_passkey(
+        &self,
+        context: &Context,
+        signed: &AssertionResponse,
+        device: &DeviceInfo,
+    ) -> Result<LoginResult, RequestError> {
+        let context = &context.on_device(device);
+        let logged_in = self.propose_with(context, async {
+            let accepts = |purpose: &CeremonyPurpose| matches!(purpose, CeremonyPurpose::LogIn(_));
+            let VerifiedAssertion(assertion) = self.verify(context, signed, accepts).await?;
+            let (new, secrets) = self.new_login(context, device).await?;
+            Ok(PreparedCommand::new(&LogIn { assertion, new })?.with_secrets(secrets))
+        });
+        let (outcome, secrets) = logged_in.await?.with_secrets()?;
+        self.login_result(context, outcome, &secrets).await
+    }
+
+    /// Verifies an assertion. `accepts` checks the purpose of its challenge. An invalid
+    /// assertion consumes the challenge.
+    pub(crate) async fn verify(
+        &self,
+        context: &Context,
+        signed: &AssertionResponse,
+        accepts: impl Fn(&CeremonyPurpose) -> bool,
+    ) -> Result<VerifiedAssertion, RequestError> {
+        let client = ClientData::read(&signed.client_data).ok_or_else(|| {
+            RequestError::field(
+                "response.clientDataJSON",
+                "is not valid client data (WebAuthn §5.8.1)",
+            )
+        })?;
+        let ceremony = self.ceremony(&client.challenge()).await?;
+        if !accepts(&ceremony.purpose) {
+            return Err(Rejection::InvalidToken.into());
+        }
+        let records = self.0.shard.read().await?;
+        let passkey = self.0.view(&records).passkey_by_credential(&signed.credential)?;
+        let Some(passkey) = passkey else {
+            return Err(self.fail(context, ceremony.challenge, None, "unknown_passkey").await);
+        };
+        match self.check_assertion(&client, signed, &ceremony, &passkey).await {
+            Ok(assertion) => Ok(VerifiedAssertion(assertion)),
+            Err(VerificationError::Internal(error)) => Err(error),
+            Err(VerificationError::Rejected(reason)) => {
+                if reason == POSSIBLE_CLONE {
+                    tracing::warn!(tenant = %self.id(), user = %passkey.user, passkey = %passkey.id,
+                        "a passkey's counter went back: it may have been copied");
+                }
+                Err(self.fail(context, ceremony.challenge, passkey.user.into(), reason).await)
+            }
+        }
+    }
+
+    /// Verifies an assertion, or returns a short reason for its rejection (WebAuthn §7.2).
+    async fn check_assertion(
+        &self,
+        client: &ClientData,
+        signed: &AssertionResponse,
+        ceremony: &PendingCeremony,
+        passkey: &Passkey,
+    ) -> Result<Assertion, VerificationError> {
+        let others = match ceremony.purpose {
+            CeremonyPurpose::LogIn(AllowedUser::User(user)) => user != passkey.user,
+            CeremonyPurpose::LogIn(AllowedUser::None) => true,
+            _ => false,
+        };
+        let handle = signed.user_handle.as_deref();
+        let nameless =
+            ceremony.purpose == CeremonyPurpose::LogIn(AllowedUser::Any) && handle.is_none();
+        if others || nameless || handle.is_some_and(|handle| handle != passkey.user.as_bytes()) {
+            return Err(VerificationError::Rejected("other_user"));
+        }
+        if client.cross_origin {
+            return Err(VerificationError::Rejected("cross_origin"));
+        }
+        let party = self.relying_party().await?;
+        let verified = party.finish_authentication(signed, &ceremony.state, passkey)?;
+        Ok(Assertion {
+            challenge: ceremony.challenge,
+            user: passkey.user,
+            id: passkey.id,
+            counter: verified.counter,
+            backed_up: verified.backed_up,
+            verifier: verified.verifier,
+        })
+    }
+}

@@ -1,0 +1,142 @@
+//! Passkeys: registration, login and management.
+
+mod authentication;
+mod registration;
+mod relying_party;
+
+pub(crate) use authentication::VerifiedAssertion;
+pub use authentication::{AssertionResponse, LogInOptions, PasskeyOwner};
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::runtime::SessionCaller;
+use janua_actors::tenant::{LimitKey, Permit, TenantRef};
+use janua_base::ids::{CredentialId, UserId};
+use janua_base::secret::{Secret, SecretHash};
+use janua_services::hashing::Plaintext;
+use janua_state::features::passkeys::{
+    Begin, Ceremony, CeremonyPurpose, Passkey, RecordInvalidSignature, Remove, Rename,
+};
+use janua_state::frame::command::Rejection;
+pub use registration::{AttestationResponse, RegistrationOptions};
+pub(crate) use relying_party::check;
+use relying_party::{Challenge, RelyingParty};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+/// Context under which the state of a ceremony is encrypted.
+const CEREMONY: &[u8] = b"passkey ceremony";
+
+/// Ceremony in progress, as found by its challenge.
+struct PendingCeremony {
+    challenge: SecretHash,
+    purpose: CeremonyPurpose,
+    state: Vec<u8>,
+    /// Other responses wait, so that the first invalid one ends the ceremony for them.
+    _permit: Permit,
+}
+
+impl TenantRef {
+    /// Lists the caller's passkeys, oldest first.
+    pub async fn passkeys(&self, caller: &SessionCaller) -> Result<Vec<Passkey>, RequestError> {
+        let records = self.0.shard.read().await?;
+        Ok(self.0.view(&records).list(caller.user())?)
+    }
+
+    /// Renames one of the caller's passkeys.
+    pub async fn rename_passkey(
+        &self,
+        context: &Context,
+        caller: &SessionCaller,
+        id: CredentialId,
+        name: String,
+    ) -> Result<Passkey, RequestError> {
+        self.propose(&context.by(caller), Rename { id, name }).await
+    }
+
+    /// Removes one of the caller's passkeys, which must not be their last login method.
+    pub async fn remove_passkey(
+        &self,
+        context: &Context,
+        caller: &SessionCaller,
+        id: CredentialId,
+        password: Option<Plaintext>,
+    ) -> Result<(), RequestError> {
+        let context = &context.by(caller);
+        let removed = self.propose_with(context, async {
+            let passkeys = self.passkeys(caller).await?;
+            if passkeys.iter().all(|passkey| passkey.id != id) {
+                return Err(Rejection::NotFound.into());
+            }
+            let permit = self.require_recent(context, caller, password).await?;
+            Ok(PreparedCommand::new(&Remove { id })?.with_permit(permit))
+        });
+        removed.await.map(|accepted| accepted.reply)
+    }
+
+    /// Rejects a session whose user has not authenticated recently. Users with a second factor must
+    /// have presented it. Others need their password or a recent login.
+    async fn require_recent(
+        &self,
+        context: &Context,
+        caller: &SessionCaller,
+        password: Option<Plaintext>,
+    ) -> Result<Option<Permit>, RequestError> {
+        if caller.active.user.profile.mfa_enabled {
+            return self.require_second_factor(caller).await.map(|()| None);
+        }
+        self.require_recent_login(context, caller, password).await
+    }
+
+    async fn relying_party(&self) -> Result<RelyingParty, RequestError> {
+        RelyingParty::of(&self.settings().await?.webauthn)
+    }
+
+    /// Stores a challenge until its response arrives, on any node. `options` are the response to
+    /// the client.
+    async fn begin(
+        &self,
+        purpose: CeremonyPurpose,
+        challenge: &Challenge,
+        options: &impl Serialize,
+    ) -> Result<PreparedCommand<()>, RequestError> {
+        let nonce = self.0.node.clock.random();
+        let state =
+            self.cached().await?.key.encrypt(nonce, CEREMONY, challenge.state.as_bytes())?;
+        let challenge = SecretHash::of_bytes(&challenge.challenge);
+        let begin = Begin { challenge, ceremony: Ceremony { purpose, state } };
+        let options = serde_json::to_string(options).map_err(unreadable)?;
+        Ok(PreparedCommand::new(&begin)?.with_secrets(Secret::given(&options)))
+    }
+
+    /// Reads the ceremony of a challenge that is still valid.
+    async fn ceremony(&self, challenge: &[u8]) -> Result<PendingCeremony, RequestError> {
+        let challenge = SecretHash::of_bytes(challenge);
+        let permit = self.enter(LimitKey::Flow(challenge), 1).await?;
+        let Ceremony { purpose, state } = self.unused_token(&challenge).await?;
+        let state = self.cached().await?.key.decrypt(CEREMONY, &state)?;
+        Ok(PendingCeremony { challenge, purpose, state, _permit: permit })
+    }
+
+    /// Consumes the challenge of an invalid response, and returns the error for the client.
+    async fn fail(
+        &self,
+        context: &Context,
+        challenge: SecretHash,
+        user: Option<UserId>,
+        reason: &str,
+    ) -> RequestError {
+        tracing::info!(tenant = %self.id(), user = user.map(tracing::field::display), reason, "a passkey was refused");
+        let invalid = RecordInvalidSignature { challenge, user, reason: reason.into() };
+        self.record_failure(context, &invalid).await
+    }
+}
+
+/// Reads the options of a ceremony from the secrets of the response.
+pub(crate) fn options<T: DeserializeOwned>(secrets: &Secret) -> Result<T, RequestError> {
+    serde_json::from_str(secrets.expose()).map_err(unreadable)
+}
+
+fn unreadable(error: serde_json::Error) -> RequestError {
+    RequestError::unavailable(error.to_string())
+}

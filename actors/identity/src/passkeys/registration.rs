@@ -1,0 +1,180 @@
+//! Registration of passkeys.
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::runtime::SessionCaller;
+use janua_actors::tenant::TenantRef;
+use janua_base::ids::{CredentialId, UserId};
+use janua_base::secret::SecretHash;
+use janua_services::hashing::Plaintext;
+use janua_state::features::passkeys::{CeremonyPurpose, MAX_PASSKEYS, Passkey, Register};
+use janua_state::frame::command::Rejection;
+use serde::{Deserialize, Serialize};
+
+use super::options;
+use super::relying_party::{ClientData, TIMEOUT, VerificationError};
+
+/// Options of a registration ceremony (WebAuthn §5.4).
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct RegistrationOptions {
+    /// Challenge to sign.
+    pub challenge: Vec<u8>,
+    /// Id of the relying party.
+    pub rp_id: String,
+    /// Display name of the relying party.
+    pub rp_name: String,
+    /// Owner of the new passkey.
+    pub user: UserId,
+    /// Email address of the owner.
+    pub email: String,
+    /// Display name of the owner.
+    pub display_name: String,
+    /// Accepted signature algorithms (RFC 9053), best first.
+    pub algorithms: Vec<i64>,
+    /// Credential ids of the owner's passkeys. Their authenticators create no second one.
+    pub existing: Vec<Vec<u8>>,
+    /// Timeout in milliseconds.
+    pub timeout_ms: u64,
+}
+
+/// Attestation of a new passkey (WebAuthn §5.2.1).
+#[derive(Debug, Clone)]
+pub struct AttestationResponse {
+    /// Credential id.
+    pub credential: Vec<u8>,
+    /// Client data, as JSON.
+    pub client_data: Vec<u8>,
+    /// Attestation object, as CBOR.
+    pub attestation_object: Vec<u8>,
+    /// Transports of the authenticator.
+    pub transports: Vec<String>,
+    /// Name that the owner has chosen.
+    pub name: String,
+}
+
+impl TenantRef {
+    /// Starts the registration of a passkey for the caller.
+    pub async fn begin_passkey_registration(
+        &self,
+        context: &Context,
+        caller: &SessionCaller,
+        display_name: Option<String>,
+        password: Option<Plaintext>,
+    ) -> Result<RegistrationOptions, RequestError> {
+        let context = &context.by(caller);
+        let begun = self.propose_with(context, async {
+            let permit = self.require_recent(context, caller, password).await?;
+            let passkeys = self.passkeys(caller).await?;
+            if passkeys.len() >= MAX_PASSKEYS {
+                return Err(RequestError::field(
+                    "passkeys",
+                    format!("at most {MAX_PASSKEYS} for one account"),
+                ));
+            }
+            let display_name = display_name.unwrap_or_else(|| display_name_of(caller));
+            let names = (caller.active.user.profile.email.as_str(), display_name.as_str());
+            let existing = passkeys.into_iter().map(|passkey| passkey.credential).collect();
+            let (user, session) = (caller.user(), caller.session());
+            let purpose = CeremonyPurpose::Register { user, session };
+            Ok(self.begin_registration(purpose, user, names, existing).await?.with_permit(permit))
+        });
+        let ((), begun) = begun.await?.with_secrets()?;
+        options(&begun)
+    }
+
+    /// Completes the registration of a passkey for the caller.
+    pub async fn complete_passkey_registration(
+        &self,
+        context: &Context,
+        caller: &SessionCaller,
+        attested: AttestationResponse,
+    ) -> Result<CredentialId, RequestError> {
+        let context = &context.by(caller);
+        let registered = self.propose_with(context, async {
+            let (user, session) = (caller.user(), caller.session());
+            let purpose = CeremonyPurpose::Register { user, session };
+            let (challenge, passkey) =
+                self.verify_registration(context, &purpose, user, attested).await?;
+            PreparedCommand::new(&Register { challenge, passkey })
+        });
+        Ok(registered.await?.reply.id)
+    }
+
+    /// Creates the challenge for a new passkey. `names` are the address and the display name of its owner.
+    pub(crate) async fn begin_registration(
+        &self,
+        purpose: CeremonyPurpose,
+        user: UserId,
+        names: (&str, &str),
+        existing: Vec<Vec<u8>>,
+    ) -> Result<PreparedCommand<()>, RequestError> {
+        let settings = self.settings().await?;
+        let party = self.relying_party().await?;
+        let (challenge, algorithms) = party.begin_registration(user, names, existing.clone())?;
+        let options = RegistrationOptions {
+            challenge: challenge.challenge.clone(),
+            rp_id: settings.webauthn.rp_id.clone(),
+            rp_name: settings.webauthn.rp_name.clone(),
+            user,
+            email: names.0.into(),
+            display_name: names.1.into(),
+            algorithms,
+            existing,
+            timeout_ms: u64::try_from(TIMEOUT.as_millis()).unwrap_or(u64::MAX),
+        };
+        self.begin(purpose, &challenge, &options).await
+    }
+
+    /// Verifies a new passkey, and returns it with the hash of its challenge. An invalid one consumes the challenge.
+    pub(crate) async fn verify_registration(
+        &self,
+        context: &Context,
+        purpose: &CeremonyPurpose,
+        user: UserId,
+        attested: AttestationResponse,
+    ) -> Result<(SecretHash, Passkey), RequestError> {
+        let client = ClientData::read(&attested.client_data).ok_or_else(|| {
+            RequestError::field(
+                "response.clientDataJSON",
+                "is not valid client data (WebAuthn §5.8.1)",
+            )
+        })?;
+        let ceremony = self.ceremony(&client.challenge()).await?;
+        if ceremony.purpose != *purpose {
+            return Err(Rejection::InvalidToken.into());
+        }
+        let (party, challenge) = (self.relying_party().await?, ceremony.challenge);
+        let verified = match party.finish_registration(&attested, &ceremony.state) {
+            Ok(verified) if !client.cross_origin => verified,
+            Ok(_) => return Err(self.fail(context, challenge, None, "cross_origin").await),
+            Err(VerificationError::Internal(error)) => return Err(error),
+            Err(VerificationError::Rejected(reason)) => {
+                return Err(self.fail(context, challenge, None, reason).await);
+            }
+        };
+        let (ms, random) = self.0.node.clock.id_bits();
+        let passkey = Passkey {
+            id: CredentialId::new(ms, random),
+            user,
+            credential: attested.credential,
+            name: attested.name,
+            verifier: verified.verifier,
+            counter: verified.counter,
+            backup_eligible: verified.backup_eligible,
+            backed_up: verified.backed_up,
+            transports: attested.transports,
+            created: self.0.node.clock.now(),
+            last_used: None,
+        };
+        Ok((challenge, passkey))
+    }
+}
+
+/// Returns the caller's name or, if they have none, their address.
+fn display_name_of(caller: &SessionCaller) -> String {
+    let profile = &caller.active.user.profile;
+    let names = [profile.first_name.as_deref(), profile.last_name.as_deref()];
+    let names: Vec<_> = names.into_iter().flatten().filter(|name| !name.is_empty()).collect();
+    if names.is_empty() { profile.email.clone() } else { names.join(" ") }
+}

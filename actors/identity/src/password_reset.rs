@@ -1,0 +1,73 @@
+//! Password reset by email.
+//!
+//! Decision: a reset verifies the address, because its token was sent there. It ends every session
+//! and removes a lockout, but starts no session. The second factor remains required.
+
+use std::time::Duration;
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::mail::{MailKind, PostLoginRedirect};
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::tenant::TenantRef;
+use janua_base::email::EmailAddress;
+use janua_base::secret::Secret;
+use janua_services::hashing::Plaintext;
+use janua_state::features::password_reset::{Complete, Request, Reset};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::outbox::MailRequested;
+use janua_state::identity::users::User;
+
+use super::passwords::Rules;
+
+/// Validity of a reset token.
+const TTL: Duration = Duration::from_secs(3600);
+
+impl TenantRef {
+    /// Sends a mail for a password reset, if the address has an account. The work is the same if it
+    /// has none.
+    pub async fn forgot_password(
+        &self,
+        context: &Context,
+        email: &EmailAddress,
+        post_login_redirect: &PostLoginRedirect,
+    ) -> Result<MailRequested, RequestError> {
+        let requested = self.propose_with(context, async {
+            let name = self.first_name(email).await?;
+            let (to, name) = (email.as_str(), name.as_deref());
+            let mail = self
+                .token_mail(MailKind::PasswordReset, to, name, TTL, post_login_redirect)
+                .await?;
+            let limit = self.0.node.mail_limits.password_reset;
+            PreparedCommand::new(&Request { email: to.into(), mail, limit })
+        });
+        Ok(requested.await?.reply)
+    }
+
+    /// Sets a new password with a mailed token, and returns the number of ended sessions. If the
+    /// policy rejects the password, the token remains unused.
+    pub async fn reset_password(
+        &self,
+        context: &Context,
+        token: &Secret,
+        new: Plaintext,
+    ) -> Result<u32, RequestError> {
+        let ended = self.propose_with(context, async {
+            let user = self.owner_of(token).await?;
+            let rules = Rules::of_user(&self.settings().await?.passwords, &user);
+            let password = self.hash_new_password(self.party(None), new, rules).await?;
+            let notice = self.access_removed(&user.profile.email).await?;
+            PreparedCommand::new(&Complete { token: token.hash(), password, notice })
+        });
+        Ok(ended.await?.reply)
+    }
+
+    /// Finds the user whose password a token resets. This serves only to check and hash the new
+    /// password: `apply` checks again.
+    async fn owner_of(&self, token: &Secret) -> Result<User, RequestError> {
+        let reset: Reset = self.unused_token(&token.hash()).await?;
+        let records = self.0.shard.read().await?;
+        let user = self.0.view(&records).get::<User>(reset.user)?;
+        Ok(user.filter(|user| reset.is_for(user)).ok_or(Rejection::InvalidToken)?)
+    }
+}

@@ -1,0 +1,97 @@
+//! Attempts to present a password: the only way to verify one for a client.
+//!
+//! Invariant: a wrong password is counted before any delay, in a task that outlives its client. A client could otherwise
+//! infer the result from the delay, and disconnect. Codes need no such task: one log entry decides and counts them.
+
+use std::time::Duration;
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::gateway::ReceivingNode;
+use janua_actors::tenant::{LimitKey, Permit, TenantRef};
+use janua_base::password::Password;
+use janua_services::fair::Party;
+use janua_services::hashing::Plaintext;
+use janua_state::frame::command::{Command, Rejection};
+
+/// A password that a client has presented.
+pub(super) struct PasswordAttempt<C> {
+    /// Key of the lockout that applies.
+    pub counter: String,
+    pub party: Party,
+    pub password: Plaintext,
+    pub stored: Option<Password>,
+    /// The command that counts a wrong password.
+    pub failure: C,
+}
+
+/// Verified password, with the permit of the attempt.
+pub(crate) struct VerifiedPassword {
+    pub generation: u32,
+    /// New hash with the current parameters, if the password was stored with others.
+    pub rehashed: Option<String>,
+    pub permit: Option<Permit>,
+}
+
+enum AttemptResult {
+    Correct(VerifiedPassword),
+    Wrong { rejection: RequestError, delay: Duration },
+}
+
+impl<C: Command + Send + Sync + 'static> PasswordAttempt<C> {
+    /// Verifies the password, or counts the failure.
+    pub async fn verify(
+        self,
+        tenant: &TenantRef,
+        context: &Context,
+    ) -> Result<VerifiedPassword, RequestError> {
+        let work = ReceivingNode::inherit(Box::pin(self.decide(tenant.clone(), context.clone())));
+        let Ok(result) = janua_actors::party::spawn(work).await else {
+            return Err(RequestError::unavailable(
+                "the verification of a password was interrupted",
+            ));
+        };
+        match result? {
+            AttemptResult::Correct(verified) => Ok(verified),
+            AttemptResult::Wrong { rejection, delay } => {
+                // All failures of a tenant take equally long, so the time reveals no account.
+                tokio::time::sleep(delay).await;
+                Err(rejection)
+            }
+        }
+    }
+
+    async fn decide(
+        self,
+        tenant: TenantRef,
+        context: Context,
+    ) -> Result<AttemptResult, RequestError> {
+        let permit = acquire_permit(&tenant, &self.counter).await?;
+        let generation = self.stored.as_ref().map(|stored| stored.generation);
+        let check = tenant.node().verify_password(self.party, self.password, self.stored).await?;
+        // A wrong password could not be counted, so a correct one must have the same result.
+        if tenant.shard().is_out_of_space(tenant.node().clock.now()) {
+            return Err(Rejection::InsufficientStorage.into());
+        }
+        if let Some(generation) = generation.filter(|_| check.matches) {
+            let rehashed = check.rehashed;
+            return Ok(AttemptResult::Correct(VerifiedPassword { generation, rehashed, permit }));
+        }
+        let rejection = tenant.record_failure(&context, &self.failure).await;
+        Ok(AttemptResult::Wrong { rejection, delay: check.delay })
+    }
+}
+
+/// Waits for the permit of an attempt. The number of concurrent attempts is limited to the number of allowed failures.
+async fn acquire_permit(tenant: &TenantRef, counter: &str) -> Result<Option<Permit>, RequestError> {
+    let attempts = tenant.settings().await?.lockout.attempts;
+    if attempts == 0 {
+        return Ok(None);
+    }
+    let permit = tenant.enter(LimitKey::LoginAttempts(counter.into()), attempts as usize).await?;
+    let records = tenant.shard().read().await?;
+    if let Some(lockout) = tenant.view(&records).lockout(counter)? {
+        lockout.require_open(tenant.node().clock.now())?;
+    }
+    Ok(Some(permit))
+}

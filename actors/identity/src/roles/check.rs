@@ -1,0 +1,154 @@
+//! Permission checks for applications. A check reads the membership, the custom roles and one resource grant of a user.
+
+use std::net::IpAddr;
+
+use janua_actors::error::RequestError;
+use janua_actors::runtime::SessionCaller;
+use janua_actors::tenant::TenantRef;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::permission::Permission;
+use janua_state::frame::view::View;
+use janua_state::identity::organizations::{Member, Organization, access};
+use janua_state::identity::roles::Source;
+use janua_state::identity::users::{Status, User};
+
+use crate::organizations::SELECTOR;
+
+const READ_USERS: Permission = Permission::new("users:read");
+
+/// Question whether a user has permissions in an organization.
+#[derive(Debug, Clone)]
+pub struct PermissionCheck {
+    pub user: UserId,
+    /// The organization. A user in exactly one may omit it.
+    pub organization: Option<OrganizationId>,
+    /// The resource whose grant counts too.
+    pub resource: Option<String>,
+    pub permissions: Vec<Permission>,
+}
+
+/// Result for one permission: its source, or the reason for which the user does not have it.
+pub type PermissionResult = (Permission, Result<Source, DenialReason>);
+
+/// Reason for which a user does not have a permission.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum DenialReason {
+    /// No role and no direct permission grants it.
+    InsufficientPrivileges,
+    /// The user is no member of the organization.
+    NotAMember,
+    /// Neither the catalogue nor the tenant defines the permission.
+    UnknownPermission,
+    /// The user is suspended.
+    AccountSuspended,
+}
+
+impl DenialReason {
+    /// Name of the reason in responses.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::InsufficientPrivileges => "insufficient_privileges",
+            Self::NotAMember => "not_a_member",
+            Self::UnknownPermission => "unknown_permission",
+            Self::AccountSuspended => "account_suspended",
+        }
+    }
+}
+
+impl TenantRef {
+    /// Checks permissions of a user. Users may check their own; those of others require `users:read` in the organization. A
+    /// server has that permission as a scope, which the endpoint checks.
+    ///
+    /// Invariant: a user cannot distinguish an organization that does not exist from one without the checked user.
+    pub async fn check_permissions(
+        &self,
+        caller: Option<&SessionCaller>,
+        address: IpAddr,
+        check: PermissionCheck,
+    ) -> Result<Vec<PermissionResult>, RequestError> {
+        let PermissionCheck { user, organization, resource, permissions } = check;
+        let is_own = caller.is_some_and(|caller| caller.user() == user);
+        let organization = match caller {
+            Some(caller) if !is_own => {
+                Some(caller.organization(organization, Some(address), Some(&READ_USERS)).await?)
+            }
+            Some(caller) => match (caller.active.restriction, organization) {
+                (Some(only), Some(named)) if named != only => {
+                    return Err(Rejection::RestrictedSession.into());
+                }
+                (only, named) => named.or(only),
+            },
+            None => organization,
+        };
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        // The session of a suspended user has ended, so own permissions need no account.
+        let account = if is_own { None } else { view.get::<User>(user)? };
+        if caller.is_none() {
+            account.as_ref().ok_or(Rejection::NotFound)?;
+            if let Some(organization) = organization {
+                view.get::<Organization>(organization)?.ok_or(Rejection::OrganizationNotFound)?;
+            }
+        }
+        let member = match organization {
+            Some(organization) => view.get::<Member>((organization, user))?,
+            None => only_membership(&view, user, caller)?,
+        };
+        // Another member sees the account as the organization does.
+        let account = match (&member, caller) {
+            (Some(member), Some(_)) if !is_own => view.account_of(member)?,
+            _ => account,
+        };
+        let is_suspended = member.as_ref().is_some_and(|member| {
+            member.is_suspended
+                || account.is_some_and(|account| account.status == Status::Suspended)
+        });
+        // The answer grants what the server would grant.
+        if let (Some(caller), Some(member)) = (caller.filter(|_| is_own && !is_suspended), &member)
+        {
+            access::authorize(
+                &view,
+                member.organization,
+                caller.request_from(Some(address)),
+                None,
+            )?;
+        }
+        let for_resource = match (&member, &resource) {
+            (Some(member), Some(resource)) => view.resource_grant(member, resource)?,
+            _ => None,
+        };
+        let for_resource = for_resource.map(|grant| grant.permissions).unwrap_or_default();
+        let definitions = view.definitions()?;
+        let grants = member.map(|member| view.grants(&member)).transpose()?;
+        let check = |permission: Permission| {
+            let result = match &grants {
+                _ if is_suspended => Err(DenialReason::AccountSuspended),
+                None => Err(DenialReason::NotAMember),
+                Some(_) if !definitions.is_known(&permission) => {
+                    Err(DenialReason::UnknownPermission)
+                }
+                Some(_) if for_resource.covers(&permission) => Ok(Source::Resource),
+                Some(grants) => {
+                    grants.source(&permission).ok_or(DenialReason::InsufficientPrivileges)
+                }
+            };
+            (permission, result)
+        };
+        Ok(permissions.into_iter().map(check).collect())
+    }
+}
+
+/// The membership of a user if the check names no organization; `None` if there is none.
+fn only_membership(
+    view: &View<'_>,
+    user: UserId,
+    caller: Option<&SessionCaller>,
+) -> Result<Option<Member>, RequestError> {
+    let selected = caller.and_then(|caller| caller.active.session.organization);
+    match view.default_organization(user, selected)? {
+        Some(id) => Ok(view.get::<Member>((id, user))?),
+        None if view.rules_of(user)?.is_empty() => Ok(None),
+        None => Err(RequestError::missing(SELECTOR)),
+    }
+}

@@ -1,0 +1,233 @@
+//! Roles of organizations, and the permissions that they grant.
+
+mod check;
+mod resources;
+
+pub use check::{DenialReason, PermissionCheck, PermissionResult};
+use janua_actors::context::Context;
+use janua_actors::error::{Detail, RequestError};
+use janua_actors::tenant::TenantRef;
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::permission;
+use janua_state::frame::permission::{Permission, Permissions};
+use janua_state::frame::view::View;
+use janua_state::identity::roles::{
+    AssignRole, CreateRole, CustomRoleId, DefinePermission, DeletePermission, DeleteRole, Grants,
+    PermissionDefinition, Role, RoleId, SystemRole, UnassignRole, UpdatePermission, UpdateRole,
+};
+
+use super::organizations::MemberInfo;
+
+/// A role of an organization.
+#[derive(Debug, Clone)]
+pub struct RoleInfo {
+    pub id: RoleId,
+    /// Display name of the role.
+    pub name: String,
+    pub description: String,
+    /// The permissions that it grants.
+    pub permissions: Vec<Permission>,
+    /// The number of members who have it.
+    pub member_count: u32,
+}
+
+/// A new custom role.
+#[derive(Debug, Clone)]
+pub struct NewRole {
+    /// Display name of the role.
+    pub name: String,
+    pub description: String,
+    /// The permissions that it grants.
+    pub permissions: Permissions,
+}
+
+/// Changes of a custom role. `None` leaves a value.
+#[derive(Debug, Clone, Default)]
+pub struct RoleChanges {
+    /// Display name of the role.
+    pub name: Option<String>,
+    pub description: Option<String>,
+    /// The permissions that it grants.
+    pub permissions: Option<Permissions>,
+}
+
+impl RoleInfo {
+    /// The permissions of a system role include those that the tenant defines.
+    fn of_system(
+        view: &View<'_>,
+        role: SystemRole,
+        member_count: u32,
+    ) -> Result<Self, StorageError> {
+        Ok(Self {
+            id: RoleId::System(role),
+            name: role.title().into(),
+            description: role.description().into(),
+            permissions: Grants::of_role(role, &view.definitions()?)
+                .expand(&view.known_permissions()?),
+            member_count,
+        })
+    }
+
+    fn of_custom(role: Role, member_count: u32) -> Self {
+        Self {
+            id: RoleId::Custom(role.id),
+            name: role.name,
+            description: role.description,
+            permissions: role.permissions.iter().cloned().collect(),
+            member_count,
+        }
+    }
+}
+
+/// Returns the id of a role that can be changed.
+fn custom(id: RoleId) -> Result<CustomRoleId, RequestError> {
+    match id {
+        RoleId::Custom(id) => Ok(id),
+        RoleId::System(_) => {
+            let detail = Detail::new("roleId", "is a system role, which cannot be changed");
+            Err(RequestError::Rejected(Rejection::InsufficientPermissions, vec![detail]))
+        }
+    }
+}
+
+impl TenantRef {
+    /// Lists the roles of an organization: the system roles, then the custom ones in the order of their creation.
+    pub async fn roles(&self, organization: OrganizationId) -> Result<Vec<RoleInfo>, RequestError> {
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let counts = view.member_counts(organization)?;
+        let (mut roles, definitions) = (Vec::new(), view.definitions()?);
+        for role in SystemRole::ALL {
+            roles.push(RoleInfo::of_system(&view, role, counts.with_role(RoleId::System(role)))?);
+        }
+        for mut role in view.list::<Role>(organization)? {
+            definitions.remove_deleted(&mut role.permissions);
+            let count = counts.with_role(RoleId::Custom(role.id));
+            roles.push(RoleInfo::of_custom(role, count));
+        }
+        Ok(roles)
+    }
+
+    /// Reads a role of an organization.
+    pub async fn role(
+        &self,
+        organization: OrganizationId,
+        id: RoleId,
+    ) -> Result<RoleInfo, RequestError> {
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let count = view.member_counts(organization)?.with_role(id);
+        match id {
+            RoleId::System(role) => Ok(RoleInfo::of_system(&view, role, count)?),
+            RoleId::Custom(_) => {
+                let role = view.role(organization, id)?.ok_or(Rejection::RoleNotFound)?;
+                Ok(RoleInfo::of_custom(role, count))
+            }
+        }
+    }
+
+    /// Creates a role in the organization of the request.
+    pub async fn create_role(
+        &self,
+        context: &Context,
+        new: NewRole,
+    ) -> Result<RoleInfo, RequestError> {
+        let (ms, random) = self.0.node.clock.id_bits();
+        let role = Role {
+            id: CustomRoleId::new(ms, random),
+            name: new.name,
+            description: new.description,
+            permissions: new.permissions,
+            created: Timestamp(ms),
+        };
+        let role = self.propose(context, CreateRole { role }).await?;
+        Ok(RoleInfo::of_custom(role, 0))
+    }
+
+    /// Changes a role of the organization of the request. The change applies to all members with the role at once.
+    pub async fn update_role(
+        &self,
+        context: &Context,
+        organization: OrganizationId,
+        id: RoleId,
+        changes: RoleChanges,
+    ) -> Result<RoleInfo, RequestError> {
+        let RoleChanges { name, description, permissions } = changes;
+        let update = UpdateRole { id: custom(id)?, name, description, permissions };
+        let role = self.propose(context, update).await?;
+        let records = self.0.shard.read().await?;
+        let counts = self.0.view(&records).member_counts(organization)?;
+        Ok(RoleInfo::of_custom(role, counts.with_role(id)))
+    }
+
+    /// Deletes a role of the organization of the request.
+    pub async fn delete_role(&self, context: &Context, id: RoleId) -> Result<(), RequestError> {
+        self.propose(context, DeleteRole { id: custom(id)? }).await
+    }
+
+    /// Gives a member a role: a system role replaces the main role, a custom one is added.
+    pub async fn assign_role(
+        &self,
+        context: &Context,
+        role: RoleId,
+        user: UserId,
+    ) -> Result<MemberInfo, RequestError> {
+        let member = self.propose(context, AssignRole { role, user }).await?;
+        self.member_info(member).await
+    }
+
+    /// Takes a role from a member. A member without its main role becomes a viewer.
+    pub async fn unassign_role(
+        &self,
+        context: &Context,
+        role: RoleId,
+        user: UserId,
+    ) -> Result<MemberInfo, RequestError> {
+        let member = self.propose(context, UnassignRole { role, user }).await?;
+        self.member_info(member).await
+    }
+
+    /// Lists the permissions of the catalogue, then those that the tenant defines.
+    pub async fn permissions(&self) -> Result<Vec<PermissionDefinition>, RequestError> {
+        let records = self.0.shard.read().await?;
+        let defined = self.0.view(&records).list::<PermissionDefinition>(())?;
+        let known = permission::catalogue().iter().map(|entry| PermissionDefinition {
+            permission: Permission::new(entry.id),
+            name: entry.name.into(),
+            description: entry.description.into(),
+            category: entry.category.into(),
+            roles: Vec::new(),
+        });
+        Ok(known.chain(defined).collect())
+    }
+
+    /// Defines a permission of the tenant's application.
+    pub async fn define_permission(
+        &self,
+        context: &Context,
+        definition: PermissionDefinition,
+    ) -> Result<PermissionDefinition, RequestError> {
+        self.propose(context, DefinePermission { definition }).await
+    }
+
+    /// Changes a permission of the tenant's application. Its roles apply in every organization at once.
+    pub async fn update_permission(
+        &self,
+        context: &Context,
+        update: UpdatePermission,
+    ) -> Result<PermissionDefinition, RequestError> {
+        self.propose(context, update).await
+    }
+
+    /// Deletes a permission of the tenant's application, and ends all its grants.
+    pub async fn delete_permission(
+        &self,
+        context: &Context,
+        permission: Permission,
+    ) -> Result<(), RequestError> {
+        self.propose(context, DeletePermission { permission }).await
+    }
+}

@@ -1,0 +1,190 @@
+//! Validation of the values of a connection.
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::redirect;
+use janua_actors::tenant::TenantRef;
+use janua_base::encryption::Encrypted;
+use janua_base::ids::ConnectionId;
+use janua_base::secret::Secret;
+use janua_services::upstream::UpstreamError;
+use janua_state::identity::roles::RoleId;
+use janua_state::identity::single_sign_on::saml::AttributeMapping;
+use janua_state::identity::single_sign_on::{Connection, ConnectionChanges};
+
+use super::MetadataSource;
+use super::connections::provider_of;
+
+/// End of the address of a discovery document, which people also take for the issuer.
+const DISCOVERY: &str = "/.well-known/openid-configuration";
+
+/// Maximum length of `groupsClaim` in bytes.
+const MAX_CLAIM_LENGTH: usize = 256;
+
+/// The rule of the values without which nobody can sign in.
+const REQUIRED_IF_ENABLED: &str = "is required, unless enabled is false";
+
+/// The protocol of a connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ConnectionKind {
+    /// OpenID Connect.
+    Oidc,
+    /// SAML 2.0.
+    Saml,
+}
+
+/// Changes of a connection, or the values of a new one. `None` leaves a value, or its default.
+#[derive(Debug, Clone, Default)]
+pub struct ConnectionUpdate {
+    /// The protocol, which cannot change; OpenID Connect by default.
+    pub kind: Option<ConnectionKind>,
+    pub issuer: Option<String>,
+    /// Client id at the provider.
+    pub client_id: Option<String>,
+    /// Client secret; `Some(None)` removes it.
+    pub client_secret: Option<Option<Secret>>,
+    /// Further audiences that an ID token may have.
+    pub trusted_audiences: Option<Vec<String>>,
+    /// Claim with the groups; an empty text restores the usual claims.
+    pub groups_claim: Option<String>,
+    pub metadata: Option<MetadataSource>,
+    pub attribute_mapping: Option<AttributeMapping>,
+    /// Page that receives IdP-initiated logins; `Some(None)` turns them off.
+    pub idp_initiated_redirect_uri: Option<Option<String>>,
+    /// Role of members who join by their first login.
+    pub default_role: Option<RoleId>,
+    /// Roles by the groups of the provider.
+    pub role_mapping: Option<Vec<(String, RoleId)>>,
+    /// True if a login adds a user who is neither a member nor invited.
+    pub jit_provisioning: Option<bool>,
+    /// True if members can sign in with it.
+    pub enabled: Option<bool>,
+}
+
+impl ConnectionKind {
+    /// The protocol of a connection.
+    pub fn of(connection: &Connection) -> Self {
+        if connection.saml().is_some() { Self::Saml } else { Self::Oidc }
+    }
+}
+
+impl ConnectionUpdate {
+    /// Rejects another protocol, and its fields.
+    pub(super) fn require_kind(&self, kind: ConnectionKind) -> Result<(), RequestError> {
+        use ConnectionKind::{Oidc, Saml};
+        if self.kind.is_some_and(|given| given != kind) {
+            return Err(RequestError::field("type", "cannot be changed"));
+        }
+        let fields = [
+            (Oidc, self.issuer.as_ref().map(|_| "issuer")),
+            (Oidc, self.client_id.as_ref().map(|_| "clientId")),
+            (Oidc, self.client_secret.as_ref().map(|_| "clientSecret")),
+            (Oidc, self.trusted_audiences.as_ref().map(|_| "trustedAudiences")),
+            (Oidc, self.groups_claim.as_ref().map(|_| "groupsClaim")),
+            (Saml, self.metadata.as_ref().map(MetadataSource::field)),
+            (Saml, self.attribute_mapping.as_ref().map(|_| "attributeMapping")),
+            (Saml, self.idp_initiated_redirect_uri.as_ref().map(|_| "idpInitiatedRedirectUri")),
+        ];
+        match fields.into_iter().find_map(|(owner, given)| given.filter(|_| owner != kind)) {
+            Some(field) if kind == Oidc => Err(RequestError::field(field, "needs the type saml")),
+            Some(field) => Err(RequestError::field(field, "needs the type oidc")),
+            None => Ok(()),
+        }
+    }
+}
+
+impl TenantRef {
+    /// Checks an update of the right kind, reads its metadata and encrypts its secret.
+    pub(super) async fn changes(
+        &self,
+        context: &Context,
+        before: &Connection,
+        update: ConnectionUpdate,
+    ) -> Result<ConnectionChanges, RequestError> {
+        let client_secret = match update.client_secret {
+            Some(Some(secret)) => Some(Some(self.encrypt_client_secret(before.id, &secret).await?)),
+            Some(None) => Some(None),
+            None => None,
+        };
+        let issuer = update.issuer.map(|issuer| {
+            let issuer = issuer.trim();
+            issuer.strip_suffix(DISCOVERY).unwrap_or(issuer).to_owned()
+        });
+        let groups_claim = update.groups_claim.map(|name| name.trim().to_owned());
+        if groups_claim.as_ref().is_some_and(|name| name.len() > MAX_CLAIM_LENGTH) {
+            let rule = format!("must have at most {MAX_CLAIM_LENGTH} bytes");
+            return Err(RequestError::field("groupsClaim", rule));
+        }
+        if let Some(Some(page)) = &update.idp_initiated_redirect_uri {
+            redirect::checked(&*self.settings().await?, "idpInitiatedRedirectUri", page)?;
+        }
+        let party = self.party(Some(before.organization));
+        let url_source = match &update.metadata {
+            Some(MetadataSource::Url(url)) if before.called_url() == Some(url) => before.url_source,
+            _ => context.authorization.principal.url_source(),
+        };
+        let metadata = match update.metadata {
+            Some(source) => Some(self.0.node.read_metadata(party, source, url_source).await?),
+            None => None,
+        };
+        let changes = ConnectionChanges {
+            issuer,
+            client_id: update.client_id.map(|id| id.trim().to_owned()),
+            client_secret,
+            trusted_audiences: update.trusted_audiences,
+            groups_claim: groups_claim.map(|name| Some(name).filter(|name| !name.is_empty())),
+            metadata,
+            attribute_mapping: update.attribute_mapping,
+            idp_initiated_page: update.idp_initiated_redirect_uri,
+            default_role: update.default_role,
+            role_mapping: update.role_mapping,
+            allows_jit_provisioning: update.jit_provisioning,
+            is_enabled: update.enabled,
+        };
+        let after = changes.clone().merge_into(before.clone());
+        if after.is_enabled && !after.is_complete() {
+            return Err(match after.oidc() {
+                Some(oidc) if oidc.issuer.is_empty() => {
+                    RequestError::field("issuer", REQUIRED_IF_ENABLED)
+                }
+                Some(_) => RequestError::field("clientId", REQUIRED_IF_ENABLED),
+                None => RequestError::field(
+                    "metadataUrl",
+                    format!("or metadataXml {REQUIRED_IF_ENABLED}"),
+                ),
+            });
+        }
+        if after.oidc().is_some() && after.issuer() != before.issuer() && !after.issuer().is_empty()
+        {
+            self.check_issuer(&Connection { url_source, ..after }).await?;
+        }
+        Ok(changes)
+    }
+
+    /// Rejects an issuer without a discovery document. Nobody could sign in with it.
+    async fn check_issuer(&self, connection: &Connection) -> Result<(), RequestError> {
+        let node = &self.0.node;
+        node.outbound
+            .check(connection.issuer(), connection.url_source)
+            .map_err(|problem| RequestError::field("issuer", problem))?;
+        let provider = provider_of(connection, None);
+        let provider = provider.ok_or_else(|| RequestError::field("issuer", "must be a URL"))?;
+        match node.upstream.issuer(self.party(provider.organization()), &provider).await {
+            Err(UpstreamError::Unavailable(reason)) => {
+                tracing::info!(tenant = %self.id(), reason, "an issuer was rejected");
+                let rule = format!("must be an OpenID Connect issuer that serves {DISCOVERY}");
+                Err(RequestError::field("issuer", rule))
+            }
+            checked => Ok(checked.map(drop)?),
+        }
+    }
+
+    async fn encrypt_client_secret(
+        &self,
+        id: ConnectionId,
+        secret: &Secret,
+    ) -> Result<Encrypted, RequestError> {
+        let (cached, nonce) = (self.cached().await?, self.0.node.clock.random());
+        Ok(cached.key.encrypt(nonce, id.as_bytes(), secret.expose().as_bytes())?)
+    }
+}

@@ -1,0 +1,211 @@
+//! Connections of organizations to their identity providers.
+
+use std::ops::ControlFlow;
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::proposal::{PreparedCommand, text};
+use janua_actors::tenant::TenantRef;
+use janua_base::ids::{ConnectionId, OrganizationId, UserId};
+use janua_base::secret::Secret;
+use janua_services::upstream::{ConnectionOptions, ConnectionSettings, Provider};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::identity::organizations::Feature;
+use janua_state::identity::scim::{ContinueRemapping, Remapping};
+use janua_state::identity::single_sign_on::{
+    Connection, CreateConnection, DeleteConnection, Protocol, SetupChange, UpdateConnection,
+    check_authority,
+};
+
+use super::{ConnectionKind, ConnectionUpdate};
+use crate::upstream::FlowProvider;
+
+impl TenantRef {
+    /// Lists the connections of an organization.
+    pub async fn connections(
+        &self,
+        organization: OrganizationId,
+        request: &PageRequest,
+    ) -> Result<Page<Connection>, RequestError> {
+        let records = self.0.shard.read().await?;
+        let all = |_: &Connection| ControlFlow::Continue(true);
+        Ok(self.0.view(&records).page(organization, request, all)?)
+    }
+
+    /// Returns a connection of an organization.
+    pub async fn connection(
+        &self,
+        organization: OrganizationId,
+        id: ConnectionId,
+    ) -> Result<Connection, RequestError> {
+        let records = self.0.shard.read().await?;
+        let found = self.0.view(&records).get::<Connection>((organization, id))?;
+        found.ok_or(Rejection::NotFound.into())
+    }
+
+    /// Returns the URL to which the provider of a connection redirects. It is registered there.
+    pub fn callback_url(&self, id: ConnectionId) -> String {
+        format!("{}/auth/oauth/{id}/callback", self.0.node.issuer)
+    }
+
+    /// Creates a connection in the organization of the request.
+    pub async fn create_connection(
+        &self,
+        context: &Context,
+        update: ConnectionUpdate,
+    ) -> Result<Connection, RequestError> {
+        let (ms, random) = self.0.node.clock.id_bits();
+        self.create_connection_with_id(context, ConnectionId::new(ms, random), update).await
+    }
+
+    /// Creates a connection whose callback URL is known already.
+    pub(super) async fn create_connection_with_id(
+        &self,
+        context: &Context,
+        id: ConnectionId,
+        update: ConnectionUpdate,
+    ) -> Result<Connection, RequestError> {
+        let organization = context.organization()?;
+        let created = self.propose_with(context, async {
+            self.require_authority(context, SetupChange::Connection).await?;
+            self.features(context).await?.require(Feature::Sso)?;
+            let kind = update.kind.unwrap_or(ConnectionKind::Oidc);
+            update.require_kind(kind)?;
+            let mut before = Connection::new(id, organization, self.0.node.clock.now());
+            if kind == ConnectionKind::Saml {
+                let saml = self.new_service_provider(organization, id).await?;
+                before.protocol = Protocol::Saml(saml.into());
+            }
+            let changes = self.changes(context, &before, update).await?;
+            PreparedCommand::new(&CreateConnection { connection: changes.merge_into(before) })
+        });
+        let connection = created.await?.reply;
+        self.complete_remapping(context).await?;
+        Ok(connection)
+    }
+
+    /// Changes a connection of the organization of the request.
+    pub async fn update_connection(
+        &self,
+        context: &Context,
+        id: ConnectionId,
+        update: ConnectionUpdate,
+    ) -> Result<Connection, RequestError> {
+        let organization = context.organization()?;
+        let updated = self.propose_with(context, async {
+            self.require_authority(context, SetupChange::Connection).await?;
+            let before = self.connection(organization, id).await?;
+            let calls_provider = update.metadata.is_some()
+                || update.issuer.as_ref().is_some_and(|issuer| issuer != before.issuer());
+            if calls_provider || update.enabled != Some(false) {
+                self.features(context).await?.require(Feature::Sso)?;
+            }
+            update.require_kind(ConnectionKind::of(&before))?;
+            let changes = self.changes(context, &before, update).await?;
+            PreparedCommand::new(&UpdateConnection { id, changes })
+        });
+        let connection = updated.await?.reply;
+        self.complete_remapping(context).await?;
+        Ok(connection)
+    }
+
+    /// Deletes a connection of the organization of the request.
+    pub async fn delete_connection(
+        &self,
+        context: &Context,
+        id: ConnectionId,
+    ) -> Result<(), RequestError> {
+        self.propose(context, DeleteConnection { id }).await?;
+        self.complete_remapping(context).await
+    }
+
+    /// Runs the steps that apply a changed mapping of roles. If the request ends early, a background job completes them.
+    pub(super) async fn complete_remapping(&self, context: &Context) -> Result<(), RequestError> {
+        let organization = context.organization()?;
+        // The mapping may take the permission from its author, and a completed setup ends its link.
+        let mut step = Context::system();
+        step.authorization.organization = Some(organization);
+        while self.is_remapping(organization).await? {
+            self.propose(&step, ContinueRemapping).await?;
+        }
+        Ok(())
+    }
+
+    async fn is_remapping(&self, organization: OrganizationId) -> Result<bool, RequestError> {
+        let records = self.0.shard.read().await?;
+        Ok(self.0.view(&records).get::<Remapping>(organization)?.is_some())
+    }
+
+    /// Rejects a principal that may not make a change, before any outgoing call.
+    pub(super) async fn require_authority(
+        &self,
+        context: &Context,
+        change: SetupChange,
+    ) -> Result<(), RequestError> {
+        let records = self.0.shard.read().await?;
+        let now = self.0.node.clock.now();
+        Ok(check_authority(&self.0.view(&records), now, &context.authorization, change)?)
+    }
+
+    /// Rejects the link of a connection by a user who is no active member of its organization.
+    pub(crate) async fn require_linkable(
+        &self,
+        provider: &str,
+        user: UserId,
+    ) -> Result<(), RequestError> {
+        let Ok(id) = provider.parse() else { return Ok(()) };
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        Ok(view.connection(id)?.ok_or(Rejection::NotFound)?.require_linkable(&view, user)?)
+    }
+
+    /// Finds a connection of any organization.
+    pub(super) async fn find_connection(
+        &self,
+        id: ConnectionId,
+    ) -> Result<Option<Connection>, RequestError> {
+        let records = self.0.shard.read().await?;
+        Ok(self.0.view(&records).connection(id)?)
+    }
+
+    /// Returns the provider of a connection, also of a disabled one. `None` if its issuer is not known yet.
+    pub(crate) async fn connection_provider(
+        &self,
+        id: ConnectionId,
+    ) -> Result<Option<FlowProvider>, RequestError> {
+        let cached = self.cached().await?;
+        let Some(connection) = self.find_connection(id).await? else { return Ok(None) };
+        let Some(oidc) = connection.oidc() else {
+            return Ok(connection.is_complete().then(|| FlowProvider::Saml(connection.into())));
+        };
+        let encrypted = oidc.client_secret.as_ref();
+        let secret = encrypted
+            .map(|encrypted| text(cached.key.decrypt(id.as_bytes(), encrypted)?))
+            .transpose()?;
+        Ok(provider_of(&connection, secret).map(|provider| FlowProvider::OAuth(provider.into())))
+    }
+}
+
+/// Creates the OpenID provider of a connection. `None` if it has none, or if its issuer is not known yet.
+pub(super) fn provider_of(
+    connection: &Connection,
+    client_secret: Option<Secret>,
+) -> Option<Provider> {
+    let oidc = connection.oidc()?;
+    Provider::of_connection(ConnectionSettings {
+        id: connection.id,
+        issuer: oidc.issuer.clone(),
+        client_id: oidc.client_id.clone(),
+        client_secret,
+        trusted_audiences: oidc.trusted_audiences.clone(),
+        options: ConnectionOptions {
+            organization: connection.organization,
+            url_source: connection.url_source,
+            groups: connection.role_mapping.iter().map(|(group, _)| group.clone()).collect(),
+            groups_claim: oidc.groups_claim.clone(),
+            is_enabled: connection.is_enabled,
+            is_test: false,
+        },
+    })
+}

@@ -1,0 +1,54 @@
+//! Discovery of the connection with which the owner of an address signs in.
+
+use janua_actors::error::RequestError;
+use janua_actors::runtime::SessionCaller;
+use janua_actors::tenant::TenantRef;
+use janua_base::email::EmailAddress;
+use janua_base::ids::ConnectionId;
+use janua_state::identity::organizations::Organization;
+
+/// Connection for the addresses of a domain.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Discovery {
+    pub connection: ConnectionId,
+    /// True if the organization accepts no other login.
+    pub is_required: bool,
+}
+
+impl TenantRef {
+    /// Lists the enabled connections of the caller's organizations, each with the name of its organization.
+    pub async fn connections_of_member(
+        &self,
+        caller: &SessionCaller,
+    ) -> Result<Vec<(ConnectionId, String)>, RequestError> {
+        let records = self.0.shard.read().await?;
+        let (view, mut found) = (self.0.view(&records), Vec::new());
+        for (organization, member) in view.organizations_of(caller.user())? {
+            if !member.is_suspended && !view.is_hidden(&member)? {
+                let connections = view.connections_of(organization.id)?.into_iter();
+                let enabled = connections.filter(|connection| connection.is_enabled);
+                found.extend(enabled.map(|connection| (connection.id, organization.name.clone())));
+            }
+        }
+        Ok(found)
+    }
+
+    /// Finds the connection for an address. The result depends only on the domain, so that it does not reveal accounts.
+    pub async fn discover_connection(
+        &self,
+        email: &EmailAddress,
+    ) -> Result<Option<Discovery>, RequestError> {
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let Some(id) = view.organization_by_address(email.as_str())? else { return Ok(None) };
+        let Some(organization) = view.get::<Organization>(id)? else {
+            return Ok(None);
+        };
+        let connections = view.connections_of(organization.id)?;
+        let enabled = connections.into_iter().find(|connection| connection.is_enabled);
+        Ok(enabled.map(|connection| Discovery {
+            connection: connection.id,
+            is_required: organization.settings.sso_required,
+        }))
+    }
+}

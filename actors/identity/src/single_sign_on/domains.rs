@@ -1,0 +1,124 @@
+//! Domains of organizations, which a TXT record verifies.
+
+use std::ops::ControlFlow;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::tenant::TenantRef;
+use janua_base::email::{EmailDomain, ascii_domain};
+use janua_base::ids::OrganizationId;
+use janua_services::dns;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::identity::organizations::Features;
+use janua_state::identity::single_sign_on::{
+    AddDomain, Domain, RemoveDomain, SetupChange, VerifyDomain,
+};
+
+/// Label of the TXT record below the domain, so that it is apart from other records.
+const LABEL: &str = "_janua-challenge";
+
+/// Returns the name of the TXT record that verifies a domain, in ASCII.
+pub fn txt_name(domain: &str) -> String {
+    format!("{LABEL}.{}", ascii_domain(domain))
+}
+
+/// Returns the host in a URL, or the text itself. People also enter the address of their website or an email address.
+pub fn without_scheme(text: &str) -> &str {
+    let text = text.trim();
+    let text = text.split_once("://").map_or(text, |(_, rest)| rest);
+    let text = text.split(['/', '?', '#']).next().unwrap_or_default();
+    text.rsplit_once('@').map_or(text, |(_, domain)| domain)
+}
+
+/// Parses a domain into the form that it has in normalized addresses.
+fn normalize(text: &str) -> Result<String, RequestError> {
+    let domain = text.trim().trim_end_matches('.').parse::<EmailDomain>();
+    domain.map(String::from).map_err(|error| RequestError::field("domain", error.to_string()))
+}
+
+impl TenantRef {
+    /// Lists the domains of an organization.
+    pub async fn domains(
+        &self,
+        organization: OrganizationId,
+        request: &PageRequest,
+    ) -> Result<Page<Domain>, RequestError> {
+        let records = self.0.shard.read().await?;
+        let all = |_: &Domain| ControlFlow::Continue(true);
+        Ok(self.0.view(&records).page(organization, request, all)?)
+    }
+
+    /// Adds a domain to the organization of the request. A server may declare it verified.
+    pub async fn add_domain(
+        &self,
+        context: &Context,
+        domain: &str,
+        is_verified: bool,
+    ) -> Result<Domain, RequestError> {
+        let domain = normalize(domain)?;
+        let random = URL_SAFE_NO_PAD.encode(self.0.node.clock.random::<24>());
+        let txt_value = format!("janua-domain-verification={random}");
+        self.propose(context, AddDomain { domain, txt_value, is_verified }).await
+    }
+
+    /// Looks up the TXT record of a domain. If it is right, the domain belongs to the organization of the request.
+    pub async fn verify_domain(
+        &self,
+        context: &Context,
+        domain: &str,
+    ) -> Result<Domain, RequestError> {
+        let organization = context.organization()?;
+        let domain = normalize(domain).map_err(|_| Rejection::NotFound)?;
+        let verified = self.propose_with(context, async {
+            self.require_authority(context, SetupChange::Other).await?;
+            self.features(context).await?.require(Features::WITH_DOMAINS)?;
+            let records = self.0.shard.read().await?;
+            let found = self.0.view(&records).get::<Domain>((organization, &domain))?;
+            drop(records);
+            let Domain { txt_value, verified, .. } = found.ok_or(Rejection::NotFound)?;
+            if verified.is_none() {
+                let _slot = self.0.node.outbound.slot(self.party(Some(organization))).await?;
+                let texts = dns::txt_records(self.0.node.dns, &txt_name(&domain)).await?;
+                if texts.iter().all(|text| text.trim() != txt_value) {
+                    return Err(Rejection::DomainNotVerified.into());
+                }
+            }
+            PreparedCommand::new(&VerifyDomain { domain, txt_value })
+        });
+        Ok(verified.await?.reply)
+    }
+
+    /// Removes a domain from the organization of the request.
+    pub async fn remove_domain(&self, context: &Context, domain: &str) -> Result<(), RequestError> {
+        let domain = normalize(domain).map_err(|_| Rejection::NotFound)?;
+        self.propose(context, RemoveDomain { domain }).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_domain_has_the_form_that_it_has_in_addresses() {
+        for text in ["BÜCHER.example", "bücher.example.", " xn--bcher-kva.example "] {
+            assert_eq!(normalize(text).as_deref(), Ok("b\u{fc}cher.example"), "{text}");
+        }
+        assert_eq!(txt_name("b\u{fc}cher.example"), "_janua-challenge.xn--bcher-kva.example");
+        for text in ["", "localhost", "a b.example", "127.0.0.1", "_dmarc..example", "x/y.example"]
+        {
+            assert!(normalize(text).is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn the_domain_of_a_website_or_an_address_is_found() {
+        for text in ["acme.example", "https://acme.example/about", "it@acme.example"] {
+            assert_eq!(without_scheme(text), "acme.example");
+        }
+    }
+}

@@ -1,0 +1,140 @@
+//! SAML connections: the service provider, its requests, and the responses of identity providers.
+//!
+//! XML and RSA occupy a core, and strangers supply their input. They run in the pool `saml`, in the share of the
+//! connection's organization.
+
+mod metadata;
+mod responses;
+
+use janua_actors::error::RequestError;
+use janua_actors::tenant::TenantRef;
+use janua_base::ids::{ConnectionId, OrganizationId};
+use janua_base::secret::Secret;
+use janua_saml::{AuthnRequest, IdentityProvider, KeyPair, ServiceProvider};
+use janua_state::frame::command::Rejection;
+use janua_state::identity::single_sign_on::Connection;
+use janua_state::identity::single_sign_on::saml::{IdpMetadata, SamlSettings, Warning};
+use zeroize::Zeroizing;
+
+pub use self::metadata::MetadataSource;
+pub(crate) use self::metadata::ScheduledRefresh;
+pub use self::responses::{NextPage, PostedResponse};
+
+/// The values of a service provider that an identity provider needs.
+#[derive(Debug, Clone)]
+pub struct ServiceProviderUrls {
+    /// `entityID`: the audience of assertions.
+    pub entity_id: String,
+    /// The assertion consumer service, which receives responses.
+    pub acs: String,
+    /// The metadata document.
+    pub metadata: String,
+}
+
+/// Both sides of a complete connection, for a job in the pool.
+struct Peers {
+    urls: ServiceProviderUrls,
+    private_key: Zeroizing<Vec<u8>>,
+    idp: IdentityProvider,
+}
+
+impl ServiceProviderUrls {
+    fn service_provider(&self) -> ServiceProvider<'_> {
+        ServiceProvider { entity_id: &self.entity_id, acs_url: &self.acs }
+    }
+}
+
+impl TenantRef {
+    /// Returns the values of the service provider of a connection.
+    pub fn service_provider_urls(&self, id: ConnectionId) -> ServiceProviderUrls {
+        let entity_id = format!("{}/auth/saml/{}/{id}", self.0.node.issuer, self.id());
+        let (acs, metadata) = (format!("{entity_id}/acs"), format!("{entity_id}/metadata"));
+        ServiceProviderUrls { entity_id, acs, metadata }
+    }
+
+    /// Returns the metadata of the service provider of a connection, also of a disabled one.
+    pub async fn service_provider_metadata(
+        &self,
+        id: ConnectionId,
+    ) -> Result<String, RequestError> {
+        let connection = self.find_connection(id).await?;
+        let saml = connection.as_ref().and_then(Connection::saml).ok_or(Rejection::NotFound)?;
+        Ok(self.service_provider_urls(id).service_provider().metadata(&saml.certificate))
+    }
+
+    /// Returns the present warnings of a connection.
+    pub fn connection_warnings(&self, connection: &Connection) -> Vec<Warning> {
+        connection.saml().map(|saml| saml.warnings(self.0.node.clock.now())).unwrap_or_default()
+    }
+
+    /// Creates the service provider of a new connection, with a key of its own.
+    pub(super) async fn new_service_provider(
+        &self,
+        organization: OrganizationId,
+        id: ConnectionId,
+    ) -> Result<SamlSettings, RequestError> {
+        let node = &self.0.node;
+        let (party, now) = (self.party(Some(organization)).in_background(), node.clock.now());
+        let pair = node.saml.run(party, move || KeyPair::generate(now)).await??;
+        let (cached, nonce) = (self.cached().await?, node.clock.random());
+        let private_key = cached.key.encrypt(nonce, &key_context(id), &pair.private_key)?;
+        Ok(SamlSettings::new(private_key, pair.certificate))
+    }
+
+    /// Returns the URL that sends the request of a flow to the identity provider.
+    pub(crate) async fn saml_login_url(
+        &self,
+        connection: &Connection,
+        state: &Secret,
+        forces_login: bool,
+    ) -> Result<String, RequestError> {
+        let (peers, state) = (self.peers(connection).await?, state.clone());
+        let now = self.0.node.clock.now();
+        let build = move || {
+            let (id, relay_state) = (&request_id(&state), state.expose());
+            let request = AuthnRequest { id, relay_state, forces_login, now };
+            peers.urls.service_provider().login_url(&peers.private_key, &peers.idp, &request)
+        };
+        Ok(self.0.node.saml.run(self.party(Some(connection.organization)), build).await??)
+    }
+
+    async fn peers(&self, connection: &Connection) -> Result<Peers, RequestError> {
+        let (saml, idp) =
+            connection.saml().zip(connection.metadata()).ok_or(Rejection::NotFound)?;
+        let key = &self.cached().await?.key;
+        Ok(Peers {
+            urls: self.service_provider_urls(connection.id),
+            private_key: key.decrypt(&key_context(connection.id), &saml.private_key)?.into(),
+            idp: identity_provider(idp.clone()),
+        })
+    }
+}
+
+/// The associated data of an encrypted key. It differs from that of a client secret, which providers receive.
+fn key_context(id: ConnectionId) -> Vec<u8> {
+    [b"saml", id.as_bytes().as_slice()].concat()
+}
+
+/// Derives the `ID` of a flow's request from its `state`. It has 160 random bits (SAML Core §1.3.4).
+fn request_id(state: &Secret) -> String {
+    state.hash().0[..20].iter().fold("_".into(), |id, byte| id + &format!("{byte:02x}"))
+}
+
+fn identity_provider(stored: IdpMetadata) -> IdentityProvider {
+    let IdpMetadata { entity_id, sso_url, wants_signed_requests, certificates, .. } = stored;
+    let certificates = certificates.into_iter();
+    let certificates =
+        certificates.map(|one| janua_saml::Certificate { der: one.der, expires_at: one.expires });
+    IdentityProvider {
+        entity_id,
+        sso_url,
+        wants_signed_requests,
+        certificates: certificates.collect(),
+    }
+}
+
+impl From<janua_saml::Error> for RequestError {
+    fn from(error: janua_saml::Error) -> Self {
+        Self::unavailable(error.to_string())
+    }
+}

@@ -1,0 +1,243 @@
+//! The assertion consumer service (SAML Profiles §4.1.4).
+//!
+//! Invariant: the response to a flow changes no account here, because the browser posts it without cookies. The callback
+//! needs the flow's cookie and a secret that only this browser has received. Neither the sender of a foreign response
+//! nor the starter of a foreign login has both.
+
+use std::sync::Arc;
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::party;
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::redirect::ReturnUrl;
+use janua_actors::tenant::{LimitKey, TenantRef};
+use janua_base::ids::ConnectionId;
+use janua_base::secret::{Purpose, Secret};
+use janua_base::upstream_account::Account;
+use janua_saml::{Assertion, AttributeMapping, Reason, Validation};
+use janua_state::features::upstream::{Flow, FlowOutcome, NextStep};
+use janua_state::frame::command::Rejection;
+use janua_state::identity::single_sign_on::Connection;
+use janua_state::identity::single_sign_on::saml::{
+    AcceptResponse, AssertionId, Failure, LogInUnsolicited, ReceivedResponse, VerifiedLogin,
+};
+use url::form_urlencoded::Serializer;
+
+use super::request_id;
+use crate::upstream::{CallbackRedirect, Outcome};
+
+/// The form that a browser posts for an identity provider (SAML Bindings §3.5).
+#[derive(Clone)]
+pub struct PostedResponse {
+    /// `SAMLResponse`, in Base64.
+    pub response: Arc<str>,
+    /// `RelayState`: the `state` of a flow, or any text in an IdP-initiated login.
+    pub relay_state: Secret,
+}
+
+/// The page to which a browser continues after it has posted a response.
+pub enum NextPage {
+    /// The callback of the flow, or the page of an IdP-initiated login. The URL contains a code.
+    Url(Secret),
+    /// The page of a valid IdP-initiated login that a rule about accounts has rejected.
+    Rejected(Box<CallbackRedirect>),
+}
+
+/// The result of validation.
+enum Verdict {
+    Valid(Assertion),
+    Invalid(janua_saml::Failure),
+}
+
+impl TenantRef {
+    /// Receives a response. Without an open flow, every invalid response is `InvalidToken`.
+    ///
+    /// Invariant: one flow has one validation. Further responses wait at the leader until the first one has ended the
+    /// flow, in a task that outlives its client.
+    pub async fn receive_saml_response(
+        &self,
+        context: &Context,
+        id: ConnectionId,
+        posted: &PostedResponse,
+    ) -> Result<NextPage, RequestError> {
+        let connection = self.find_connection(id).await?.filter(|one| one.metadata().is_some());
+        let connection = connection.ok_or(Rejection::InvalidToken)?;
+        let state = &posted.relay_state;
+        if self.open_flow(&connection, state).await?.is_some() {
+            let permit = self.enter(LimitKey::Flow(state.hash()), 1).await?;
+            if self.open_flow(&connection, state).await?.is_some() {
+                let (tenant, context, posted) = (self.clone(), context.clone(), posted.clone());
+                let task = party::spawn(async move {
+                    let _permit = permit;
+                    tenant.process_response(&context, connection, &posted).await
+                });
+                return task.await.map_err(|error| RequestError::unavailable(error.to_string()))?;
+            }
+        }
+        self.process_response(context, connection, posted).await
+    }
+
+    async fn process_response(
+        &self,
+        context: &Context,
+        connection: Connection,
+        posted: &PostedResponse,
+    ) -> Result<NextPage, RequestError> {
+        // The tenant may have removed the page from its list.
+        let settings = self.settings().await?;
+        let listed = settings.redirect_urls.iter().map(String::as_str);
+        let page = connection.unsolicited_page().and_then(|page| ReturnUrl::find(listed, page));
+        let prepare = self.prepare_response(&connection, posted, page.as_ref());
+        let received = self.propose_with(context, prepare).await;
+        match (received, page) {
+            (Ok(accepted), _) => Ok(NextPage::Url(accepted.with_secrets()?.1)),
+            (Err(RequestError::Rejected(Rejection::InvalidToken | Rejection::TokenUsed, _)), _) => {
+                Err(Rejection::InvalidToken.into())
+            }
+            // Only the command of an IdP-initiated login applies rules about accounts.
+            (Err(error @ RequestError::Rejected(..)), Some(page)) => {
+                let outcome = Outcome::Failed(error);
+                Ok(NextPage::Rejected(Box::new(CallbackRedirect {
+                    page,
+                    page_state: None,
+                    outcome,
+                })))
+            }
+            (Err(error), _) => Err(error),
+        }
+    }
+
+    /// Validates a response and prepares its command, whose secret is the next URL. `page` receives IdP-initiated logins.
+    async fn prepare_response(
+        &self,
+        connection: &Connection,
+        posted: &PostedResponse,
+        page: Option<&ReturnUrl>,
+    ) -> Result<PreparedCommand<FlowOutcome>, RequestError> {
+        let flow = self.open_flow(connection, &posted.relay_state).await?;
+        let is_open = flow.is_some();
+        if !is_open && page.is_none() {
+            return Err(Rejection::InvalidToken.into());
+        }
+        let request = is_open.then(|| request_id(&posted.relay_state));
+        let validate =
+            |connection| self.validate(connection, posted, request.clone(), page.is_some());
+        let mut verdict = validate(connection.clone()).await?;
+        if matches!(&verdict, Verdict::Invalid(failure) if failure.suggests_new_key)
+            && let Some(newer) = self.with_newer_metadata(connection).await?
+            && newer.issuer() == connection.issuer()
+        {
+            verdict = validate(newer).await?;
+        }
+        if let (Verdict::Valid(assertion), Some(flow)) = (&verdict, &flow)
+            && !assertion.is_unsolicited
+            && let Some(demand) = self.login_demand(&posted.relay_state, flow).await?
+            && demand.is_ignored(assertion.authenticated_at)
+        {
+            let message =
+                format!("AuthnInstant is before the request with ForceAuthn at {}", demand.0);
+            verdict = Verdict::Invalid(janua_saml::Failure {
+                reason: Reason::Time,
+                message,
+                suggests_new_key: false,
+            });
+        }
+        let code = Secret::new(Purpose::Code, self.number(), &self.0.node.clock.random());
+        let login = match (verdict, page) {
+            (Verdict::Valid(assertion), Some(page)) if assertion.is_unsolicited => {
+                let url = Secret::given(&page.with_parameters([("code", code.expose())]));
+                let VerifiedLogin { assertion, account, .. } = verified(connection, assertion);
+                let next = NextStep::IssueCode { code: code.hash(), challenge: None };
+                let login = self.complete_provider_login(account, next).await?;
+                return Ok(
+                    PreparedCommand::new(&LogInUnsolicited { assertion, login })?.with_secrets(url)
+                );
+            }
+            _ if !is_open => return Err(Rejection::InvalidToken.into()),
+            (Verdict::Valid(assertion), _) => Ok(verified(connection, assertion)),
+            (Verdict::Invalid(janua_saml::Failure { reason, message, .. }), _) => Err(Failure {
+                reason: reason.as_str().into(),
+                message,
+                at: self.0.node.clock.now(),
+            }),
+        };
+        let parameters = [("state", posted.relay_state.expose()), ("code", code.expose())];
+        let query = Serializer::new(String::new()).extend_pairs(parameters).finish();
+        let url = Secret::given(&format!("{}?{query}", self.callback_url(connection.id)));
+        let response = ReceivedResponse { code: code.hash(), login };
+        let accept = AcceptResponse {
+            connection: connection.id,
+            state: posted.relay_state.hash(),
+            response,
+        };
+        Ok(PreparedCommand::new(&accept)?.with_secrets(url))
+    }
+
+    async fn open_flow(
+        &self,
+        connection: &Connection,
+        state: &Secret,
+    ) -> Result<Option<Flow>, RequestError> {
+        match self.unused_token::<Flow>(&state.hash()).await {
+            Ok(flow) => Ok(flow.awaits_response(connection).then_some(flow)),
+            Err(RequestError::Rejected(..)) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    async fn validate(
+        &self,
+        connection: Connection,
+        posted: &PostedResponse,
+        request_id: Option<String>,
+        allows_unsolicited: bool,
+    ) -> Result<Verdict, RequestError> {
+        let (node, peers) = (&self.0.node, self.peers(&connection).await?);
+        let names =
+            connection.saml().map(|saml| saml.attribute_mapping.clone()).unwrap_or_default();
+        let (response, clock) = (posted.response.clone(), node.clock.clone());
+        let validate = move || {
+            let validation = Validation {
+                sp: peers.urls.service_provider(),
+                private_key: &peers.private_key,
+                idp: &peers.idp,
+                request_id: request_id.as_deref(),
+                allows_unsolicited,
+                mapping: AttributeMapping {
+                    email: names.email.as_deref(),
+                    first_name: names.first_name.as_deref(),
+                    last_name: names.last_name.as_deref(),
+                    groups: names.groups.as_deref(),
+                },
+                now: clock.now(),
+            };
+            validation.validate(&response).map_or_else(Verdict::Invalid, Verdict::Valid)
+        };
+        node.saml.run(self.party(Some(connection.organization)), validate).await
+    }
+}
+
+/// Converts an assertion. Its address counts as verified here; the domains of the organization decide later.
+fn verified(connection: &Connection, assertion: Assertion) -> VerifiedLogin {
+    let Assertion { id, expires_at: expires, profile, .. } = assertion;
+    let mapped = connection.role_mapping.iter().map(|(group, _)| group);
+    let account = Account {
+        provider: connection.id.to_string(),
+        issuer: connection.issuer().into(),
+        subject: profile.subject,
+        email_verified: profile.email.is_some(),
+        email: profile.email.map(|email| email.as_str().into()),
+        first_name: janua_services::upstream::name(profile.first_name.as_deref()),
+        last_name: janua_services::upstream::name(profile.last_name.as_deref()),
+        avatar: None,
+        groups: mapped.filter(|group| profile.groups.contains(group)).cloned().collect(),
+        has_more_groups: profile.has_more_groups,
+        auth_time: assertion.authenticated_at,
+    };
+    VerifiedLogin {
+        assertion: AssertionId { id, expires },
+        account,
+        attributes: profile.attribute_names,
+    }
+}

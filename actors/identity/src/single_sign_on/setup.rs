@@ -1,0 +1,202 @@
+//! Setup links: a customer's administrator verifies domains and connects an identity provider, without an account.
+
+use std::time::Duration;
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::mail::{MailContent, MailKind};
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::tenant::TenantRef;
+use janua_base::email::EmailAddress;
+use janua_base::ids::{ConnectionId, OrganizationId};
+use janua_base::secret::{Purpose, Secret};
+use janua_base::timestamp::Timestamp;
+use janua_state::features::upstream::Purpose as FlowPurpose;
+use janua_state::frame::authorization::{Authorization, Principal};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::organizations::{Feature, Features, Organization};
+use janua_state::identity::scim::{ScimClientRequest, ScimClientRequests};
+use janua_state::identity::single_sign_on::{
+    CompleteSetup, Connection, CreateSetupLink, Domain, RevokeSetupLinks, SetupToken, TestLogin,
+};
+
+use super::{ConnectionKind, ConnectionUpdate};
+use crate::upstream::{FlowParams, SETUP_PAGE, StartedFlow};
+
+/// Validity of a setup link.
+const TTL: Duration = Duration::from_secs(7 * 24 * 3600);
+
+/// New setup link.
+#[derive(Debug, Clone)]
+pub struct CreatedSetupLink {
+    /// URL of the page, with the token.
+    pub url: Secret,
+    /// Time of expiry.
+    pub expires: Timestamp,
+}
+
+/// State of a setup, as its page shows it.
+#[derive(Debug, Clone)]
+pub struct Setup {
+    pub organization: Organization,
+    /// The features that the link may set up now.
+    pub features: Features,
+    /// Id of the connection, which may not exist yet.
+    pub connection_id: ConnectionId,
+    pub connection: Option<Connection>,
+    /// The domains of the organization.
+    pub domains: Vec<Domain>,
+    /// Test logins, the latest one first.
+    pub tests: Vec<TestLogin>,
+    /// Requests of the directory, the latest one first.
+    pub requests: Vec<ScimClientRequest>,
+}
+
+impl Context {
+    /// Returns the organization in which the request acts.
+    pub(crate) fn organization(&self) -> Result<OrganizationId, RequestError> {
+        self.authorization.organization.ok_or(Rejection::OrganizationNotFound.into())
+    }
+
+    /// Returns the same request as an action of the holder of a setup link.
+    pub fn by_setup_link(&self, token: &Secret, setup: &Setup) -> Self {
+        let authorization = Authorization {
+            principal: Principal::SetupLink(token.hash()),
+            permission: Some(Permission::new("settings:write")),
+            organization: Some(setup.organization.id),
+        };
+        Self { authorization, ..self.clone() }
+    }
+}
+
+impl TenantRef {
+    /// Creates a setup link for the organization of the request, and mails it if there is an address.
+    pub async fn create_setup_link(
+        &self,
+        context: &Context,
+        email: Option<EmailAddress>,
+    ) -> Result<CreatedSetupLink, RequestError> {
+        let created = self.propose_with(context, async {
+            let clock = &self.0.node.clock;
+            let token = Secret::new(Purpose::SetupLink, self.number(), &clock.random());
+            let mut query = vec![("token", token.expose())];
+            query.extend(self.tenant_parameter());
+            let link = self.link(SETUP_PAGE, &query);
+            let url = Secret::given(&link);
+            let mail = match email {
+                Some(email) => {
+                    let content = MailContent {
+                        kind: MailKind::SetupLink,
+                        to: email.as_str().into(),
+                        name: None,
+                        link,
+                        valid_ms: None,
+                        invitation: None,
+                    };
+                    Some((email.as_str().into(), self.outgoing_mail(&content, TTL).await?))
+                }
+                None => None,
+            };
+            let (ms, random) = clock.id_bits();
+            let connection = ConnectionId::new(ms, random);
+            let ttl_ms = TTL.as_secs() * 1000;
+            let (token, limit) = (token.hash(), self.0.node.mail_limits.invitation);
+            let create = CreateSetupLink { token, connection, ttl_ms, mail, limit };
+            Ok(PreparedCommand::new(&create)?.with_secrets(url))
+        });
+        let (link, url) = created.await?.with_secrets()?;
+        Ok(CreatedSetupLink { url, expires: link.expires })
+    }
+
+    /// Revokes all setup links of the organization of the request.
+    pub async fn revoke_setup_links(&self, context: &Context) -> Result<(), RequestError> {
+        self.propose(context, RevokeSetupLinks).await
+    }
+
+    /// Returns the state of the setup that a link permits.
+    pub async fn setup(&self, token: &Secret) -> Result<Setup, RequestError> {
+        let payload: SetupToken = self.unused_token(&token.hash()).await?;
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let (id, connection_id) = (payload.organization, payload.connection);
+        if !view.has_setup_link(id, token.hash())? {
+            return Err(Rejection::InvalidToken.into());
+        }
+        let organization = view.get::<Organization>(id)?.ok_or(Rejection::InvalidToken)?;
+        let mut tests = view.list::<TestLogin>((id, connection_id))?;
+        tests.reverse();
+        let recorded = view.get::<ScimClientRequests>(id)?;
+        let requests = recorded.map(|recorded| recorded.requests).unwrap_or_default();
+        let holder = Principal::SetupLink(token.hash());
+        Ok(Setup {
+            organization,
+            features: view.features(holder, Some(id), self.0.node.default_self_service())?,
+            connection_id,
+            connection: view.get((id, connection_id))?,
+            domains: view.domains_of(id)?,
+            tests,
+            requests: requests.into_iter().rev().collect(),
+        })
+    }
+
+    /// Creates or changes the connection of a setup. A new one is disabled until a test login has succeeded.
+    pub async fn set_up_connection(
+        &self,
+        context: &Context,
+        setup: &Setup,
+        update: ConnectionUpdate,
+    ) -> Result<Connection, RequestError> {
+        match setup.connection {
+            Some(_) => self.update_connection(context, setup.connection_id, update).await,
+            None => self.create_connection_with_id(context, setup.connection_id, update).await,
+        }
+    }
+
+    /// Selects the protocol of a setup, and creates its disabled connection. It replaces a disabled connection with
+    /// another protocol.
+    pub async fn choose_protocol(
+        &self,
+        context: &Context,
+        setup: &Setup,
+        kind: ConnectionKind,
+    ) -> Result<(), RequestError> {
+        setup.features.require(Feature::Sso)?;
+        match &setup.connection {
+            Some(present) if ConnectionKind::of(present) == kind => return Ok(()),
+            Some(present) if present.is_enabled => {
+                return Err(RequestError::field("type", "cannot be changed"));
+            }
+            Some(present) => self.delete_connection(&context.for_step(), present.id).await?,
+            None => {}
+        }
+        let update = ConnectionUpdate { kind: Some(kind), ..ConnectionUpdate::default() };
+        self.create_connection_with_id(context, setup.connection_id, update).await.map(drop)
+    }
+
+    /// Starts a test login. The browser returns to the page of the setup.
+    pub async fn start_test_login(
+        &self,
+        context: &Context,
+        setup: &Setup,
+        page_state: String,
+    ) -> Result<StartedFlow, RequestError> {
+        setup.features.require(Feature::Sso)?;
+        let provider = self.connection_provider(setup.connection_id).await?;
+        let provider = provider.ok_or(Rejection::NotFound)?;
+        let params = FlowParams {
+            redirect_uri: Some(format!("{}{SETUP_PAGE}", self.0.node.issuer)),
+            page_state: Some(page_state),
+            ..FlowParams::default()
+        };
+        let context = &context.for_step();
+        self.started(context, self.prepare_flow(&provider, params, FlowPurpose::Test)).await
+    }
+
+    /// Completes the setup, which ends its link. Returns true if members can sign in with the connection.
+    pub async fn complete_setup(&self, context: &Context) -> Result<bool, RequestError> {
+        let is_enabled = self.propose(context, CompleteSetup).await?;
+        self.complete_remapping(context).await?;
+        Ok(is_enabled)
+    }
+}

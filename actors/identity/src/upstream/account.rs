@@ -1,0 +1,151 @@
+//! The result at the provider of a claimed flow: an account, or an error.
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::proposal::text;
+use janua_actors::tenant::TenantRef;
+use janua_base::secret::Secret;
+use janua_base::upstream_account::Account;
+use janua_saml::Reason;
+use janua_services::upstream::{CodeExchange, LoginDemand};
+use janua_state::features::upstream::{Flow, Release};
+use janua_state::frame::command::Rejection;
+use janua_state::identity::single_sign_on::RecordTestLogin;
+use janua_state::identity::single_sign_on::saml::{Failure, VerifiedLogin};
+
+use super::start::FlowSecrets;
+use super::{FlowProvider, ProviderResponse};
+
+/// Flow that was claimed by one request.
+pub(super) struct ClaimedFlow<'a> {
+    pub provider: &'a FlowProvider,
+    pub flow: Flow,
+    pub state: &'a Secret,
+    pub claim: [u8; 16],
+}
+
+impl ClaimedFlow<'_> {
+    /// The error for the page, if the provider itself has reported one.
+    pub fn denial<'r>(&self, response: &'r ProviderResponse) -> Option<&'r str> {
+        match (response, self.saml_login()) {
+            (ProviderResponse::Error(error), _) => Some(known_error(error)),
+            (_, Some(Err(failure))) if failure.reason == Reason::Status.as_str() => {
+                Some("access_denied")
+            }
+            _ => None,
+        }
+    }
+
+    fn saml_login(&self) -> Option<&Result<VerifiedLogin, Failure>> {
+        self.flow.response.as_ref().map(|response| &response.login)
+    }
+}
+
+impl TenantRef {
+    /// Creates the record of a test login, which contains the reason of a failure.
+    pub(super) async fn test_login(
+        &self,
+        context: &Context,
+        claimed: &ClaimedFlow<'_>,
+        response: &ProviderResponse,
+    ) -> Result<RecordTestLogin, RequestError> {
+        let connection = claimed.flow.provider.parse().map_err(|_| Rejection::InvalidToken)?;
+        let mut attributes = Vec::new();
+        let login = match (response, claimed.saml_login()) {
+            (_, Some(Ok(login))) => {
+                attributes.clone_from(&login.attributes);
+                Ok(login.account.clone())
+            }
+            (_, Some(Err(failure))) => Err(format!("{}: {}", failure.reason, failure.message)),
+            (ProviderResponse::Error(error), None) => Err(known_error(error).to_owned()),
+            (ProviderResponse::Code(_), None) => {
+                match self.fetch_account(context, claimed, response).await {
+                    Ok(account) => Ok(account),
+                    Err(RequestError::Unavailable { reason }) => Err(reason),
+                    Err(RequestError::Rejected(_, details)) => {
+                        Err(details.into_iter().map(|detail| detail.message).collect())
+                    }
+                    Err(error) => return Err(error),
+                }
+            }
+        };
+        Ok(RecordTestLogin { connection, login, attributes })
+    }
+
+    /// Requests the user's account from the provider. If it does not respond, the claim is
+    /// released, and the browser can retry.
+    pub(super) async fn fetch_account(
+        &self,
+        context: &Context,
+        claimed: &ClaimedFlow<'_>,
+        response: &ProviderResponse,
+    ) -> Result<Account, RequestError> {
+        let fetched = self.fetch_account_once(claimed, response).await;
+        if let Err(RequestError::Unavailable { .. } | RequestError::Overloaded { .. }) = &fetched {
+            let release = Release { state: claimed.state.hash(), claim: claimed.claim };
+            self.propose(&context.for_step(), release).await?;
+        }
+        fetched
+    }
+
+    async fn fetch_account_once(
+        &self,
+        claimed: &ClaimedFlow<'_>,
+        response: &ProviderResponse,
+    ) -> Result<Account, RequestError> {
+        let ProviderResponse::Code(code) = response else {
+            return Err(Rejection::InvalidCredentials.into());
+        };
+        let upstream = &self.0.node.upstream;
+        let ClaimedFlow { provider: FlowProvider::OAuth(provider), flow, .. } = claimed else {
+            let login = claimed.saml_login().and_then(|login| login.as_ref().ok());
+            return Ok(login.ok_or(Rejection::InvalidCredentials)?.account.clone());
+        };
+        let party = self.party(provider.organization());
+        // The settings may have changed since the flow started.
+        if upstream.issuer(party, provider).await? != flow.issuer {
+            return Err(Rejection::InvalidToken.into());
+        }
+        let secrets = self.secrets(claimed.state, flow).await?;
+        let FlowSecrets { verifier, nonce, demand, .. } = FlowSecrets::of(secrets.expose())?;
+        let redirect_uri = &flow.redirect_uri;
+        let callback = CodeExchange { redirect_uri, code: code.expose(), nonce, verifier, demand };
+        Ok(upstream.account(party, provider, callback).await?)
+    }
+
+    /// Decrypts the secrets of a flow.
+    pub(super) async fn secrets(
+        &self,
+        state: &Secret,
+        flow: &Flow,
+    ) -> Result<Secret, RequestError> {
+        text(self.cached().await?.key.decrypt(&state.hash().0, &flow.secrets)?)
+    }
+
+    /// Reads the demand for a new login of a flow.
+    pub(crate) async fn login_demand(
+        &self,
+        state: &Secret,
+        flow: &Flow,
+    ) -> Result<Option<LoginDemand>, RequestError> {
+        Ok(FlowSecrets::of(self.secrets(state, flow).await?.expose())?.demand)
+    }
+}
+
+/// Returns errors of RFC 6749 §4.1.2.1 and OpenID Connect Core §3.1.2.6 unchanged. Any other
+/// becomes `server_error`.
+fn known_error(error: &str) -> &str {
+    match error {
+        "access_denied"
+        | "invalid_request"
+        | "unauthorized_client"
+        | "invalid_scope"
+        | "unsupported_response_type"
+        | "temporarily_unavailable"
+        | "interaction_required"
+        | "login_required"
+        | "account_selection_required"
+        | "consent_required" => error,
+        _ => "server_error",
+    }
+}

@@ -1,0 +1,295 @@
+//! Callbacks of providers (RFC 6749 §4.1.2).
+//!
+//! Decision: completing a flow requires proof that the client started it. A page that receives the
+//! browser from the provider posts code and state, and proves that it requested them. A browser
+//! that the provider redirects to this server must present the cookie from the start. This prevents
+//! links that log a user in to another person's account (login CSRF, RFC 9700 §4.7). A link is
+//! completed only in the session that requested it: with its access token, or with the cookie.
+
+use janua_actors::context::{Context, DeviceInfo};
+use janua_actors::error::RequestError;
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::redirect::ReturnUrl;
+use janua_actors::runtime::SessionCaller;
+use janua_actors::tenant::TenantRef;
+use janua_base::pkce::Proof;
+use janua_base::secret::{self, Secret};
+use janua_services::upstream::Provider;
+use janua_state::features::upstream::{
+    Claim, Flow, FlowOutcome, LinkIdentity, NextStep, OfferLink, Purpose,
+};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::one_time_token::OneTimeToken;
+use sha2::{Digest, Sha256};
+
+use super::account::ClaimedFlow;
+use super::start::{FlowSecrets, flow_name};
+use super::{FlowProvider, ProviderLogin};
+
+/// Parameters of a callback.
+#[derive(Debug, Clone)]
+pub struct CallbackParams {
+    /// `state`
+    pub state: Secret,
+    pub response: ProviderResponse,
+    /// `iss`: issuer of the response (RFC 9207).
+    pub issuer: Option<String>,
+}
+
+/// Response that a provider sends through the browser.
+#[derive(Debug, Clone)]
+pub enum ProviderResponse {
+    /// `code`
+    Code(Secret),
+    /// `error` (RFC 6749 §4.1.2.1)
+    Error(String),
+}
+
+/// Client that completes a flow.
+pub struct FlowOwner {
+    /// Proof for the challenge from the start of the flow (RFC 7636 §4.5).
+    pub proof: Proof,
+    /// Logged-in user, if the client has a session.
+    pub caller: Option<SessionCaller>,
+}
+
+/// Redirect to the page that started a flow.
+#[derive(Debug)]
+pub struct CallbackRedirect {
+    pub page: ReturnUrl,
+    /// `state` that the page sent at the start.
+    pub page_state: Option<String>,
+    /// Result of the flow.
+    pub outcome: Outcome,
+}
+
+/// Result of a flow, as its page receives it.
+#[derive(Debug)]
+pub enum Outcome {
+    /// Code that the page exchanges for a login or a link.
+    Code(Secret),
+    /// The provider is linked.
+    Linked,
+    /// A test login was recorded.
+    Tested,
+    /// The provider returned this error.
+    Denied(String),
+    /// This server rejected the flow.
+    Failed(RequestError),
+}
+
+impl CallbackParams {
+    /// Returns the name of the flow, which distinguishes the flows of a browser.
+    pub fn flow(&self) -> String {
+        flow_name(&self.state)
+    }
+}
+
+impl TenantRef {
+    /// Completes a flow for the page that the provider redirected the browser to.
+    pub async fn complete_oauth(
+        &self,
+        context: &Context,
+        provider: &str,
+        callback: &CallbackParams,
+        by: &FlowOwner,
+    ) -> Result<ProviderLogin, RequestError> {
+        let ended = self.propose_with(context, async {
+            let provider = self.provider(provider).await?;
+            // A SAML provider redirects to no page, so its flow always needs the cookie.
+            if let FlowProvider::Saml(_) = provider {
+                return Err(Rejection::InvalidToken.into());
+            }
+            let claim = self.claim_of(context);
+            let flow = self.flow(&provider, callback, &claim).await?;
+            if let Purpose::Link { user, session } = flow.purpose {
+                let caller = by.caller.as_ref().ok_or(Rejection::AuthenticationRequired)?;
+                if (caller.user(), caller.session()) != (user, session) {
+                    return Err(Rejection::InvalidToken.into());
+                }
+            }
+            let claimed = ClaimedFlow { provider: &provider, flow, state: &callback.state, claim };
+            self.claim(context, &claimed).await?;
+            let secrets = self.secrets(claimed.state, &claimed.flow).await?;
+            if !by.proof.answers(FlowSecrets::of(secrets.expose())?.challenge.as_ref()) {
+                return Err(Rejection::InvalidToken.into());
+            }
+            let account = self.fetch_account(context, &claimed, &callback.response).await?;
+            match claimed.flow.purpose {
+                Purpose::LogIn => {
+                    let (new, secrets) = self.new_login(context, &DeviceInfo::default()).await?;
+                    let login = self.provider_login(account, NextStep::LogIn(new)).await?;
+                    Ok(login.with_secrets(secrets))
+                }
+                Purpose::Link { user, session } => {
+                    Ok(PreparedCommand::new(&LinkIdentity { account })?
+                        .in_session(user, session)
+                        .forward_if_not_leader())
+                }
+                Purpose::Test => Err(Rejection::InvalidToken.into()),
+            }
+        });
+        self.provider_login_result(context, ended.await?).await
+    }
+
+    /// Completes a flow for a browser that the provider redirected to this server. Returns the
+    /// redirect to the page that started the flow. After an error there is no redirect, because
+    /// that page is not known.
+    pub async fn complete_redirect_flow(
+        &self,
+        context: &Context,
+        provider: &str,
+        callback: &CallbackParams,
+        browser: Option<&Secret>,
+    ) -> Result<CallbackRedirect, RequestError> {
+        let mut provider = self.provider(provider).await?;
+        let claim = self.claim_of(context);
+        let flow = self.flow(&provider, callback, &claim).await?;
+        let known = browser.is_some_and(|browser| browser.hash() == flow.browser);
+        if !known && matches!(flow.purpose, Purpose::LogIn | Purpose::Test) {
+            return Err(Rejection::InvalidToken.into());
+        }
+        if let FlowProvider::OAuth(provider) = &mut provider {
+            if let Some(connection) = &mut provider.connection {
+                connection.is_test = flow.purpose == Purpose::Test;
+            }
+            self.requires_issuer(provider, callback).await?;
+        }
+        let page = self.page(&provider, Some(&flow.return_to)).await;
+        let page = page.map_err(|_| Rejection::InvalidToken)?;
+        let page_state = flow.page_state.clone();
+        let claimed = ClaimedFlow { provider: &provider, flow, state: &callback.state, claim };
+        self.claim(context, &claimed).await?;
+        let outcome = match self.outcome(context, &claimed, &callback.response, known).await {
+            // The page does not receive these errors: the request is retried.
+            Err(error @ (RequestError::NotLeader(_) | RequestError::OutcomeUnknown { .. })) => {
+                return Err(error);
+            }
+            outcome => outcome.unwrap_or_else(Outcome::Failed),
+        };
+        Ok(CallbackRedirect { page, page_state, outcome })
+    }
+
+    async fn outcome(
+        &self,
+        context: &Context,
+        claimed: &ClaimedFlow<'_>,
+        response: &ProviderResponse,
+        known: bool,
+    ) -> Result<Outcome, RequestError> {
+        if claimed.flow.purpose == Purpose::Test {
+            let record = async {
+                let test = self.test_login(context, claimed, response).await?;
+                Ok(PreparedCommand::new(&test)?.forward_if_not_leader())
+            };
+            return self.propose_with(context, record).await.map(|_| Outcome::Tested);
+        }
+        if let Some(error) = claimed.denial(response) {
+            return Ok(Outcome::Denied(error.into()));
+        }
+        let done = self.propose_with(context, async {
+            let account = self.fetch_account(context, claimed, response).await?;
+            let random = self.0.node.clock.random();
+            let code = Secret::new(secret::Purpose::Code, self.number(), &random);
+            let prepared = match claimed.flow.purpose {
+                Purpose::LogIn => {
+                    let secrets = self.secrets(claimed.state, &claimed.flow).await?;
+                    let challenge = FlowSecrets::of(secrets.expose())?.challenge;
+                    let next = NextStep::IssueCode { code: code.hash(), challenge };
+                    self.provider_login(account, next).await?
+                }
+                Purpose::Link { user, session } if known => {
+                    PreparedCommand::new(&LinkIdentity { account })?
+                        .in_session(user, session)
+                        .forward_if_not_leader()
+                }
+                Purpose::Link { user, session } => {
+                    let offer = PreparedCommand::new(&OfferLink { account, code: code.hash() })?;
+                    offer.in_session(user, session).forward_if_not_leader()
+                }
+                Purpose::Test => return Err(Rejection::InvalidToken.into()),
+            };
+            Ok(prepared.with_secrets(code))
+        });
+        match done.await?.with_secrets()? {
+            (FlowOutcome::CodeIssued, code) => Ok(Outcome::Code(code)),
+            (FlowOutcome::Linked(_), _) => Ok(Outcome::Linked),
+            (FlowOutcome::LoggedIn { .. } | FlowOutcome::Tested, _) => {
+                Err(RequestError::unavailable("a callback has an unexpected outcome"))
+            }
+        }
+    }
+
+    /// Reads the flow of this `state`. It must be unused, or claimed by an earlier attempt of the
+    /// same request.
+    async fn flow(
+        &self,
+        provider: &FlowProvider,
+        callback: &CallbackParams,
+        claim: &[u8; 16],
+    ) -> Result<Flow, RequestError> {
+        let records = self.0.shard.read().await?;
+        let found = self.0.view(&records).get::<OneTimeToken>(callback.state.hash())?;
+        let mut found = found.ok_or(Rejection::InvalidToken)?;
+        let flow: Flow = found.payload()?.ok_or(Rejection::InvalidToken)?;
+        if flow.claim == Some(*claim) {
+            found.used = None;
+        }
+        found.unused(self.0.node.clock.now())?;
+        // Mix-up attack: only the provider of the flow may complete it, and only with its own
+        // issuer.
+        let is_own = match (provider, &flow.response, &callback.response) {
+            (FlowProvider::OAuth(provider), None, _) => {
+                let issuer = callback.issuer.as_deref();
+                issuer.is_none_or(|issuer| provider.can_respond_as(issuer, &flow.issuer))
+            }
+            // Only the browser that has posted the SAML response has its code.
+            (FlowProvider::Saml(connection), Some(received), ProviderResponse::Code(code)) => {
+                received.code == code.hash() && connection.issuer() == flow.issuer
+            }
+            _ => false,
+        };
+        if flow.provider != provider.name() || !is_own {
+            return Err(Rejection::InvalidToken.into());
+        }
+        Ok(flow)
+    }
+
+    /// Rejects a response without `iss` from a provider that always sends it.
+    ///
+    /// Invariant: such a provider has not issued a response without `iss`.
+    async fn requires_issuer(
+        &self,
+        provider: &Provider,
+        back: &CallbackParams,
+    ) -> Result<(), RequestError> {
+        let party = self.party(provider.organization());
+        let must =
+            back.issuer.is_none() && self.0.node.upstream.requires_issuer(party, provider).await?;
+        if must { Err(Rejection::InvalidToken.into()) } else { Ok(()) }
+    }
+
+    /// Generates the id of a claim. A retried request gets the same id.
+    fn claim_of(&self, context: &Context) -> [u8; 16] {
+        match &context.operation {
+            Some(operation) => {
+                let digest =
+                    Sha256::new_with_prefix("claim").chain_update(operation.key()).finalize();
+                let mut claim = [0; 16];
+                claim.copy_from_slice(&digest[..16]);
+                claim
+            }
+            None => self.0.node.clock.random(),
+        }
+    }
+
+    async fn claim(
+        &self,
+        context: &Context,
+        claimed: &ClaimedFlow<'_>,
+    ) -> Result<(), RequestError> {
+        let ClaimedFlow { provider, state, claim, .. } = claimed;
+        let claim = Claim { state: state.hash(), provider: provider.name(), claim: *claim };
+        self.propose(&context.for_step(), claim).await
+    }
+}

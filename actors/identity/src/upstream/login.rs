@@ -1,0 +1,123 @@
+//! Result of a login through a provider, returned directly or for a one-time code.
+
+use janua_actors::context::{Context, DeviceInfo};
+use janua_actors::error::RequestError;
+use janua_actors::proposal::{AcceptedCommand, PreparedCommand};
+use janua_actors::runtime::SessionCaller;
+use janua_actors::settings::Registration;
+use janua_actors::tenant::TenantRef;
+use janua_base::ids::UserId;
+use janua_base::pkce::Proof;
+use janua_base::secret::Secret;
+use janua_base::upstream_account::Account;
+use janua_state::features::upstream::{
+    CompleteLink, CompleteProviderLogin, FlowOutcome, Identity, LinkedIdentity, NextStep,
+    PendingLink, RedeemCode,
+};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::one_time_token::OneTimeToken;
+use janua_state::identity::users::Profile;
+
+use crate::mfa::LoginResult;
+
+/// Result of a completed provider flow.
+#[derive(Debug, Clone)]
+pub enum ProviderLogin {
+    /// The user is logged in.
+    LoggedIn {
+        /// A session, or a request for a second factor.
+        login_result: LoginResult,
+        /// True if the login created the account.
+        is_new_user: bool,
+    },
+    /// A logged-in user has linked a provider.
+    Linked {
+        /// Profile of the user.
+        profile: Profile,
+        identity: Identity,
+    },
+}
+
+impl TenantRef {
+    /// Exchanges a code for a login, if the client presents the proof. A code for a link is valid
+    /// only in the session that requested the link.
+    pub async fn redeem(
+        &self,
+        context: &Context,
+        code: &Secret,
+        proof: Proof,
+        caller: Option<&SessionCaller>,
+    ) -> Result<ProviderLogin, RequestError> {
+        let redeemed = self.propose_with(context, async {
+            let records = self.0.shard.read().await?;
+            let token = self.0.view(&records).get::<OneTimeToken>(code.hash())?;
+            // An unknown code causes no log entry.
+            let token = token.ok_or(Rejection::InvalidToken)?;
+            // A link is bound to its session, regardless of other parameters in the request.
+            if token.is::<PendingLink>() {
+                let caller = caller.ok_or(Rejection::AuthenticationRequired)?;
+                let link = PreparedCommand::new(&CompleteLink { code: code.hash() })?;
+                return Ok(link.in_session(caller.user(), caller.session()));
+            }
+            let (new, secrets) = self.new_login(context, &DeviceInfo::default()).await?;
+            let redeem = RedeemCode { code: code.hash(), proof, new };
+            Ok(PreparedCommand::new(&redeem)?.with_secrets(secrets))
+        });
+        self.provider_login_result(context, redeemed.await?).await
+    }
+
+    /// Prepares a login with an account at a provider.
+    pub(super) async fn provider_login(
+        &self,
+        account: Account,
+        next: NextStep,
+    ) -> Result<PreparedCommand<FlowOutcome>, RequestError> {
+        let complete = self.complete_provider_login(account, next).await?;
+        Ok(PreparedCommand::new(&complete)?.forward_if_not_leader())
+    }
+
+    /// Creates the command of such a login, with the rules of the tenant.
+    pub(crate) async fn complete_provider_login(
+        &self,
+        account: Account,
+        next: NextStep,
+    ) -> Result<CompleteProviderLogin, RequestError> {
+        let settings = self.settings().await?;
+        let (ms, random) = self.0.node.clock.id_bits();
+        // Without an address, no existing account matches, and the mail is not sent.
+        let notice = self.access_removed(account.email.as_deref().unwrap_or_default()).await?;
+        Ok(CompleteProviderLogin {
+            new_user: UserId::new(ms, random),
+            may_register: match settings.registration {
+                Registration::Open => true,
+                // The organization has invited its people by connecting its identity provider.
+                Registration::Invite => account.connection().is_some(),
+                Registration::Closed => false,
+            },
+            needs_verified_email: settings.hide_existing_accounts,
+            account,
+            notice,
+            next,
+        })
+    }
+
+    pub(super) async fn provider_login_result(
+        &self,
+        context: &Context,
+        accepted: AcceptedCommand<FlowOutcome>,
+    ) -> Result<ProviderLogin, RequestError> {
+        if let FlowOutcome::Linked(linked) = accepted.reply {
+            let LinkedIdentity { profile, identity } = *linked;
+            return Ok(ProviderLogin::Linked { profile, identity });
+        }
+        match accepted.with_secrets()? {
+            (FlowOutcome::LoggedIn { login, is_new_user }, secrets) => {
+                Ok(ProviderLogin::LoggedIn {
+                    login_result: self.login_result(context, login, &secrets).await?,
+                    is_new_user,
+                })
+            }
+            _ => Err(RequestError::unavailable("a login has an unexpected outcome")),
+        }
+    }
+}

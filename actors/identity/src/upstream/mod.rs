@@ -1,0 +1,167 @@
+//! Login through external providers: redirects to them, and their callbacks.
+//!
+//! The node that handles the request calls the provider. This happens outside every mailbox and
+//! before any proposal. The command contains the provider's response.
+
+mod account;
+mod callback;
+mod identities;
+mod login;
+mod provider;
+mod start;
+
+use std::collections::BTreeSet;
+
+pub use callback::{CallbackParams, CallbackRedirect, FlowOwner, Outcome, ProviderResponse};
+use janua_actors::capability::tenants::decrypt_setting;
+use janua_actors::error::RequestError;
+use janua_actors::settings::{Settings, UpstreamProvider};
+use janua_actors::tenant::{CachedTenant, TenantRef};
+use janua_base::ids::ConnectionId;
+use janua_services::upstream::{KNOWN, Provider, TenantProvider, TokenPolicy, name_of};
+use janua_state::frame::command::Rejection;
+pub use login::ProviderLogin;
+pub(crate) use provider::FlowProvider;
+pub use start::{FLOW_SECONDS, FlowParams, HOSTED_PAGE, SETUP_PAGE, StartedFlow};
+
+/// Provider in the list for users.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ProviderInfo {
+    /// Identifier in URL paths.
+    pub id: String,
+    /// Display name.
+    pub name: String,
+    /// True if it can be used.
+    pub enabled: bool,
+    /// True if it is built in.
+    pub known: bool,
+}
+
+/// Provider in the list for administrators.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ProviderSetup {
+    /// Identifier in URL paths.
+    pub id: String,
+    /// Display name.
+    pub name: String,
+    /// True if it can be used.
+    pub enabled: bool,
+    /// Origin of its client id; `None` if it has none.
+    pub source: Option<ProviderSource>,
+    /// The redirect URI to register at the provider.
+    pub callback_url: String,
+}
+
+/// Origin of the client id of a provider.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ProviderSource {
+    Cluster,
+    Tenant,
+}
+
+impl TenantRef {
+    /// Lists the built-in providers, then the tenant's other ones.
+    pub async fn providers(&self) -> Result<Vec<ProviderInfo>, RequestError> {
+        let settings = self.settings().await?;
+        let mut listed = Vec::new();
+        for id in self.provider_ids(&settings) {
+            let enabled = self.find_provider(id).await?.is_some();
+            let known = KNOWN.contains(&id);
+            if enabled || known {
+                listed.push(ProviderInfo { id: id.into(), name: name_of(id), enabled, known });
+            }
+        }
+        Ok(listed)
+    }
+
+    /// Returns the issuer of a provider whose identities can be imported, or an empty text if the provider is not
+    /// configured or not reachable. Returns `None` for an unknown name, and for the connection of an organization.
+    pub(crate) async fn issuer_for_import(
+        &self,
+        name: &str,
+    ) -> Result<Option<String>, RequestError> {
+        if name.parse::<ConnectionId>().is_ok() {
+            return Ok(None);
+        }
+        let Some(provider) = self.find_provider(name).await? else {
+            return Ok(KNOWN.contains(&name).then(String::new));
+        };
+        let issuer = self.0.node.upstream.issuer(self.party(None), &provider).await;
+        Ok(Some(issuer.unwrap_or_default()))
+    }
+
+    /// Lists the built-in providers, then all others that the deployment or the tenant has configured.
+    pub async fn provider_setups(&self) -> Result<Vec<ProviderSetup>, RequestError> {
+        let (node, settings) = (&self.0.node, self.settings().await?);
+        let mut listed = Vec::new();
+        for id in self.provider_ids(&settings) {
+            let configured = node.upstream.configured.get(id);
+            let (source, redirect_uris) = match (settings.oauth.get(id), configured) {
+                (Some(own), _) if !own.client_id.is_empty() => {
+                    (Some(ProviderSource::Tenant), &[][..])
+                }
+                (_, Some(one)) => (Some(ProviderSource::Cluster), &one.redirect_uris[..]),
+                (_, None) => (None, &[][..]),
+            };
+            let callback_url = start::callback_url(id, redirect_uris, &node.issuer);
+            let enabled = self.find_provider(id).await?.is_some();
+            listed.push(ProviderSetup {
+                id: id.into(),
+                name: name_of(id),
+                enabled,
+                source,
+                callback_url,
+            });
+        }
+        Ok(listed)
+    }
+
+    fn provider_ids<'a>(&'a self, settings: &'a Settings) -> Vec<&'a str> {
+        let configured = self.0.node.upstream.configured.keys();
+        let others: BTreeSet<&String> = configured.chain(settings.oauth.keys()).collect();
+        let others = others.into_iter().map(String::as_str).filter(|name| !KNOWN.contains(name));
+        KNOWN.into_iter().chain(others).collect()
+    }
+
+    /// Finds a provider of the tenant or a connection by name. A disabled connection can be tested.
+    async fn provider(&self, name: &str) -> Result<FlowProvider, RequestError> {
+        let found = match name.parse() {
+            Ok(connection) => self.connection_provider(connection).await?,
+            Err(_) => self.find_provider(name).await?.map(|one| FlowProvider::OAuth(one.into())),
+        };
+        found.ok_or(Rejection::NotFound.into())
+    }
+
+    /// Finds a provider with which users can sign in.
+    async fn enabled_provider(&self, name: &str) -> Result<FlowProvider, RequestError> {
+        let found = Some(self.provider(name).await?).filter(FlowProvider::is_enabled);
+        found.ok_or(Rejection::NotFound.into())
+    }
+
+    /// Finds a provider of the cluster or the tenant.
+    async fn find_provider(&self, name: &str) -> Result<Option<Provider>, RequestError> {
+        let cached = self.cached().await?;
+        let own = cached.settings.oauth.get(name).map(|own| tenant_provider(&cached, own));
+        let configured = self.0.node.upstream.configured.get(name);
+        Ok(Provider::find(name, configured, own.transpose()?.as_ref()))
+    }
+}
+
+/// Converts the settings of a provider, and decrypts its client secret.
+fn tenant_provider(
+    cached: &CachedTenant,
+    own: &UpstreamProvider,
+) -> Result<TenantProvider, RequestError> {
+    let secret = own.client_secret.as_deref().map(|secret| decrypt_setting(cached, secret));
+    Ok(TenantProvider {
+        is_enabled: own.enabled,
+        client_id: own.client_id.clone(),
+        client_secret: secret.transpose()?,
+        issuer: own.issuer.clone(),
+        policy: TokenPolicy {
+            trusted_audiences: own.trusted_audiences.clone(),
+            trust_email: own.trust_email,
+            require_nonce: own.require_nonce,
+        },
+    })
+}

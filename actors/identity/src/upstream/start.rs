@@ -1,0 +1,325 @@
+//! Start of a provider flow: the redirect to the provider.
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::pkce;
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::redirect::{ReturnUrl, not_listed};
+use janua_actors::runtime::SessionCaller;
+use janua_actors::tenant::{Permit, TenantRef};
+use janua_base::pkce::Challenge;
+use janua_base::secret::{self, Secret};
+use janua_base::timestamp::Timestamp;
+use janua_services::hashing::Plaintext;
+use janua_services::upstream::{AuthorizationRequest, LoginDemand, Provider};
+use janua_state::features::upstream::{Begin, Flow, Purpose};
+use janua_state::frame::command::Rejection;
+use zeroize::Zeroizing;
+
+use super::FlowProvider;
+
+/// Maximum duration of a flow, in seconds.
+pub const FLOW_SECONDS: u64 = 600;
+
+/// Path of the hosted page that receives the result of a flow, below the public address.
+pub const HOSTED_PAGE: &str = "/ui/callback";
+
+/// Path of the hosted page that sets up a connection. Its test logins end there.
+pub const SETUP_PAGE: &str = "/ui/setup";
+
+/// Maximum length of a page's `state`. Hosted pages store the whole login flow in it.
+const MAX_PAGE_STATE_LENGTH: usize = 12 * 1024;
+
+/// Maximum length of the address for the form of the provider.
+const MAX_HINT_LENGTH: usize = 256;
+
+/// Maximum length of a list of scopes.
+const MAX_SCOPE_LENGTH: usize = 512;
+
+/// Parameters of a flow that a page starts.
+#[derive(Debug, Clone, Default)]
+pub struct FlowParams {
+    /// Page that receives the browser after the flow.
+    pub redirect_uri: Option<String>,
+    /// `state` that is returned to the page.
+    pub page_state: Option<String>,
+    /// Scopes that replace the default ones, separated by spaces.
+    pub scope: Option<String>,
+    /// PKCE challenge for the code that the page receives.
+    pub challenge: Option<Challenge>,
+    /// Address that the user has entered, for the form of the provider.
+    pub login_hint: Option<String>,
+    /// True if a session at the provider is not sufficient.
+    pub reauthenticate: bool,
+}
+
+/// Flow that has started.
+#[derive(Clone)]
+pub struct StartedFlow {
+    /// URL that the browser is redirected to.
+    pub location: String,
+    /// Name that distinguishes the flows of a browser.
+    pub flow: String,
+    /// Secret that the browser must present after the redirect.
+    pub browser: Secret,
+}
+
+/// Derives the name of a flow from its `state`, which the name does not reveal.
+pub(super) fn flow_name(state: &Secret) -> String {
+    state.hash().0[..6].iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+impl TenantRef {
+    /// Starts a login at `provider` (RFC 6749 §4.1.1).
+    pub async fn start_oauth(
+        &self,
+        context: &Context,
+        provider: &str,
+        start: FlowParams,
+    ) -> Result<StartedFlow, RequestError> {
+        let provider = self.enabled_provider(provider).await?;
+        let context = &context.for_step();
+        self.started(context, self.prepare_flow(&provider, start, Purpose::LogIn)).await
+    }
+
+    /// Starts a flow that links `provider` to the caller's account. Requires a recent login or the
+    /// user's password.
+    pub async fn start_link(
+        &self,
+        context: &Context,
+        caller: &SessionCaller,
+        provider: &str,
+        start: FlowParams,
+        password: Option<Plaintext>,
+    ) -> Result<StartedFlow, RequestError> {
+        let provider = self.enabled_provider(provider).await?;
+        let context = &context.by(caller);
+        let departing = async {
+            self.require_linkable(&provider.name(), caller.user()).await?;
+            let permit = self.require_recent_login(context, caller, password).await?;
+            let purpose = Purpose::Link { user: caller.user(), session: caller.session() };
+            Ok(self.prepare_flow(&provider, start, purpose).await?.with_permit(permit))
+        };
+        self.started(context, departing).await
+    }
+
+    pub(crate) async fn started(
+        &self,
+        context: &Context,
+        departing: impl Future<Output = Result<PreparedCommand<()>, RequestError>>,
+    ) -> Result<StartedFlow, RequestError> {
+        let ((), started) = self.propose_with(context, departing).await?.with_secrets()?;
+        StartedFlow::of_secret(&started)
+    }
+
+    /// Rejects a session without a recent login, unless the request contains the user's password.
+    pub(crate) async fn require_recent_login(
+        &self,
+        context: &Context,
+        caller: &SessionCaller,
+        password: Option<Plaintext>,
+    ) -> Result<Option<Permit>, RequestError> {
+        if let Some(password) = password.filter(|_| caller.active.user.password.is_some()) {
+            return Ok(self.reauthenticate(context, caller, password).await?.permit);
+        }
+        let age = self.0.node.clock.now().distance(caller.active.session.authenticated);
+        if age < self.0.node.fresh_for {
+            Ok(None)
+        } else {
+            Err(Rejection::ReauthenticationRequired.into())
+        }
+    }
+
+    pub(crate) async fn prepare_flow(
+        &self,
+        provider: &FlowProvider,
+        start: FlowParams,
+        purpose: Purpose,
+    ) -> Result<PreparedCommand<()>, RequestError> {
+        let page = self.page(provider, start.redirect_uri.as_deref()).await?;
+        let page_state = short(start.page_state, "state", MAX_PAGE_STATE_LENGTH)?;
+        let scopes = short(start.scope, "scope", MAX_SCOPE_LENGTH)?.map(scopes).transpose()?;
+        let node = &self.0.node;
+        let state = Secret::new(secret::Purpose::State, self.number(), &node.clock.random());
+        let browser = Secret::given(&URL_SAFE_NO_PAD.encode(node.clock.random::<32>()));
+        let nonce = URL_SAFE_NO_PAD.encode(node.clock.random::<32>());
+        let verifier = Secret::given(&URL_SAFE_NO_PAD.encode(node.clock.random::<32>()));
+        let login_hint = short(start.login_hint, "login_hint", MAX_HINT_LENGTH)?;
+        let (issuer, redirect_uri, location) = match provider {
+            FlowProvider::OAuth(provider) => {
+                let party = self.party(provider.organization());
+                let issuer = node.upstream.issuer(party, provider).await?;
+                let redirect_uri = select_redirect_uri(provider, &page, &node.issuer);
+                let authorization = AuthorizationRequest {
+                    redirect_uri: &redirect_uri,
+                    state: &state,
+                    nonce: &nonce,
+                    verifier: verifier.expose(),
+                    scopes,
+                    login_hint,
+                    reauthenticate: start.reauthenticate,
+                };
+                let url = node.upstream.authorization_url(party, provider, authorization).await?;
+                (issuer, redirect_uri, url.into())
+            }
+            FlowProvider::Saml(connection) => {
+                let url = self.saml_login_url(connection, &state, start.reauthenticate).await?;
+                (connection.issuer().into(), self.callback_url(connection.id), url)
+            }
+        };
+        let demand = start.reauthenticate.then(|| LoginDemand(node.clock.now()));
+        let kept = FlowSecrets {
+            verifier: verifier.expose(),
+            nonce: &nonce,
+            demand,
+            challenge: start.challenge,
+        };
+        let kept = kept.to_text();
+        let secrets = self.cached().await?.key.encrypt(
+            node.clock.random(),
+            &state.hash().0,
+            kept.as_bytes(),
+        )?;
+        let flow = Flow {
+            provider: provider.name(),
+            issuer,
+            secrets,
+            redirect_uri,
+            return_to: page.as_str().to_owned(),
+            page_state,
+            browser: browser.hash(),
+            purpose,
+            claim: None,
+            response: None,
+        };
+        let started = StartedFlow { location, flow: flow_name(&state), browser };
+        let begin = PreparedCommand::new(&Begin { state: state.hash(), flow })?;
+        Ok(begin.with_secrets(started.to_secret()))
+    }
+
+    /// Validates the page that receives the browser after the flow. It must be listed by the
+    /// tenant, registered with the provider, or the hosted one.
+    pub(super) async fn page(
+        &self,
+        provider: &FlowProvider,
+        given: Option<&str>,
+    ) -> Result<ReturnUrl, RequestError> {
+        let settings = self.settings().await?;
+        let hosted = [HOSTED_PAGE, SETUP_PAGE].map(|page| format!("{}{page}", self.0.node.issuer));
+        let listed = settings.redirect_urls.iter().chain(provider.redirect_uris());
+        let listed = listed.chain(&hosted);
+        let given = given.ok_or_else(|| RequestError::missing("redirect_uri"))?;
+        ReturnUrl::find(listed.map(String::as_str), given)
+            .ok_or_else(|| not_listed("redirect_uri", given))
+    }
+}
+
+/// The values that a provider's response must match, stored encrypted. None contains a space.
+pub(super) struct FlowSecrets<'a> {
+    /// PKCE verifier for the provider.
+    pub verifier: &'a str,
+    /// Nonce that the provider's ID token must contain.
+    pub nonce: &'a str,
+    /// The demand for a new login that the provider has received.
+    pub demand: Option<LoginDemand>,
+    /// PKCE challenge of the page that started the flow.
+    pub challenge: Option<Challenge>,
+}
+
+impl<'a> FlowSecrets<'a> {
+    fn to_text(&self) -> Zeroizing<String> {
+        let Self { verifier, nonce, demand, challenge } = self;
+        let demand = demand.map(|LoginDemand(time)| time.0.to_string()).unwrap_or_default();
+        let challenge = challenge.as_ref().map(|challenge| format!(" {}", challenge.encode()));
+        format!("{verifier} {nonce} {demand}{}", challenge.unwrap_or_default()).into()
+    }
+
+    pub fn of(text: &'a str) -> Result<Self, RequestError> {
+        let mut parts = text.split(' ');
+        let (Some(verifier), Some(nonce)) = (parts.next(), parts.next()) else {
+            return Err(RequestError::unavailable("the secrets of a flow are incomplete"));
+        };
+        let demand = parts.next().and_then(|ms| ms.parse().ok()).map(Timestamp).map(LoginDemand);
+        let challenge =
+            parts.next().map(|text| pkce::challenge(Some(text), Some(Challenge::METHOD)));
+        Ok(Self { verifier, nonce, demand, challenge: challenge.transpose()?.flatten() })
+    }
+}
+
+impl StartedFlow {
+    /// Joins the fields with spaces. None contains a space.
+    fn to_secret(&self) -> Secret {
+        let text = format!("{} {} {}", self.flow, self.browser.expose(), self.location);
+        Secret::given(&Zeroizing::new(text))
+    }
+
+    fn of_secret(secret: &Secret) -> Result<Self, RequestError> {
+        let mut parts = secret.expose().splitn(3, ' ');
+        match (parts.next(), parts.next(), parts.next()) {
+            (Some(flow), Some(browser), Some(location)) => Ok(Self {
+                location: location.into(),
+                flow: flow.into(),
+                browser: Secret::given(browser),
+            }),
+            _ => Err(RequestError::unavailable("a recorded flow is incomplete")),
+        }
+    }
+}
+
+fn short(text: Option<String>, field: &str, max: usize) -> Result<Option<String>, RequestError> {
+    match text {
+        Some(text) if text.len() > max => {
+            Err(RequestError::field(field, format!("must have at most {max} bytes")))
+        }
+        text => Ok(text.filter(|text| !text.is_empty())),
+    }
+}
+
+/// Parses a list of scopes (RFC 6749 §3.3).
+fn scopes(text: String) -> Result<Vec<String>, RequestError> {
+    let may = |byte: u8| byte.is_ascii_graphic() && byte != b'"' && byte != b'\\';
+    if !text.bytes().all(|byte| byte == b' ' || may(byte)) {
+        return Err(RequestError::field("scope", "must be scopes separated by spaces"));
+    }
+    Ok(text.split(' ').filter(|scope| !scope.is_empty()).map(str::to_owned).collect())
+}
+
+/// Returns the redirect URI for a flow that ends at `page`. This is the page itself if it is
+/// registered with the provider, otherwise a URL of this server.
+fn select_redirect_uri(provider: &Provider, page: &ReturnUrl, public_url: &str) -> String {
+    let registered = provider.redirect_uris.iter().map(String::as_str);
+    if let Some(page) = ReturnUrl::find(registered, page.as_str()) {
+        return page.as_str().to_owned();
+    }
+    callback_url(&provider.name, &provider.redirect_uris, public_url)
+}
+
+/// Returns the callback of a provider at this server: a registered one, or that below the public URL.
+pub(super) fn callback_url(name: &str, registered: &[String], public_url: &str) -> String {
+    let path = format!("/auth/oauth/{name}/callback");
+    let here = registered.iter().find(|uri| uri.ends_with(&path));
+    here.cloned().unwrap_or_else(|| format!("{public_url}{path}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use janua_services::upstream::DeploymentProvider;
+
+    use super::*;
+
+    #[test]
+    fn the_redirect_uri_is_a_registered_page_or_the_callback() {
+        let page = "https://app.example/cb";
+        let deployed = DeploymentProvider::default();
+        let mut found = Provider::find("google", Some(&deployed), None).expect("one");
+        let returns = ReturnUrl::find([page], page).expect("a page");
+        let back = |found: &Provider| select_redirect_uri(found, &returns, "https://id.example");
+        assert_eq!(back(&found), "https://id.example/auth/oauth/google/callback");
+        found.redirect_uris = vec!["https://b.example/auth/oauth/google/callback".into()];
+        assert_eq!(back(&found), found.redirect_uris[0]);
+        found.redirect_uris.push(page.into());
+        assert_eq!(back(&found), page);
+    }
+}

@@ -1,0 +1,95 @@
+//! Export of all data about a user, for that user.
+
+use std::ops::ControlFlow;
+
+use janua_actors::error::RequestError;
+use janua_actors::runtime::SessionCaller;
+use janua_actors::tenant::TenantRef;
+use janua_services::fair::Party;
+use janua_state::features::passkeys::Passkey;
+use janua_state::features::upstream::Identity;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::event::{ACTOR, Event};
+use janua_state::frame::pagination::PageRequest;
+use janua_state::identity::audit;
+use janua_state::identity::sessions::Session;
+use janua_state::identity::users::{Device, ManagedUser, User};
+use serde_json::Value;
+
+use crate::mfa::SecondFactors;
+
+/// Maximum number of events in one response.
+pub const MAX_EVENTS: u32 = 1000;
+
+/// Page of events. There may be more events than one response can contain.
+#[derive(Debug, Clone, Copy)]
+pub struct EventsPage {
+    /// Sequence number after which the page starts.
+    pub after: u64,
+    /// Maximum number of events; at least one.
+    pub limit: usize,
+}
+
+/// All data about a user.
+#[derive(Debug)]
+pub struct Export {
+    /// The user, as administrators see them.
+    pub user: ManagedUser,
+    /// Devices from which the user logged in.
+    pub devices: Vec<Device>,
+    pub factors: SecondFactors,
+    /// Passkeys, oldest first.
+    pub passkeys: Vec<Passkey>,
+    /// Accounts at providers that are login methods of the user.
+    pub identities: Vec<Identity>,
+    /// Active sessions, oldest first.
+    pub sessions: Vec<Session>,
+    /// Events about the user, as in the audit log, oldest first.
+    pub events: Vec<Value>,
+    /// Sequence number after which the next page of events starts, if there is one.
+    pub next: Option<u64>,
+}
+
+impl TenantRef {
+    /// Exports all data about the caller, with one page of events.
+    pub async fn export_me(
+        &self,
+        caller: &SessionCaller,
+        page: EventsPage,
+    ) -> Result<Export, RequestError> {
+        let (tenant, id) = (self.0.clone(), caller.user());
+        let sessions = self.sessions(id, &PageRequest::all()).await?.items;
+        let factors = self.second_factors(caller).await?;
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let user = view.get::<User>(id)?.ok_or(Rejection::SessionRevoked)?;
+        let devices = user.devices.clone();
+        let user = ManagedUser::new(&view, user, self.0.node.clock.now())?;
+        let (passkeys, identities) = (view.list(id)?, view.list(id)?);
+        let (events, next) = self
+            .scan(Party::of_user(self.number(), id), move || {
+                let (mut found, mut next) = (Vec::new(), None);
+                tenant.view(&records).events_of(id, page.after, |event| {
+                    if found.len() == page.limit {
+                        next = found.last().map(|last: &Event| last.sequence);
+                        return ControlFlow::Break(());
+                    }
+                    found.push(event);
+                    ControlFlow::Continue(())
+                })?;
+                Ok((found.into_iter().map(as_its_user_sees).collect(), next))
+            })
+            .await?;
+        Ok(Export { user, devices, factors, passkeys, identities, sessions, events, next })
+    }
+}
+
+/// Converts an event for its user, without data of the administrator or server that caused it.
+/// Their address, user agent and id remain in the audit log.
+fn as_its_user_sees(mut event: Event) -> Value {
+    if let Some((_, actor)) = event.details.iter_mut().find(|(name, _)| name == ACTOR) {
+        *actor = "administrator".into();
+        (event.ip_address, event.user_agent) = (None, None);
+    }
+    audit::to_json(&event)
+}

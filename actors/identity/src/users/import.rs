@@ -1,0 +1,265 @@
+//! Import of users from other systems, with their password hashes.
+//!
+//! An import consists of many commands, with one batch each. The idempotency record comes last, and
+//! contains the summary.
+//!
+//! Decision: the random bits of an imported user's id derive from the idempotency key and the line.
+//! After an interruption, a retry with the same key finds the users of the first attempt, also those
+//! without an external id.
+//!
+//! Decision: an import writes to the shard's leader, on any node. Its body arrives once, so the
+//! request cannot be repeated when leadership moves.
+
+use std::collections::HashMap;
+use std::collections::hash_map::Entry;
+use std::time::Instant;
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::proposal::{FirstAttempt, IdempotencyCheck, PreparedCommand};
+use janua_actors::tenant::TenantRef;
+use janua_base::email::EmailAddress;
+use janua_base::encryption::mac;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::secret::{Secret, SecretHash};
+use janua_base::timestamp::Timestamp;
+use janua_base::upstream_account::Account;
+use janua_services::hashing;
+use janua_state::identity::users as storage;
+use janua_state::identity::users::{Changes, Import, ImportOutcome, ImportResult};
+
+use crate::mfa::Seed;
+
+/// Maximum number of users in one command.
+pub const BATCH: usize = 100;
+
+/// Number of users in a command while the shard is busy.
+const MIN_STEP: usize = 50;
+
+/// User from another system. An absent value removes nothing.
+pub struct ImportedUser {
+    /// Line number in the import.
+    pub line: u64,
+    pub email: EmailAddress,
+    pub email_verified: Option<bool>,
+    /// Names, phone number, picture and metadata.
+    pub profile: Changes,
+    pub phone_verified: Option<bool>,
+    /// Metadata that only servers change: a JSON object, as text.
+    pub app_metadata: Option<String>,
+    pub password: Option<ForeignHash>,
+    /// Seed of an authenticator app.
+    pub totp_seed: Option<Seed>,
+    /// Subjects by the names of their providers.
+    pub identities: Vec<(String, String)>,
+    /// Organizations in which the user becomes a member.
+    pub organizations: Vec<OrganizationId>,
+    pub suspended: Option<bool>,
+    /// Id that the user keeps, unless another user has it.
+    pub kept_id: Option<UserId>,
+    /// Id in the other system, if it has another form.
+    pub external_id: Option<String>,
+    /// Time of creation in the other system.
+    pub created: Option<Timestamp>,
+}
+
+/// Password hash of another system that this server can verify.
+#[derive(Clone)]
+pub struct ForeignHash(String);
+
+impl std::fmt::Debug for ForeignHash {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("ForeignHash(…)")
+    }
+}
+
+impl std::str::FromStr for ForeignHash {
+    type Err = hashing::UnsupportedHash;
+
+    fn from_str(text: &str) -> Result<Self, hashing::UnsupportedHash> {
+        hashing::check(text).map(|()| Self(text.into()))
+    }
+}
+
+/// Import that has started.
+pub enum ImportStart {
+    New(RunningImport),
+    /// Retried import, with the summary of the first one.
+    Replay(Secret),
+}
+
+/// Import in progress.
+pub struct RunningImport {
+    tenant: TenantRef,
+    key: [u8; 32],
+    mode: Mode,
+    /// Number of users in the next command.
+    step: usize,
+    /// The issuers of the providers that have occurred.
+    issuers: HashMap<String, String>,
+}
+
+enum Mode {
+    Write(FirstAttempt),
+    /// Nothing is stored. The map has the digests of address and external id of the users who would exist by now.
+    DryRun(HashMap<SecretHash, Option<SecretHash>>),
+}
+
+impl TenantRef {
+    /// Starts an import, unless its idempotency key was used before.
+    pub async fn begin_import(&self, context: &Context) -> Result<ImportStart, RequestError> {
+        match self.attempt::<Vec<ImportOutcome>>(context).await? {
+            IdempotencyCheck::Replay(import) => Ok(ImportStart::Replay(import.with_secrets()?.1)),
+            IdempotencyCheck::New(first) => {
+                Ok(ImportStart::New(self.running_import(first.digest(), Mode::Write(first))))
+            }
+        }
+    }
+
+    /// Starts an import that writes nothing.
+    pub async fn begin_dry_run(&self) -> Result<RunningImport, RequestError> {
+        // A request can move to the leader only before its body is read.
+        self.0.shard.read().await?;
+        Ok(self.running_import(None, Mode::DryRun(HashMap::new())))
+    }
+
+    fn running_import(&self, key: Option<[u8; 32]>, mode: Mode) -> RunningImport {
+        let key = key.unwrap_or_else(|| self.0.node.clock.random());
+        RunningImport { tenant: self.clone(), key, mode, step: MIN_STEP, issuers: HashMap::new() }
+    }
+}
+
+impl RunningImport {
+    /// Imports a batch of users, and returns the outcome of each.
+    pub async fn import_batch(
+        &mut self,
+        context: &Context,
+        batch: Vec<ImportedUser>,
+    ) -> Result<Vec<ImportOutcome>, RequestError> {
+        let (mut users, mut unknown_providers) = (Vec::new(), Vec::new());
+        for user in batch {
+            let mut unknown = Vec::new();
+            users.push(self.convert(user, &mut unknown).await?);
+            unknown_providers.push(unknown);
+        }
+        let mut outcomes = Vec::with_capacity(users.len());
+        while outcomes.len() < users.len() {
+            outcomes.extend(self.run(context, &users[outcomes.len()..]).await?);
+        }
+        for (outcome, unknown) in outcomes.iter_mut().zip(unknown_providers) {
+            outcome.lost_identities.extend(unknown);
+        }
+        Ok(outcomes)
+    }
+
+    /// Records the summary for a retried request.
+    pub async fn end(self, context: &Context, summary: &str) -> Result<(), RequestError> {
+        let Mode::Write(first) = &self.mode else { return Ok(()) };
+        let none = PreparedCommand::new(&Import { users: Vec::new() })?;
+        let recorded = none.with_secrets(Secret::given(summary)).on_any_leader();
+        self.tenant.submit(context, first, recorded).await.map(drop)
+    }
+
+    /// Imports as many users as one log entry takes.
+    async fn run(
+        &mut self,
+        context: &Context,
+        users: &[storage::ImportedUser],
+    ) -> Result<Vec<ImportOutcome>, RequestError> {
+        let (node, tenant) = (&self.tenant.0.node, self.tenant.number());
+        let Mode::DryRun(created) = &mut self.mode else {
+            let import = Import { users: users.iter().take(self.step).cloned().collect() };
+            let started = Instant::now();
+            let outcomes = node.propose_anywhere(tenant, &context.for_step(), &import).await;
+            // Decision: a login waits for whole entries, so they are short while `apply` limits the rate. Long ones
+            // save commits if those limit it.
+            let is_busy = started.elapsed() > self.tenant.shard().budget().limit() * 2;
+            self.step = if is_busy { MIN_STEP.max(self.step / 2) } else { BATCH };
+            return outcomes;
+        };
+        let import = Import { users: users.to_vec() };
+        let (records, now) = (self.tenant.0.shard.read().await?, node.clock.now());
+        let authorization = context.authorization.clone();
+        let dry_run = move || Ok(import.dry_run(&records, tenant, now, &authorization));
+        let mut outcomes = self.tenant.scan(self.tenant.party(None), dry_run).await??;
+        let new =
+            outcomes.iter_mut().zip(users).filter(|(one, _)| one.result == ImportResult::Created);
+        for (outcome, user) in new {
+            let external_id = user.external_id.as_deref().map(SecretHash::of);
+            outcome.user = None;
+            match created.entry(SecretHash::of(&user.email)) {
+                Entry::Vacant(entry) => drop(entry.insert(external_id)),
+                Entry::Occupied(entry) if external_id.is_some() && *entry.get() == external_id => {
+                    outcome.result = ImportResult::Unchanged;
+                }
+                Entry::Occupied(_) => *outcome = ImportOutcome::new(ImportResult::EmailTaken, None),
+            }
+        }
+        Ok(outcomes)
+    }
+
+    /// Converts a user for the command. `unknown` receives the names that are not providers of the tenant.
+    async fn convert(
+        &mut self,
+        user: ImportedUser,
+        unknown: &mut Vec<String>,
+    ) -> Result<storage::ImportedUser, RequestError> {
+        let mut identities = Vec::new();
+        for (provider, subject) in user.identities {
+            match self.issuer(&provider).await? {
+                Some(issuer) => identities.push(account(provider, issuer, subject)),
+                None => unknown.push(provider),
+            }
+        }
+        let email = user.email.as_str();
+        let totp_seed = match &user.totp_seed {
+            Some(seed) => Some(self.tenant.encrypt_imported_seed(email, seed).await?),
+            None => None,
+        };
+        let bits = mac(&self.key, format!("{} {email}", user.line).as_bytes());
+        let random = bits[..10].iter().fold(0_u128, |bits, byte| bits << 8 | u128::from(*byte));
+        // Ids are in the order of creation, which searches rely on.
+        let created = user.created.unwrap_or_else(|| self.tenant.0.node.clock.now());
+        Ok(storage::ImportedUser {
+            id: UserId::new(created.0, random),
+            kept_id: user.kept_id,
+            external_id: user.external_id,
+            created: user.created,
+            email: email.into(),
+            email_verified: user.email_verified,
+            profile: user.profile,
+            phone_verified: user.phone_verified,
+            app_metadata: user.app_metadata,
+            password: user.password.map(|ForeignHash(text)| text),
+            totp_seed,
+            identities,
+            organizations: user.organizations,
+            suspended: user.suspended,
+        })
+    }
+
+    async fn issuer(&mut self, provider: &str) -> Result<Option<String>, RequestError> {
+        if !self.issuers.contains_key(provider)
+            && let Some(issuer) = self.tenant.issuer_for_import(provider).await?
+        {
+            self.issuers.insert(provider.into(), issuer);
+        }
+        Ok(self.issuers.get(provider).cloned())
+    }
+}
+
+fn account(provider: String, issuer: String, subject: String) -> Account {
+    Account {
+        provider,
+        issuer,
+        subject,
+        email: None,
+        email_verified: false,
+        first_name: None,
+        last_name: None,
+        avatar: None,
+        groups: Vec::new(),
+        has_more_groups: false,
+        auth_time: None,
+    }
+}

@@ -1,0 +1,184 @@
+//! Management of accounts by administrators.
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::phone::PhoneNumber;
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::tenant::{LimitKey, TenantRef};
+use janua_base::email::EmailAddress;
+use janua_base::ids::UserId;
+use janua_services::hashing::Plaintext;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::users as storage;
+use janua_state::identity::users::{
+    Action, Changes, Create, Delete, EndSessions, Manage, ManagedUser, UpdateAccount, User,
+};
+
+use crate::passwords::Rules;
+
+/// Account that an administrator creates.
+#[derive(Debug, Clone)]
+pub struct NewUser {
+    pub email: EmailAddress,
+    /// True if the address is verified.
+    pub email_verified: bool,
+    /// Password; `None` for users with other login methods.
+    pub password: Option<Plaintext>,
+    /// Given name.
+    pub first_name: Option<String>,
+    /// Family name.
+    pub last_name: Option<String>,
+    pub phone_number: Option<PhoneNumber>,
+    /// True if the phone number is verified.
+    pub phone_verified: bool,
+    /// Id in another system.
+    pub external_id: Option<String>,
+    /// URL of a picture.
+    pub avatar: Option<String>,
+    /// Metadata: a JSON object, as text.
+    pub metadata: String,
+    /// Metadata that only servers change: a JSON object, as text.
+    pub app_metadata: String,
+}
+
+/// Changes by an administrator; `None` leaves a value unchanged.
+#[derive(Debug, Clone, Default)]
+pub struct UserUpdate {
+    /// Fields that users may also change themselves.
+    pub changes: Changes,
+    /// New address; unverified unless `email_verified` is true.
+    pub email: Option<EmailAddress>,
+    /// Verification status of the address.
+    pub email_verified: Option<bool>,
+    /// Verification status of the phone number.
+    pub phone_verified: Option<bool>,
+    /// Id in another system; `Some(None)` clears it.
+    pub external_id: Option<Option<String>>,
+    /// Metadata that only servers change: a JSON object, as text.
+    pub app_metadata: Option<String>,
+    /// New password; it ends all sessions.
+    pub password: Option<Plaintext>,
+}
+
+impl TenantRef {
+    /// Creates an account for another person.
+    pub async fn create_user(
+        &self,
+        context: &Context,
+        new: NewUser,
+    ) -> Result<ManagedUser, RequestError> {
+        let created = self.propose_with(context, async {
+            let email = new.email.as_str();
+            let permit = self.enter(LimitKey::Registrations(email.into()), 1).await?;
+            // This check only avoids an unnecessary hash: `apply` decides.
+            if context.idempotency.is_none() && self.has_account(email).await? {
+                return Err(Rejection::EmailAlreadyExists.into());
+            }
+            let policy = &self.settings().await?.passwords;
+            let rules = Rules::of(policy, email, [&new.first_name, &new.last_name]);
+            let password = match new.password {
+                Some(password) => Some(
+                    self.hash_new_password(self.party(None).in_background(), password, rules)
+                        .await?,
+                ),
+                None => None,
+            };
+            let (ms, random) = self.0.node.clock.id_bits();
+            let user = storage::NewUser {
+                email_verified: new.email_verified,
+                first_name: new.first_name,
+                last_name: new.last_name,
+                phone_number: new.phone_number.map(String::from),
+                phone_verified: new.phone_verified,
+                external_id: new.external_id,
+                avatar: new.avatar,
+                metadata: new.metadata,
+                app_metadata: new.app_metadata,
+                password,
+                ..storage::NewUser::with_email(UserId::new(ms, random), email.into())
+            };
+            Ok(PreparedCommand::new(&Create { user })?.with_permit(Some(permit)))
+        });
+        Ok(created.await?.reply)
+    }
+
+    /// Returns a user, as administrators see them.
+    pub async fn user(&self, user: UserId) -> Result<ManagedUser, RequestError> {
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let user = view.get::<User>(user)?.ok_or(Rejection::NotFound)?;
+        Ok(ManagedUser::new(&view, user, self.0.node.clock.now())?)
+    }
+
+    /// Updates the account of another person.
+    pub async fn update_user(
+        &self,
+        context: &Context,
+        user: UserId,
+        update: UserUpdate,
+    ) -> Result<ManagedUser, RequestError> {
+        let amended = self.propose_with(context, async {
+            let UserUpdate {
+                changes,
+                email,
+                email_verified,
+                phone_verified,
+                external_id,
+                app_metadata,
+                password,
+            } = update;
+            let password = match password {
+                Some(password) => {
+                    let profile = self.user(user).await?.profile;
+                    let email = email.as_ref().map_or(&*profile.email, |to| to.as_str());
+                    let names = [
+                        changes.first_name.as_ref().unwrap_or(&profile.first_name),
+                        changes.last_name.as_ref().unwrap_or(&profile.last_name),
+                    ];
+                    let rules = Rules::of(&self.settings().await?.passwords, email, names);
+                    Some(
+                        self.hash_new_password(self.party(None).in_background(), password, rules)
+                            .await?,
+                    )
+                }
+                None => None,
+            };
+            let email = email.map(|email| email.as_str().into());
+            PreparedCommand::new(&UpdateAccount {
+                user,
+                changes,
+                email,
+                email_verified,
+                phone_verified,
+                external_id,
+                app_metadata,
+                password,
+            })
+        });
+        Ok(amended.await?.reply)
+    }
+
+    /// Applies an action of an administrator to a user.
+    pub async fn manage_user(
+        &self,
+        context: &Context,
+        user: UserId,
+        action: Action,
+    ) -> Result<ManagedUser, RequestError> {
+        self.propose(context, Manage { user, action }).await
+    }
+
+    /// Ends every session of a user, and returns their number.
+    pub async fn end_sessions_of(
+        &self,
+        context: &Context,
+        user: UserId,
+    ) -> Result<u32, RequestError> {
+        self.propose(context, EndSessions { user }).await
+    }
+
+    /// Deletes the account of a user.
+    pub async fn remove_user(&self, context: &Context, user: UserId) -> Result<(), RequestError> {
+        self.propose(context, Delete { user }).await
+    }
+}

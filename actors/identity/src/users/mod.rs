@@ -1,0 +1,162 @@
+//! Accounts: registration, profile and deletion.
+
+mod export;
+mod import;
+mod managed;
+mod search;
+mod support;
+
+pub use export::{EventsPage, Export, MAX_EVENTS};
+pub use import::{BATCH, ForeignHash, ImportStart, ImportedUser, RunningImport};
+use janua_actors::capability::sessions::{LoggedIn, SessionCookie, Tokens};
+use janua_actors::context::{Context, DeviceInfo};
+use janua_actors::error::RequestError;
+use janua_actors::mail::PostLoginRedirect;
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::runtime::SessionCaller;
+use janua_actors::settings::Registration as Admission;
+use janua_actors::tenant::{LimitKey, TenantRef};
+use janua_base::email::EmailAddress;
+use janua_base::ids::UserId;
+use janua_base::secret::Secret;
+use janua_services::hashing::Plaintext;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::email_verification::Register;
+use janua_state::identity::users as storage;
+use janua_state::identity::users::{Changes, DeleteOwnAccount, Profile, RegisteredUser, Update};
+pub use managed::{NewUser, UserUpdate};
+pub use search::Search;
+pub use support::{LoginFailures, LoginMethods, SupportMail};
+
+use super::passwords;
+
+/// Registration of a new user.
+#[derive(Debug, Clone)]
+pub struct Registration {
+    pub email: EmailAddress,
+    pub password: Plaintext,
+    /// Given name.
+    pub first_name: Option<String>,
+    /// Family name.
+    pub last_name: Option<String>,
+    /// Metadata: a JSON object, as text.
+    pub metadata: String,
+    /// Parameters for the link in the verification mail.
+    pub post_login_redirect: PostLoginRedirect,
+}
+
+/// Address that a user requests.
+#[derive(Debug, Clone)]
+pub struct NewEmail {
+    pub address: EmailAddress,
+    /// The user's password, if the last login is not recent.
+    pub password: Option<Plaintext>,
+}
+
+/// New account.
+#[derive(Debug, Clone)]
+pub struct Registered {
+    /// Profile of the user.
+    pub profile: Profile,
+    /// Tokens of the first session; `None` if registration starts none.
+    pub tokens: Option<Tokens>,
+    pub device_token: Option<Secret>,
+    /// Cookie of the session, after a registration on a hosted page.
+    pub cookie: Option<SessionCookie>,
+}
+
+impl TenantRef {
+    /// Creates an account with a password, and a session for it.
+    pub async fn register(
+        &self,
+        context: &Context,
+        registration: Registration,
+    ) -> Result<Registered, RequestError> {
+        let settings = self.settings().await?;
+        if settings.registration != Admission::Open {
+            return Err(Rejection::InsufficientPermissions.into());
+        }
+        let hidden = settings.hide_existing_accounts;
+        let registered = self.propose_with(context, async {
+            let email = registration.email.as_str();
+            let permit = self.enter(LimitKey::Registrations(email.into()), 1).await?;
+            // This check only avoids an unnecessary hash: `apply` decides. If accounts are hidden,
+            // the work is the same for every address.
+            if !hidden && context.idempotency.is_none() && self.has_account(email).await? {
+                return Err(Rejection::EmailAlreadyExists.into());
+            }
+            let rules = passwords::Rules::new(&settings.passwords, &registration);
+            let password =
+                self.hash_new_password(self.party(None), registration.password, rules).await?;
+            let (session, seed) = self.new_session(context, &DeviceInfo::default()).await?;
+            let (ms, random) = self.0.node.clock.id_bits();
+            let (name, post_login_redirect) =
+                (registration.first_name.as_deref(), &registration.post_login_redirect);
+            let register = Register {
+                verification: self.verification(email, name, post_login_redirect).await?,
+                notice: self.already_registered(email).await?,
+                registration: storage::Registration {
+                    user: storage::NewUser {
+                        first_name: registration.first_name,
+                        last_name: registration.last_name,
+                        metadata: registration.metadata,
+                        password: Some(password),
+                        ..storage::NewUser::with_email(UserId::new(ms, random), email.into())
+                    },
+                    session: (!hidden && !settings.require_verified_email).then_some(session),
+                    hides_accounts: hidden,
+                },
+                limit: self.0.node.mail_limits.registration,
+            };
+            Ok(PreparedCommand::new(&register)?.with_secrets(seed).with_permit(Some(permit)))
+        });
+        let (registered, seed) = registered.await?.with_secrets()?;
+        let RegisteredUser { profile, session, .. } = registered;
+        let Some(session) = session else {
+            return Ok(Registered { profile, tokens: None, device_token: None, cookie: None });
+        };
+        let LoggedIn { profile, tokens, device_token, cookie, .. } =
+            self.login_response(context, session, seed).await?;
+        Ok(Registered { profile, tokens: Some(tokens), device_token, cookie })
+    }
+
+    pub(crate) async fn has_account(&self, email: &str) -> Result<bool, RequestError> {
+        let records = self.0.shard.read().await?;
+        Ok(self.0.view(&records).user_by_email(email)?.is_some())
+    }
+
+    /// Changes the caller's profile. Another address only becomes pending.
+    pub async fn update_me(
+        &self,
+        context: &Context,
+        caller: &SessionCaller,
+        changes: Changes,
+        email: Option<NewEmail>,
+    ) -> Result<Profile, RequestError> {
+        let current = &caller.active.user.profile.email;
+        if let Some(NewEmail { address, password }) = email
+            && address.as_str() != current
+        {
+            // The first of two commands. A retry sends the mail again.
+            let context = &context.for_step();
+            self.request_email_change(context, caller, &address, password).await?;
+        }
+        self.propose(&context.by(caller), Update { changes }).await
+    }
+
+    /// Deletes the caller's account, after they have confirmed their identity.
+    pub async fn delete_me(
+        &self,
+        context: &Context,
+        caller: &SessionCaller,
+        password: Option<Plaintext>,
+    ) -> Result<(), RequestError> {
+        let context = &context.by(caller);
+        let deleted = self.propose_with(context, async {
+            let confirmed = self.confirm(context, caller, password).await?;
+            let delete = DeleteOwnAccount { verified: confirmed.verified };
+            Ok(PreparedCommand::new(&delete)?.with_permit(confirmed.permit))
+        });
+        deleted.await.map(|accepted| accepted.reply)
+    }
+}

@@ -1,0 +1,250 @@
+//! Search for users. An address, an id, an external id or a prefix is found by an index.
+//!
+//! Every other search is a scan. It reads a limited number of accounts, and its cursor continues the search.
+
+use std::ops::ControlFlow;
+
+use janua_actors::error::RequestError;
+use janua_actors::tenant::TenantRef;
+use janua_base::email::EmailAddress;
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
+use janua_state::frame::pagination::{Cursor, MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
+use janua_state::frame::view::View;
+use janua_state::identity::users::{ManagedUser, Order, Status, User};
+use unicode_normalization::UnicodeNormalization;
+
+/// Maximum difference between the time in a user's id and the time of creation.
+const SLACK_MS: u64 = 60_000;
+
+/// The number of records that each attempt of a search may read.
+const BUDGETS: [usize; 3] = [1000, 8000, MAX_RECORDS_READ];
+
+/// The number of entries of an index that cost as much as one account.
+const ENTRIES_PER_ACCOUNT: usize = 8;
+
+/// Filters and order of a user search.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Search {
+    /// Part of the address, name or phone number in any case, or the user's id.
+    pub text: Option<String>,
+    /// Beginning of the address, the given name or the family name in any case, or the user's id.
+    pub prefix: Option<String>,
+    /// Exact address.
+    pub email: Option<EmailAddress>,
+    /// Id in another system.
+    pub external_id: Option<String>,
+    /// Status of the account.
+    pub status: Option<Status>,
+    /// Verification status of the address.
+    pub email_verified: Option<bool>,
+    /// Created at this time or later.
+    pub created_after: Option<Timestamp>,
+    /// Created before this time.
+    pub created_before: Option<Timestamp>,
+    pub order: Order,
+}
+
+impl TenantRef {
+    /// Searches for users.
+    pub async fn search_users(
+        &self,
+        mut search: Search,
+        request: PageRequest,
+    ) -> Result<Page<ManagedUser>, RequestError> {
+        for text in [&mut search.text, &mut search.prefix] {
+            *text = text.as_deref().map(plain).filter(|text| !text.is_empty());
+        }
+        if search.text.is_none() {
+            search.text = search.prefix.take_if(|prefix| prefix.parse::<UserId>().is_ok());
+        }
+        let records = self.0.shard.read().await?;
+        let (tenant, now) = (self.0.clone(), self.0.node.clock.now());
+        {
+            let view = tenant.view(&records);
+            if let Some(page) = search.by_key(&view, &request)? {
+                return page.try_filter_map(|user| Ok(Some(ManagedUser::new(&view, user, now)?)));
+            }
+        }
+        self.scan(self.party(None), move || {
+            let view = tenant.view(&records);
+            let page = search.page(&view, &request)?;
+            page.try_filter_map(|user| Ok(Some(ManagedUser::new(&view, user, now)?)))
+        })
+        .await
+    }
+}
+
+impl Search {
+    /// The result of a search for an id or address. A text that is the address of no user may be a part of one.
+    fn by_key(
+        &self,
+        view: &View<'_>,
+        request: &PageRequest,
+    ) -> Result<Option<Page<User>>, StorageError> {
+        let text = self.text.as_deref().unwrap_or_default();
+        let found = if let Ok(id) = text.parse::<UserId>() {
+            view.get::<User>(id)?
+        } else if let Ok(email) = text.parse::<EmailAddress>()
+            && let Some(user) = view.user_by_email(email.as_str())?
+        {
+            Some(user)
+        } else if let Some(email) = &self.email {
+            view.user_by_email(email.as_str())?.filter(|user| self.matches(user))
+        } else if let Some(id) = &self.external_id {
+            return self.page_of(view, view.users_with_external_id(id)?, request).map(Some);
+        } else {
+            return Ok(None);
+        };
+        let found = found.filter(|user| self.matches_filters(user));
+        Ok(Some(Page::of(found, request, |user| self.order.position(user.profile.id))))
+    }
+
+    /// Decision: the index of prefixes is not in the order of the list. It is fast for a rare prefix, and a scan fills
+    /// the page soon for a frequent one. The search tries both with growing budgets.
+    fn page(&self, view: &View<'_>, request: &PageRequest) -> Result<Page<User>, StorageError> {
+        if *self == (Self { order: self.order, ..Self::default() }) {
+            let page = PageBuilder::new(request, MAX_RECORDS_READ).with_total(view.totals()?.users);
+            return view.users(self.order, page, |_| ControlFlow::Continue(true));
+        }
+        if self.prefix.is_some() || self.order == Order::Newest {
+            for budget in BUDGETS {
+                let mut accounts = budget;
+                if let Some(prefix) = &self.prefix {
+                    if let Some(ids) = view.users_with_prefix(prefix, budget)? {
+                        return self.page_of(view, ids, request);
+                    }
+                    accounts /= ENTRIES_PER_ACCOUNT;
+                }
+                let page = self.scan(view, request, accounts)?;
+                let is_complete = page.items.len() == request.limit || page.next.is_none();
+                if is_complete || accounts == MAX_RECORDS_READ {
+                    return Ok(page);
+                }
+            }
+        }
+        self.scan(view, request, MAX_RECORDS_READ)
+    }
+
+    /// One page of the users that an index has found.
+    fn page_of(
+        &self,
+        view: &View<'_>,
+        found: Vec<UserId>,
+        request: &PageRequest,
+    ) -> Result<Page<User>, StorageError> {
+        let only_prefix =
+            Self { prefix: self.prefix.clone(), order: self.order, ..Self::default() };
+        let mut ids = Vec::with_capacity(found.len());
+        for id in found {
+            if *self == only_prefix || view.get::<User>(id)?.is_some_and(|user| self.matches(&user))
+            {
+                ids.push(id);
+            }
+        }
+        ids.sort_unstable_by_key(|id| self.order.position(*id));
+        let page = Page::of(ids, request, |id| self.order.position(*id));
+        page.try_filter_map(|id| view.get::<User>(id))
+    }
+
+    /// Reads at most `max` accounts in the order of the list.
+    fn scan(
+        &self,
+        view: &View<'_>,
+        request: &PageRequest,
+        max: usize,
+    ) -> Result<Page<User>, StorageError> {
+        // Ids are in the order of their times.
+        let position = |ms| self.order.position(UserId::new(ms, 0));
+        let earliest = self.created_after.map(|at| position(at.0.saturating_sub(SLACK_MS)));
+        let latest = self.created_before.map(|at| position(at.0.saturating_add(SLACK_MS)));
+        let (first, last) = match self.order {
+            Order::Oldest => (earliest, latest),
+            Order::Newest => (latest, earliest),
+        };
+        let cursor = request.cursor.clone().or_else(|| first.map(Cursor::at));
+        let request = PageRequest { cursor, ..*request };
+        view.users(self.order, PageBuilder::new(&request, max), |user| match last {
+            Some(last) if self.order.position(user.profile.id) > last => ControlFlow::Break(()),
+            _ => ControlFlow::Continue(self.matches(user)),
+        })
+    }
+
+    fn matches(&self, user: &User) -> bool {
+        self.matches_filters(user)
+            && self.text.as_deref().is_none_or(|text| matches_text(user, text))
+    }
+
+    /// True if a user meets all filters but the text.
+    fn matches_filters(&self, user: &User) -> bool {
+        let profile = &user.profile;
+        self.status.is_none_or(|status| user.status == status)
+            && (self.external_id.is_none() || user.external_id == self.external_id)
+            && self.email_verified.is_none_or(|verified| profile.email_verified == verified)
+            && self.prefix.as_deref().is_none_or(|prefix| profile.has_prefix(prefix))
+            && self.created_after.is_none_or(|at| profile.created >= at)
+            && self.created_before.is_none_or(|at| profile.created < at)
+            && self.email.as_ref().is_none_or(|email| profile.email == email.as_str())
+    }
+}
+
+/// True if the address, name or phone number contains a text in the form of `plain`.
+fn matches_text(user: &User, text: &str) -> bool {
+    let profile = &user.profile;
+    profile.email.contains(text)
+        || plain(&profile.full_name()).contains(text)
+        || profile.phone_number.as_deref().is_some_and(|number| number.contains(text))
+}
+
+fn plain(text: &str) -> String {
+    text.to_lowercase().nfc().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use janua_state::identity::users::Profile;
+
+    use super::*;
+
+    fn user(number: usize) -> User {
+        User {
+            profile: Profile {
+                id: UserId::new(number as u64, 0),
+                email: format!("user{number}@example.com"),
+                first_name: Some("J\u{f6}rg".into()),
+                last_name: Some("M\u{fc}ller".into()),
+                email_verified: false,
+                pending_email: None,
+                phone_number: None,
+                phone_verified: false,
+                avatar: None,
+                mfa_enabled: false,
+                created: Timestamp(number as u64),
+                last_active: Timestamp(number as u64),
+                metadata: "{}".into(),
+            },
+            password: None,
+            status: Status::Active,
+            suspended_by: Default::default(),
+            devices: Vec::new(),
+            sessions: 0,
+            owner_verified: false,
+            password_removed: false,
+            external_id: None,
+            directory_id: None,
+            app_metadata: "{}".into(),
+            import_digest: None,
+        }
+    }
+
+    #[test]
+    fn names_match_regardless_of_case_and_unicode_form() {
+        for (text, found) in
+            [("M\u{dc}LLER", true), ("jo\u{308}rg m", true), ("g m", true), ("muller", false)]
+        {
+            let search = Search { text: Some(plain(text)), ..Search::default() };
+            assert_eq!(search.matches(&user(1)), found, "{text}");
+        }
+    }
+}

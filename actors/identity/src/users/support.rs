@@ -1,0 +1,123 @@
+//! Support for users who cannot sign in: their login methods, and mails on their behalf.
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::mail::PostLoginRedirect;
+use janua_actors::tenant::TenantRef;
+use janua_base::email::EmailAddress;
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
+use janua_state::features::passkeys::Passkey;
+use janua_state::features::upstream::Identity;
+use janua_state::frame::command::Rejection;
+use janua_state::frame::event::Event;
+use janua_state::frame::outbox::MailRequested;
+use janua_state::identity::audit::EventFilter;
+use janua_state::identity::sessions::LOGIN_FAILED;
+use janua_state::identity::users::{Credential, RemoveCredential, Status, User};
+
+use crate::magic_links::{LinkRequest, USUAL_TTL};
+use crate::mfa::SecondFactors;
+
+/// The login methods of a user besides password and mail.
+#[derive(Debug)]
+pub struct LoginMethods {
+    pub factors: SecondFactors,
+    /// Passkeys, oldest first.
+    pub passkeys: Vec<Passkey>,
+    /// Accounts at providers.
+    pub identities: Vec<Identity>,
+}
+
+/// The failed logins of a user.
+#[derive(Debug)]
+pub struct LoginFailures {
+    /// The event of the last one.
+    pub last: Option<Event>,
+    /// End of the lock after too many wrong codes.
+    pub codes_locked_until: Option<Timestamp>,
+}
+
+/// A mail that users can also request themselves.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SupportMail {
+    PasswordReset,
+    Verification,
+    MagicLink,
+}
+
+impl TenantRef {
+    /// Reads the login methods of a user.
+    pub async fn login_methods(&self, user: UserId) -> Result<LoginMethods, RequestError> {
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        view.get::<User>(user)?.ok_or(Rejection::NotFound)?;
+        Ok(LoginMethods {
+            factors: SecondFactors::of(&view, user)?,
+            passkeys: view.list(user)?,
+            identities: view.identities_of(user)?,
+        })
+    }
+
+    /// Reads the failed logins of a user.
+    pub async fn login_failures(&self, user: UserId) -> Result<LoginFailures, RequestError> {
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let types = vec![LOGIN_FAILED];
+        Ok(LoginFailures {
+            last: view.last_event(&EventFilter {
+                user: Some(user),
+                types,
+                ..Default::default()
+            })?,
+            codes_locked_until: view.codes_locked_until(user, self.0.node.clock.now())?,
+        })
+    }
+
+    /// Removes a login method of another person, or ends one of their sessions.
+    pub async fn remove_credential(
+        &self,
+        context: &Context,
+        user: UserId,
+        credential: Credential,
+    ) -> Result<(), RequestError> {
+        self.propose(context, RemoveCredential { user, credential }).await
+    }
+
+    /// Sends a mail to a user, within the limits of the address. Unlike the public endpoints, it reports a mail that
+    /// would not be sent.
+    pub async fn send_support_mail(
+        &self,
+        context: &Context,
+        user: UserId,
+        mail: SupportMail,
+    ) -> Result<MailRequested, RequestError> {
+        let user = {
+            let records = self.0.shard.read().await?;
+            self.0.view(&records).get::<User>(user)?.ok_or(Rejection::NotFound)?
+        };
+        if user.status == Status::Suspended {
+            let reason = "a suspended user receives no mail; reactivate the user first";
+            return Err(RequestError::field("kind", reason));
+        }
+        if mail == SupportMail::Verification && user.profile.email_verified && user.owner_verified {
+            return Err(RequestError::field("kind", "the address is verified already"));
+        }
+        let invalid = |_| RequestError::field("kind", "the user has no valid address");
+        let email: EmailAddress = user.profile.email.parse().map_err(invalid)?;
+        let post_login_redirect = PostLoginRedirect::default();
+        match mail {
+            SupportMail::PasswordReset => {
+                self.forgot_password(context, &email, &post_login_redirect).await
+            }
+            SupportMail::Verification => {
+                let name = user.profile.first_name.as_deref();
+                self.request_link(context, email.as_str(), name, &post_login_redirect, true).await
+            }
+            SupportMail::MagicLink => {
+                let request = LinkRequest { email, post_login_redirect, ttl: USUAL_TTL };
+                self.send_magic_link(context, request).await
+            }
+        }
+    }
+}
