@@ -11,8 +11,7 @@ use janua_services::fair::Party;
 use janua_state::composition::state_machine;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{Command, EncodedCommand, Outcome, Proposal, Reply};
-use janua_state::frame::idempotency;
-use janua_state::frame::idempotency::{IdempotencyKey, Retention};
+use janua_state::frame::idempotency::{self, IdempotencyKey, Retention};
 use janua_state::frame::priority::Priority;
 
 use crate::admission::Ticket;

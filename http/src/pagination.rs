@@ -3,8 +3,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use garde::Validate;
-use janua_state::frame::pagination;
-use janua_state::frame::pagination::{Cursor, PageRequest};
+use janua_state::frame::pagination::{self, Cursor, PageRequest};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;

@@ -9,8 +9,7 @@ use janua_base::ids::{OrganizationId, TenantNumber};
 use janua_state::composition::state_machine::ShardTime;
 use janua_state::frame::command::EncodedCommand;
 use janua_state::frame::expiry::RemoveExpired;
-use janua_state::frame::priority::Priority;
-use janua_state::frame::priority::Priority::{Bulk, Interactive, Revocation};
+use janua_state::frame::priority::Priority::{self, Bulk, Interactive, Revocation};
 use janua_state::identity::users::{Import, RecordActivity};
 
 use super::budget::Window;

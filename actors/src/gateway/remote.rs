@@ -11,8 +11,7 @@ use janua_base::codec;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::records::Records;
 use janua_state::frame::command::{Outcome, Proposal};
-use janua_state::frame::record;
-use janua_state::frame::record::Record;
+use janua_state::frame::record::{self, Record};
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, timeout_at};
 

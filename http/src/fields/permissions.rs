@@ -1,7 +1,6 @@
 //! Roles and permissions.
 
-use janua_state::frame::permission;
-use janua_state::frame::permission::Permission;
+use janua_state::frame::permission::{self, Permission};
 use janua_state::identity::roles::{RoleId, SystemRole};
 use utoipa::openapi::{ArrayBuilder, Schema};
 

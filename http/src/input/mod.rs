@@ -16,8 +16,7 @@ use utoipa::openapi::{ObjectBuilder, Ref, RefOr, Required, Schema};
 pub use self::form::Form;
 use crate::call::Call;
 use crate::error::Error;
-use crate::json;
-use crate::validation;
+use crate::{json, validation};
 
 /// Schemas that a description references, by name.
 pub type Schemas = Vec<(String, RefOr<Schema>)>;

@@ -8,8 +8,7 @@ use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::view::View;
-use janua_state::identity::organizations::access;
-use janua_state::identity::organizations::access::SessionRequest;
+use janua_state::identity::organizations::access::{self, SessionRequest};
 use janua_state::identity::sessions::{Method, Session};
 use serde::{Deserialize, Serialize};
 

@@ -11,9 +11,8 @@ use janua_base::ids::ShardId;
 use janua_base::version::{OLDEST, TooOld};
 use janua_engine::Unavailable;
 use janua_state::frame::command::{EncodedCommand, Outcome};
-use janua_state::identity::cluster;
 use janua_state::identity::cluster::{
-    AgreeOnVersion, Node, NodeState, PlacementSettings, SetPlacement, SetShardMap, ShardMap,
+    self, AgreeOnVersion, Node, NodeState, PlacementSettings, SetPlacement, SetShardMap, ShardMap,
     Topology,
 };
 use tokio::task::spawn_blocking;

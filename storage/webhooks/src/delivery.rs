@@ -5,8 +5,7 @@ use janua_base::ids::EventId;
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
-use janua_state::frame::record;
-use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::record::{self, Bound, Record};
 use janua_state::frame::view::View;
 use serde::{Deserialize, Serialize};
 

@@ -6,8 +6,7 @@ use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::command::{EncodedCommand, Rejection};
 use janua_state::frame::notice::Item;
 use janua_state::frame::record::Record;
-use janua_state::identity::organizations;
-use janua_state::identity::organizations::{Leave, Organization};
+use janua_state::identity::organizations::{self, Leave, Organization};
 use janua_state::identity::roles::{RoleId, SystemRole};
 use janua_state::testing::{
     DAY, HOUR, START, TENANT, World, acting, decode_reply, encrypted, golden, new_organization, org,

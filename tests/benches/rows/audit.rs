@@ -17,8 +17,7 @@ use janua_state::frame::command::{EncodedCommand, Proposal};
 use janua_state::frame::event::Origin;
 use janua_state::frame::outbox::Channel;
 use janua_state::frame::view::View;
-use janua_state::identity::audit;
-use janua_state::identity::audit::{AuditKey, ExportVerifier, Head, HeadLine};
+use janua_state::identity::audit::{self, AuditKey, ExportVerifier, Head, HeadLine};
 use janua_state::identity::passwords::{LockoutPolicy, RecordFailedLogin};
 use janua_tests::program;
 

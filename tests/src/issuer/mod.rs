@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+pub use github::GitHub;
 use janua_base::secret::SecretHash;
 use jsonwebtoken::{Algorithm, EncodingKey, Header, encode};
 use rcgen::KeyPair;
@@ -18,8 +19,6 @@ use serde_json::{Value, json};
 use crate::browser::parameter;
 use crate::node::Setup;
 use crate::server::{Answer, ReceivedRequest, Server};
-
-pub use github::GitHub;
 
 /// Client id at every provider.
 pub const CLIENT: &str = "janua";

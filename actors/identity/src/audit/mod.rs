@@ -13,9 +13,8 @@ use janua_engine::View as ShardView;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::event::Event;
 use janua_state::frame::pagination::{Page, PageRequest};
-use janua_state::identity::audit;
 use janua_state::identity::audit::{
-    AuditKey, EventFilter, Head, HeadLine, Proof, SignedHead, Verification,
+    self, AuditKey, EventFilter, Head, HeadLine, Proof, SignedHead, Verification,
 };
 
 pub use self::events::{EventStream, StreamRequest};

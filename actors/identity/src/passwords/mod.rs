@@ -13,9 +13,8 @@ use janua_base::email::EmailAddress;
 use janua_services::fair::Party;
 use janua_services::hashing::Plaintext;
 use janua_state::frame::command::Rejection;
-use janua_state::identity::passwords;
 use janua_state::identity::passwords::{
-    LogIn, RecordFailedLogin, RecordFailedReauthentication, SetPassword,
+    self, LogIn, RecordFailedLogin, RecordFailedReauthentication, SetPassword,
 };
 use janua_state::identity::users::User;
 pub use policy::MAX_PASSWORD_LENGTH;

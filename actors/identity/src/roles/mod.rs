@@ -11,8 +11,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::Rejection;
-use janua_state::frame::permission;
-use janua_state::frame::permission::{Permission, Permissions};
+use janua_state::frame::permission::{self, Permission, Permissions};
 use janua_state::frame::view::View;
 use janua_state::identity::roles::{
     AssignRole, CreateRole, CustomRoleId, DefinePermission, DeletePermission, DeleteRole, Grants,

@@ -11,8 +11,7 @@ use janua_base::ids::{TenantNumber, UserId};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_identity::mfa::Enrolment;
-use janua_identity::passkeys;
-use janua_identity::passkeys::{AttestationResponse, RegistrationOptions};
+use janua_identity::passkeys::{self, AttestationResponse, RegistrationOptions};
 use janua_identity::passwords::Rules;
 use janua_services::hashing::Plaintext;
 use janua_state::features::administrators::{

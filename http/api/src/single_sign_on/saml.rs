@@ -15,8 +15,7 @@ use janua_http::output::{Raw, Redirect, Response};
 use janua_http::stream::Body;
 use janua_http::{json, serialize};
 use janua_identity::single_sign_on::{NextPage, PostedResponse};
-use janua_state::identity::single_sign_on::saml;
-use janua_state::identity::single_sign_on::saml::{Certificate, Failure, Warning};
+use janua_state::identity::single_sign_on::saml::{self, Certificate, Failure, Warning};
 use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 

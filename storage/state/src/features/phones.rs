@@ -11,10 +11,8 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::outbox::{OutgoingMessage, Urgency};
 use crate::frame::record::{Bound, Record};
-use crate::frame::subject_index;
-use crate::frame::subject_index::Subject;
-use crate::identity::users;
-use crate::identity::users::User;
+use crate::frame::subject_index::{self, Subject};
+use crate::identity::users::{self, User};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {

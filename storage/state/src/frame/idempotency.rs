@@ -18,8 +18,7 @@ use serde::{Deserialize, Serialize};
 use crate::frame::capability::{Capability, EncodedReply, RecordType};
 use crate::frame::command::{ApplyError, Outcome, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::record;
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{self, Bound, Record};
 use crate::frame::view::View;
 
 /// Registration of the records.

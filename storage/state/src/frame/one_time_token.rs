@@ -16,8 +16,7 @@ use crate::frame::capability::{Capability, RecordType};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
-use crate::frame::subject_index;
-use crate::frame::subject_index::Subject;
+use crate::frame::subject_index::{self, Subject};
 use crate::identity::sessions::Session;
 
 /// Registration of the records.

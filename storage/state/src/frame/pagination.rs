@@ -15,8 +15,7 @@ use janua_base::error::StorageError;
 use janua_base::key_part::KeyPart;
 use serde::{Deserialize, Serialize};
 
-use crate::frame::record;
-use crate::frame::record::Record;
+use crate::frame::record::{self, Record};
 use crate::frame::view::View;
 
 /// Maximum number of records that one request reads besides those that its offset skips. The next page continues where it has stopped.

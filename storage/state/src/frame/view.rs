@@ -7,8 +7,7 @@ use janua_base::ids::TenantNumber;
 use janua_base::key_part::KeyPart;
 use janua_base::records::Records;
 
-use crate::frame::record;
-use crate::frame::record::Record;
+use crate::frame::record::{self, Record};
 
 /// The records of one tenant.
 #[derive(Clone, Copy)]

@@ -12,8 +12,7 @@ use super::passwords::Lockout;
 use super::sessions::Session;
 use crate::frame::capability::{Capability, Hooks, RecordType};
 use crate::frame::context::ApplyContext;
-use crate::frame::record;
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{self, Bound, Record};
 use crate::frame::view::View;
 
 /// Registration of the capability.

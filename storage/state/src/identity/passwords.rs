@@ -10,8 +10,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::features::mfa;
-use crate::features::mfa::{LoginOutcome, NewLogin};
+use crate::features::mfa::{self, LoginOutcome, NewLogin};
 use crate::frame::capability::{Capability, CommandType, Hooks, RecordType};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;

@@ -12,8 +12,7 @@ use janua_base::url_source::UrlSource;
 use janua_saml::IdentityProvider;
 use janua_services::fair::Party;
 use janua_services::outbound::{OutboundError, Request};
-use janua_state::frame::record;
-use janua_state::frame::record::Record;
+use janua_state::frame::record::{self, Record};
 use janua_state::frame::view::View;
 use janua_state::identity::single_sign_on::Connection;
 use janua_state::identity::single_sign_on::saml::{

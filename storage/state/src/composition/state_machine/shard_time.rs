@@ -12,8 +12,7 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::frame::command::{Command, Proposal};
-use crate::frame::record;
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{self, Bound, Record};
 use crate::frame::view::View;
 use crate::identity::cluster::SetTime;
 

@@ -13,8 +13,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::outbox::OutgoingMessage;
 use crate::frame::priority::Priority;
 use crate::identity::organizations::InvitationLimits;
-use crate::identity::users;
-use crate::identity::users::{NewUser, User};
+use crate::identity::users::{self, NewUser, User};
 
 /// Creates an administrator and mails a link. An address that has an account only receives the grants.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -15,12 +15,10 @@ use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Command, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::priority::Priority;
-use crate::frame::record;
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{self, Bound, Record};
 use crate::identity::api_keys::ApiKey;
 use crate::identity::organizations::{Invitation, Organization, authors, withdrawal};
-use crate::identity::scim;
-use crate::identity::scim::ScimToken;
+use crate::identity::scim::{self, ScimToken};
 use crate::identity::single_sign_on::SetupLink;
 use crate::identity::tenants::Tenant;
 

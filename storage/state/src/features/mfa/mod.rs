@@ -27,10 +27,10 @@ use crate::frame::event_type::details::METHOD;
 use crate::frame::one_time_token::{Grant, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
 use crate::frame::view::View;
-use crate::identity::organizations::access;
-use crate::identity::organizations::access::Authentication;
-use crate::identity::sessions;
-use crate::identity::sessions::{LOGGED_IN, LOGIN_FAILED, Method, NewSession, StartedSession};
+use crate::identity::organizations::access::{self, Authentication};
+use crate::identity::sessions::{
+    self, LOGGED_IN, LOGIN_FAILED, Method, NewSession, StartedSession,
+};
 use crate::identity::users::{Profile, Status, User};
 
 /// Registration of the capability.

@@ -8,8 +8,7 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{Identity, LinkedIdentity};
-use crate::features::mfa;
-use crate::features::mfa::{LoginOutcome, NewLogin};
+use crate::features::mfa::{self, LoginOutcome, NewLogin};
 use crate::frame::command::{ApplyError, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;

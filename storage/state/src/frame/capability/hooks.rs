@@ -13,8 +13,7 @@ use crate::frame::notice::Item;
 use crate::frame::view::View;
 use crate::identity::organizations::{Member, Withdrawal};
 use crate::identity::sessions::{EndReason, Session};
-use crate::identity::users;
-use crate::identity::users::User;
+use crate::identity::users::{self, User};
 
 /// The hooks of one capability.
 ///

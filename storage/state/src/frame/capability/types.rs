@@ -9,8 +9,7 @@ use crate::frame::command::{ApplyError, Charge, Command, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::TokenPayload;
 use crate::frame::priority::Priority;
-use crate::frame::record;
-use crate::frame::record::{Bound, QuotaShare, Record};
+use crate::frame::record::{self, Bound, QuotaShare, Record};
 #[cfg(any(test, feature = "testing"))]
 use crate::testing::golden;
 

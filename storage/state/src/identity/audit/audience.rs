@@ -13,8 +13,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::{Detail, Event, PendingEvent};
 use crate::frame::event_type::{EventType, Resource};
 use crate::identity::organizations::{Admission, Member};
-use crate::identity::users;
-use crate::identity::users::User;
+use crate::identity::users::{self, User};
 
 /// The events about an account that every organization of the user receives.
 const FOR_HOSTS: [EventType; 4] =

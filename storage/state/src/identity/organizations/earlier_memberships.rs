@@ -12,8 +12,7 @@ use super::{Member, Memberships, event, search};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
-use crate::identity::users;
-use crate::identity::users::{Profile, Status, User};
+use crate::identity::users::{self, Profile, Status, User};
 
 /// Origin of a membership, as far as a proof of the address concerns it. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

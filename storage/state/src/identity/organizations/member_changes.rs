@@ -10,8 +10,7 @@ use super::{Member, Organization, access, find};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::permission::Permissions;
-use crate::identity::roles;
-use crate::identity::roles::{RoleId, SystemRole};
+use crate::identity::roles::{self, RoleId, SystemRole};
 use crate::identity::users::{Status, User};
 
 /// Adds a user to the organization of the request, without an invitation.

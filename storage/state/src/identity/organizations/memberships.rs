@@ -15,8 +15,7 @@ use super::timeouts::IdleLimit;
 use super::{Admission, Member, Organization};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
-use crate::frame::record;
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{self, Bound, Record};
 use crate::frame::view::View;
 
 /// The number of members that an update reads at once.

@@ -12,8 +12,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::EventType;
 use crate::frame::permission::Permissions;
 use crate::frame::record::{Bound, Record};
-use crate::identity::organizations;
-use crate::identity::organizations::{Member, RoleHolder, SetRole};
+use crate::identity::organizations::{self, Member, RoleHolder, SetRole};
 
 /// Maximum number of custom roles of an organization.
 const MAX_ROLES: usize = 100;

@@ -13,8 +13,7 @@ use crate::frame::command::{ApplyError, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::permission::Permission;
-use crate::frame::record;
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{self, Bound, Record};
 use crate::identity::organizations::Organization;
 
 /// The number of custom roles that one step of a [`PermissionRemoval`] reads.

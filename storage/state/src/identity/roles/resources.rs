@@ -16,11 +16,9 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::Detail;
 use crate::frame::pagination::{MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
 use crate::frame::permission::Permissions;
-use crate::frame::record;
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{self, Bound, Record};
 use crate::frame::view::View;
-use crate::identity::organizations;
-use crate::identity::organizations::Member;
+use crate::identity::organizations::{self, Member};
 
 /// The number of grants that one step removes.
 const REMOVED_AT_ONCE: usize = 500;

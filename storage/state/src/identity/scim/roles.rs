@@ -12,8 +12,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::permission::Permissions;
 use crate::frame::view::View;
 use crate::identity::organizations::{Member, RoleSources};
-use crate::identity::roles;
-use crate::identity::roles::{DELETE_ORGANIZATION, Grants, Role, RoleId, SystemRole};
+use crate::identity::roles::{self, DELETE_ORGANIZATION, Grants, Role, RoleId, SystemRole};
 
 /// The roles that groups can assign in an organization, with names in lower case. The first entry that matches counts.
 #[derive(Default)]

@@ -6,8 +6,7 @@ use super::{Scope, authority};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::identity::organizations::Member;
-use crate::identity::users;
-use crate::identity::users::User;
+use crate::identity::users::{self, User};
 
 /// Suspends a user, or ends the suspensions that the principal may end. Returns true if this is a change.
 pub(super) fn set_active(

@@ -10,10 +10,8 @@ use super::{AccessGrant, BrowserLogin, CREATED, Claims, Holder, Method, Session,
 use crate::frame::command::{ApplyError, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{Origin, PendingEvent};
-use crate::identity::device_tokens;
-use crate::identity::device_tokens::DeviceTokenHashes;
-use crate::identity::organizations::access;
-use crate::identity::organizations::access::Authentication;
+use crate::identity::device_tokens::{self, DeviceTokenHashes};
+use crate::identity::organizations::access::{self, Authentication};
 use crate::identity::users::{Profile, Status, User};
 
 /// A new session: the values that the proposer generates.

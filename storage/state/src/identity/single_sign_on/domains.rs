@@ -14,8 +14,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::EventType;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
-use crate::identity::organizations;
-use crate::identity::organizations::{Features, Organization};
+use crate::identity::organizations::{self, Features, Organization};
 
 /// Maximum number of domains of an organization.
 const MAX_DOMAINS: usize = 100;

@@ -8,8 +8,7 @@ use super::Connection;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
-use crate::identity::organizations;
-use crate::identity::organizations::{LoginGroup, Member, RoleSources};
+use crate::identity::organizations::{self, LoginGroup, Member, RoleSources};
 use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::users::User;
 

@@ -6,8 +6,7 @@ use super::Connection;
 use crate::features::upstream::Identity;
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::identity::organizations;
-use crate::identity::organizations::Member;
+use crate::identity::organizations::{self, Member};
 use crate::identity::scim::{ScimUser, Scope};
 use crate::identity::users::{Changes, EmailOwner, UpdateAccount, User};
 

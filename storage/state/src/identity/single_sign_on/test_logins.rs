@@ -11,8 +11,7 @@ use crate::features::upstream::FlowOutcome;
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
-use crate::frame::subject_index;
-use crate::frame::subject_index::Subject;
+use crate::frame::subject_index::{self, Subject};
 use crate::identity::roles::RoleId;
 
 /// The number of test logins that are kept for each connection.

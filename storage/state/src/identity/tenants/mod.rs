@@ -29,8 +29,7 @@ use crate::frame::priority::Priority;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::api_keys::ApiKey;
-use crate::identity::growth;
-use crate::identity::growth::Growth;
+use crate::identity::growth::{self, Growth};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {

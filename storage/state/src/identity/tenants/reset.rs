@@ -13,8 +13,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::EventType;
 use crate::frame::event_type::DetailType;
 use crate::frame::priority::Priority;
-use crate::frame::record;
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{self, Bound, Record};
 use crate::identity::audit::Epoch;
 use crate::identity::cluster;
 

@@ -18,8 +18,7 @@ use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::priority::Priority;
-use crate::frame::record;
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{self, Bound, Record};
 use crate::frame::view::View;
 use crate::identity::growth::Growth;
 

@@ -20,8 +20,7 @@ use super::{
     Changes, NewUser, Profile, Status, SuspendedBy, UPDATED, UpdateAccount, User, reactivate,
     suspend,
 };
-use crate::features::mfa;
-use crate::features::mfa::Factors;
+use crate::features::mfa::{self, Factors};
 use crate::features::passkeys::Passkey;
 use crate::features::upstream::Identity;
 use crate::frame::authorization::Authorization;

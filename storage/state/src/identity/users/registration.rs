@@ -11,8 +11,7 @@ use super::{CREATED, EmailOwner, Profile, Status, User, search};
 use crate::frame::command::{ApplyError, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
-use crate::identity::sessions;
-use crate::identity::sessions::{Method, NewSession, StartedSession};
+use crate::identity::sessions::{self, Method, NewSession, StartedSession};
 
 /// A new account.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -10,8 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::{EmailOwner, Profile, User};
 use crate::frame::context::ApplyContext;
 use crate::frame::pagination::{Page, PageBuilder};
-use crate::frame::record;
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{self, Bound, Record};
 use crate::frame::view::View;
 use crate::identity::organizations;
 

@@ -12,8 +12,7 @@ use crate::frame::event::PendingEvent;
 use crate::frame::subject_index;
 use crate::identity::impact::Impact;
 use crate::identity::organizations::{suspensions, withdrawal};
-use crate::identity::sessions;
-use crate::identity::sessions::EndReason;
+use crate::identity::sessions::{self, EndReason};
 
 /// The author of a suspension.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -15,8 +15,7 @@ use serde::de::DeserializeOwned;
 
 use crate::frame::capability::Capability;
 use crate::frame::command::Command;
-use crate::frame::record;
-use crate::frame::record::Record;
+use crate::frame::record::{self, Record};
 
 /// The golden file of the crate under test.
 const FILE: &str = "golden/v1.txt";

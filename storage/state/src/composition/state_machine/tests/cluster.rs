@@ -2,9 +2,8 @@
 
 use super::*;
 use crate::features::backups::{BackupHistory, BackupResult, FinishBackup, Scheduled, StartBackup};
-use crate::identity::cluster;
 use crate::identity::cluster::{
-    AgreeOnVersion, Announce, DeliveryPause, Drain, Join, Maintenance, Node, PauseDeliveries,
+    self, AgreeOnVersion, Announce, DeliveryPause, Drain, Join, Maintenance, Node, PauseDeliveries,
     ReadReplicas, RecordMaintenance, Remove, ResumeDeliveries, SetPlacement, SetShardMap, ShardMap,
     Topology, Version,
 };

@@ -7,8 +7,7 @@ use janua_base::ids::OrganizationId;
 use super::*;
 use crate::features::magic_links::{MagicLink, MagicLinkId};
 use crate::frame::event::Detail;
-use crate::identity::organizations;
-use crate::identity::organizations::{Member, Organization};
+use crate::identity::organizations::{self, Member, Organization};
 use crate::identity::roles::{CustomRoleId, RoleId, SystemRole};
 use crate::identity::scim::{
     Change, ContinueGroup, GroupData, GroupId, GroupMember, Scope, UserGroup, Write,

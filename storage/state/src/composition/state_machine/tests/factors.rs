@@ -6,10 +6,9 @@ use super::*;
 use crate::features::mfa::{
     Disable, Enable, Enroll, Factors, FailedCodes, GUESSES, Proof, StepUp, VerifySecondFactor,
 };
-use crate::features::passkeys;
 use crate::features::passkeys::{
-    AllowedUser, Assertion, Begin, CHALLENGE_TTL_MS, Ceremony, CeremonyPurpose, CredentialOwner,
-    Passkey,
+    self, AllowedUser, Assertion, Begin, CHALLENGE_TTL_MS, Ceremony, CeremonyPurpose,
+    CredentialOwner, Passkey,
 };
 use crate::identity::users::DeleteOwnAccount;
 

@@ -11,8 +11,7 @@ use crate::frame::outbox::{
     Channel, Length, MAX_STORED, MAX_WAITING, MailRequested, Message, OutgoingMessage, Remove,
     TokenMail,
 };
-use crate::identity::email_verification;
-use crate::identity::email_verification::{AccountProof, Confirmation};
+use crate::identity::email_verification::{self, AccountProof, Confirmation};
 use crate::identity::users::DeleteOwnAccount;
 
 pub(super) fn outgoing(number: u16, channel: Channel) -> OutgoingMessage {

@@ -7,8 +7,7 @@ use janua_base::records::Visit;
 
 use super::*;
 use crate::frame::size::{MAX_READ_BYTES, MAX_REPLY_BYTES};
-use crate::identity::organizations;
-use crate::identity::organizations::{Create, Member, SettingsChanges, Timeouts};
+use crate::identity::organizations::{self, Create, Member, SettingsChanges, Timeouts};
 use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::users::{Changes, DeleteOwnAccount, Erasure, Update};
 

@@ -14,8 +14,7 @@ use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::OneTimeToken;
 use crate::frame::record::{Bound, Record};
-use crate::frame::subject_index;
-use crate::frame::subject_index::Subject;
+use crate::frame::subject_index::{self, Subject};
 use crate::identity::single_sign_on::{Connection, Protocol};
 
 /// An assertion that was accepted. The record remains until the assertion expires.

@@ -17,13 +17,11 @@ use janua_base::upstream_account::Account;
 
 use super::fixtures::account;
 use super::*;
-use crate::features::magic_links;
-use crate::features::magic_links::MagicLinkId;
+use crate::features::magic_links::{self, MagicLinkId};
 use crate::features::upstream::{CompleteProviderLogin, FlowOutcome, NextStep};
 use crate::frame::limits::{ActionLimit, Bucket};
 use crate::frame::permission::Permissions;
-use crate::identity::organizations;
-use crate::identity::organizations::{Invitation, InvitationId, InvitationLimits, Invite};
+use crate::identity::organizations::{self, Invitation, InvitationId, InvitationLimits, Invite};
 use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::scim::{IndexedValues, IssueToken, UserData};
 use crate::identity::single_sign_on::{AddDomain, Connection, CreateConnection};

@@ -9,8 +9,7 @@ use janua_base::ids::OrganizationId;
 
 use super::*;
 use crate::frame::permission::{Permission, Permissions};
-use crate::identity::organizations;
-use crate::identity::organizations::{AddMember, Member};
+use crate::identity::organizations::{self, AddMember, Member};
 use crate::identity::roles::{CreateRole, CustomRoleId, Role, RoleId, SystemRole};
 use crate::identity::scim::{
     Change, GroupData, GroupId, GroupMember, IndexedAttribute, IndexedValues, IssueToken,

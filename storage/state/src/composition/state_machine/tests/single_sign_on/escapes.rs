@@ -6,8 +6,7 @@ use super::role_sources::creation;
 use super::*;
 use crate::identity::email_verification::{Confirm, Confirmation, EarlierEmail};
 use crate::identity::organizations::{Leave, RemoveMember, SetRole};
-use crate::identity::users;
-use crate::identity::users::DeleteOwnAccount;
+use crate::identity::users::{self, DeleteOwnAccount};
 
 fn alice() -> Account {
     Account { groups: vec!["IT".into()], ..employee(1, "alice") }

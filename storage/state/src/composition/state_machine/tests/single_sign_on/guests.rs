@@ -3,8 +3,7 @@
 use super::super::browser_sessions::browser_login;
 use super::super::fixtures::{enable, enroll};
 use super::*;
-use crate::features::mfa;
-use crate::features::mfa::VerifySecondFactor;
+use crate::features::mfa::{self, VerifySecondFactor};
 use crate::features::upstream::LinkIdentity;
 use crate::frame::permission::Permissions;
 use crate::identity::organizations::{AddMember, Leave, RemoveMember, SetRole};
