@@ -1,10 +1,10 @@
 //! The endpoints of the program, as their crates declare them.
 
-use janua_api::scim::ScimProtocol;
 use janua_http::endpoint::Endpoint;
 use janua_http::protocol::Protocol;
 use janua_openid_api::{IssuerPages, OAuthProtocol};
 use janua_pages::PageProtocol;
+use janua_provisioning_api::scim::ScimProtocol;
 
 /// Returns all endpoints.
 pub fn all() -> Vec<Endpoint> {

@@ -2,6 +2,5 @@
 
 pub mod administrators;
 pub mod api_keys;
-pub mod scim;
 pub mod sessions;
 pub mod tenants;

@@ -17,7 +17,6 @@ mod password_reset;
 mod passwords;
 mod phones;
 mod roles;
-pub mod scim;
 pub mod service;
 mod sessions;
 mod single_sign_on;

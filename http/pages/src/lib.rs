@@ -37,7 +37,6 @@ mod password;
 mod password_reset;
 pub mod person;
 mod protocol;
-mod setup;
 pub mod sign_in;
 mod sign_up;
 pub mod texts;

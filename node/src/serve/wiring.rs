@@ -308,7 +308,7 @@ pub fn http_settings(config: &Config) -> Result<Http, Error> {
             tenants_per_address: saturate(config.limits.tenants_per_address),
             api: config.limits.api,
             clients: [
-                (janua_api::scim::BUCKET.name, config.limits.scim),
+                (janua_provisioning_api::scim::BUCKET.name, config.limits.scim),
                 (janua_openid_api::BUCKET.name, config.limits.oauth),
             ]
             .into(),

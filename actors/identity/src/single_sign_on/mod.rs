@@ -5,11 +5,10 @@ mod connections;
 mod discovery;
 mod domains;
 mod saml;
-mod setup;
 
 pub use changes::{ConnectionKind, ConnectionUpdate};
 pub use discovery::Discovery;
 pub use domains::{txt_name, without_scheme};
+pub use janua_provisioning_actors::setup_links::{CreatedSetupLink, Setup};
 pub(crate) use saml::ScheduledRefresh;
 pub use saml::{MetadataSource, NextPage, PostedResponse, ServiceProviderUrls};
-pub use setup::{CreatedSetupLink, Setup};

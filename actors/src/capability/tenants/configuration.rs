@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use janua_base::ids::{ShardId, TenantNumber};
+use janua_provisioning_actors::scim::write::is_same_version;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::growth::TenantStorage;
 use janua_state::identity::tenants::{Algorithm, Configure, Rename, Tenant, TenantRegistryEntry};
 use serde_json::{Map, Value};
 
 use super::{MAX_ATTEMPTS, encrypt_settings};
-use crate::capability::scim::write::is_same_version;
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::proposal::PreparedCommand;

@@ -3,7 +3,6 @@
 mod connections;
 mod domains;
 mod saml;
-mod setup_links;
 
 use garde::Validate;
 use janua_base::ids::ConnectionId;

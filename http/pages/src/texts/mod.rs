@@ -3,8 +3,6 @@
 
 mod en;
 mod es;
-mod setup_en;
-mod setup_es;
 
 use janua_http::language::Language;
 

@@ -10,6 +10,11 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::settings::Registration;
+use janua_actors::tenant::LimitKey;
 use janua_base::ids::UserId;
 use janua_base::records::Records;
 use janua_scim::budget::{self, Budget, Size};
@@ -27,11 +32,6 @@ use serde_json::Value;
 use super::error::is_bound;
 use super::resource::{Reader, ResourceId};
 use super::{ScimService, bulk, change, passwords};
-use crate::context::Context;
-use crate::error::RequestError;
-use crate::proposal::PreparedCommand;
-use crate::settings::Registration;
-use crate::tenant::LimitKey;
 
 /// The cost of the dry run of one operation, in values.
 const DRY_RUN_WEIGHT: usize = 500;

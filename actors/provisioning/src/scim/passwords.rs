@@ -1,5 +1,7 @@
 //! Passwords in requests of directories. They are hashed before the change is computed, and never stored in a resource.
 
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
 use janua_identity::passwords::Rules;
 use janua_scim::path::{self, Attributes};
 use janua_scim::schema::ResourceType;
@@ -9,8 +11,6 @@ use serde_json::Value;
 
 use super::ScimService;
 use super::write::{Action, Operation};
-use crate::context::Context;
-use crate::error::RequestError;
 
 /// Takes the password out of an operation, and returns its hash: the stored one, if the user has this password already.
 ///

@@ -1,6 +1,6 @@
 //! Spanish texts of the setup page.
 
-use super::SetupTexts;
+use janua_pages::texts::SetupTexts;
 
 pub(super) static TEXTS: SetupTexts = SetupTexts {
     title: "Configurar el inicio de sesión único",

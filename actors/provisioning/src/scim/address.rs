@@ -1,12 +1,12 @@
 //! The address of the account in the attributes of a user.
 
+use janua_actors::error::RequestError;
 use janua_base::email::EmailAddress;
 use janua_scim::normalize::{invalid, is_primary};
 use janua_scim::path::Attributes;
 use serde_json::Value;
 
 use super::resource::required;
-use crate::error::RequestError;
 
 /// The number of hexadecimal digits that Microsoft Entra ID puts in front of the name of a deleted user.
 const DELETION_PREFIX: usize = 32;

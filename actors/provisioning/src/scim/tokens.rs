@@ -2,6 +2,11 @@
 
 use std::time::Duration;
 
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::runtime::Runtime;
+use janua_actors::tenant::TenantRef;
 use janua_base::ids::OrganizationId;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
@@ -11,12 +16,6 @@ use janua_state::identity::scim::{
     ScimToken,
 };
 use janua_state::identity::single_sign_on::SetupLink;
-
-use crate::context::Context;
-use crate::error::RequestError;
-use crate::proposal::PreparedCommand;
-use crate::runtime::Runtime;
-use crate::tenant::TenantRef;
 
 /// Path of the service below the public URL. A directory receives it with its token.
 pub const SERVICE_PATH: &str = "/scim/v2";

@@ -1,10 +1,10 @@
 //! Parameters of lists, in a query or in the body of a search (RFC 7644 §3.4.2 and §3.4.3).
 
 use garde::Validate;
-use janua_actors::capability::scim::error::scim_error;
-use janua_actors::capability::scim::list::{ListQuery, MAX_RESULTS};
 use janua_actors::error::RequestError;
 use janua_http::error::Error;
+use janua_provisioning_actors::scim::error::scim_error;
+use janua_provisioning_actors::scim::list::{ListQuery, MAX_RESULTS};
 use janua_scim::error::{INVALID_VALUE, TOO_MANY};
 use janua_scim::filter;
 use janua_scim::path::{self, Attributes};

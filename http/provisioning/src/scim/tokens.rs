@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use garde::Validate;
-use janua_actors::capability::scim::GRACE;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
@@ -12,6 +11,7 @@ use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, OptionalJson};
 use janua_http::output::{Created, Data, Done};
 use janua_http::serialize;
+use janua_provisioning_actors::scim::GRACE;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

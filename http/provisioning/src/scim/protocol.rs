@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use janua_actors::capability::scim::{SERVICE_PATH, ScimCaller};
 use janua_base::ids::OrganizationId;
 use janua_base::secret::Secret;
 use janua_http::caller::{Caller, Client, ClientRequest};
@@ -15,6 +14,7 @@ use janua_http::openapi::{self, ClientScheme};
 use janua_http::output::Response;
 use janua_http::protocol::Protocol;
 use janua_http::request_head::RequestHead;
+use janua_provisioning_actors::scim::{SERVICE_PATH, ScimCaller};
 use janua_state::frame::authorization::Principal;
 use utoipa::openapi::{ContentBuilder, ResponseBuilder};
 

@@ -4,6 +4,7 @@ use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
+use janua_actors::error::RequestError;
 use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
 use janua_scim::budget::{self, Size};
@@ -21,7 +22,6 @@ use serde_json::Value;
 use super::ScimService;
 use super::members::{collect_ids, is_members};
 use super::resource::{MANY_ADDRESSES, Members, Reader, ResourceId};
-use crate::error::RequestError;
 
 /// Maximum number of resources on one page, and their number if the client does not limit it.
 pub const MAX_RESULTS: usize = 1000;

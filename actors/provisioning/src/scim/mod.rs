@@ -13,6 +13,8 @@ mod tests;
 mod tokens;
 pub mod write;
 
+use janua_actors::error::RequestError;
+use janua_actors::tenant::TenantRef;
 use janua_base::ids::OrganizationId;
 use janua_base::records::Records;
 use janua_scim::budget::Budget;
@@ -25,8 +27,6 @@ use serde_json::Value;
 
 use self::resource::{Members, Reader, ResourceId};
 pub use self::tokens::{GRACE, SERVICE_PATH, ScimCaller};
-use crate::error::RequestError;
-use crate::tenant::TenantRef;
 
 /// Users and groups as resources, for one directory.
 #[derive(Clone)]

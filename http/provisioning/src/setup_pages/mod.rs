@@ -11,7 +11,6 @@ mod update;
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::scim::{GRACE, SERVICE_PATH};
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_base::secret::{Purpose, Secret};
@@ -24,6 +23,16 @@ use janua_identity::single_sign_on::{
     ConnectionKind, ServiceProviderUrls, Setup, txt_name, without_scheme,
 };
 use janua_identity::upstream::SETUP_PAGE;
+use janua_pages::connection::ConnectionRow;
+use janua_pages::cookies::Cookie;
+use janua_pages::form_errors;
+use janua_pages::frame::Frame;
+use janua_pages::hosted_flow::parameter;
+use janua_pages::notice::Notice;
+use janua_pages::page::Page;
+use janua_pages::texts::{SetupTexts, fill};
+use janua_pages::upstream::redirect_to_provider;
+use janua_provisioning_actors::scim::{GRACE, SERVICE_PATH};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::organizations::{Feature, Features};
 use janua_state::identity::single_sign_on::{Connection, Domain};
@@ -32,15 +41,6 @@ use utoipa::ToSchema;
 
 use self::rows::{DomainRow, RequestRow, TestRow};
 use self::steps::{Progress, Step};
-use super::connection::ConnectionRow;
-use super::cookies::Cookie;
-use super::frame::Frame;
-use super::hosted_flow::parameter;
-use super::notice::Notice;
-use super::page::Page;
-use super::texts::{SetupTexts, fill};
-use super::upstream::redirect_to_provider;
-use crate::form_errors;
 
 /// Lifetime of the cookie with the token, in seconds.
 const COOKIE_TTL: u64 = 3600;

@@ -11,6 +11,8 @@ use janua_base::email::EmailAddress;
 use janua_base::ids::{ConnectionId, OrganizationId};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
+use janua_identity::single_sign_on::{ConnectionKind, ConnectionUpdate};
+use janua_identity::upstream::{FlowParams, SETUP_PAGE, StartedFlow};
 use janua_state::features::upstream::Purpose as FlowPurpose;
 use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::command::Rejection;
@@ -20,9 +22,6 @@ use janua_state::identity::scim::{ScimClientRequest, ScimClientRequests};
 use janua_state::identity::single_sign_on::{
     CompleteSetup, Connection, CreateSetupLink, Domain, RevokeSetupLinks, SetupToken, TestLogin,
 };
-
-use super::{ConnectionKind, ConnectionUpdate};
-use crate::upstream::{FlowParams, SETUP_PAGE, StartedFlow};
 
 /// Validity of a setup link.
 const TTL: Duration = Duration::from_secs(7 * 24 * 3600);

@@ -1,10 +1,10 @@
 //! Description of the service: its features, types of resources and schemas (RFC 7644 §4).
 
-use janua_actors::capability::scim::list::MAX_RESULTS;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get};
 use janua_http::error::{Code, Error};
 use janua_http::input::Empty;
+use janua_provisioning_actors::scim::list::MAX_RESULTS;
 use janua_scim::schema::{
     Attribute, DataType, ENTERPRISE_URN, Mutability, ResourceType, SCHEMAS, Schema,
 };

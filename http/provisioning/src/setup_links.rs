@@ -1,6 +1,7 @@
 //! Links by which a customer's administrator sets up single sign-on.
 
 use garde::Validate;
+use janua_api::single_sign_on::WRITE;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
@@ -13,8 +14,6 @@ use janua_http::output::{Created, Done};
 use janua_http::serialize;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use super::WRITE;
 
 const PATH: &str = "/organizations/{orgId}/setup-links";
 

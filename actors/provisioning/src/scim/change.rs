@@ -1,5 +1,6 @@
 //! Computation of the change that one operation requests.
 
+use janua_actors::error::RequestError;
 use janua_base::ids::UserId;
 use janua_scim::budget::{self, MAX_RESOURCE_BYTES, Size};
 use janua_scim::normalize;
@@ -16,7 +17,6 @@ use super::error::is_bound;
 use super::members::{WantedMembers, is_members};
 use super::resource::{self, Reader, ResourceId, user_attributes};
 use super::write::{Action, Operation, is_same_version};
-use crate::error::RequestError;
 
 /// The number of passes over a stored resource that each change of it costs.
 const PASSES: usize = 4;

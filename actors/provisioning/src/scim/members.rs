@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use janua_actors::error::RequestError;
 use janua_base::ids::UserId;
 use janua_scim::budget::Budget;
 use janua_scim::normalize;
@@ -14,7 +15,6 @@ use scim_v2::filter::{AttrExp, CompValue, CompareOp, PatchPath, ValFilter};
 use serde_json::Value;
 
 use super::resource::Reader;
-use crate::error::RequestError;
 
 /// The cost of a member that a request names, in values.
 const MEMBER_WEIGHT: usize = 20;

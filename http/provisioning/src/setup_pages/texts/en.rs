@@ -1,6 +1,6 @@
 //! English texts of the setup page.
 
-use super::SetupTexts;
+use janua_pages::texts::SetupTexts;
 
 pub(super) static TEXTS: SetupTexts = SetupTexts {
     title: "Set up single sign-on",

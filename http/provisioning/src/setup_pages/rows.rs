@@ -1,10 +1,9 @@
 //! Entries of the lists on the setup page.
 
+use janua_pages::texts::{SetupTexts, fill};
+use janua_pages::time::Time;
 use janua_state::identity::scim::ScimClientRequest;
 use janua_state::identity::single_sign_on::{TestLogin, TestResult};
-
-use crate::texts::{SetupTexts, fill};
-use crate::time::Time;
 
 /// A domain, with the record that verifies it.
 pub(super) struct DomainRow {

@@ -2,6 +2,7 @@
 
 use std::ops::ControlFlow;
 
+use janua_actors::error::{Detail, Problem, RequestError};
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use janua_scim::budget::{self, Budget, MAX_RESOURCE_BYTES};
@@ -19,7 +20,6 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 use super::address::emails;
-use crate::error::{Detail, Problem, RequestError};
 
 /// Maximum length of the name of a group in bytes. The resource of each member contains it.
 const MAX_GROUP_NAME: usize = 1024;

@@ -3,10 +3,10 @@
 //! Decision: the operations are stored together or not at all. If one fails, the others have the status 424.
 
 use http::StatusCode;
-use janua_actors::capability::scim::error::scim_error;
-use janua_actors::capability::scim::write::{Action, BulkOutcome, Operation};
 use janua_http::call::Call;
 use janua_http::error::{Code, Error};
+use janua_provisioning_actors::scim::error::scim_error;
+use janua_provisioning_actors::scim::write::{Action, BulkOutcome, Operation};
 use janua_scim::error::{INVALID_SYNTAX, INVALID_VALUE};
 use janua_scim::path;
 use janua_scim::schema::ResourceType;

@@ -1,9 +1,8 @@
 //! Errors of SCIM as errors of requests.
 
+use janua_actors::error::{Detail, Problem, RequestError};
 use janua_scim::error::{ScimError, TOO_MANY};
 use janua_state::frame::command::Rejection;
-
-use crate::error::{Detail, Problem, RequestError};
 
 /// True if an error concerns the size of a whole request, and not one of its operations.
 pub(super) fn is_bound(error: &RequestError) -> bool {

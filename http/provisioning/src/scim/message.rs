@@ -2,13 +2,13 @@
 
 use http::header::{CONTENT_TYPE, ETAG, LOCATION};
 use http::{HeaderValue, StatusCode};
-use janua_actors::capability::scim::ShownResource;
 use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::input::{Input, Schemas};
 use janua_http::json;
 use janua_http::output::{Output, Response};
 use janua_http::stream::Body;
+use janua_provisioning_actors::scim::ShownResource;
 use janua_scim::path::Attributes;
 use serde_json::Value;
 use utoipa::openapi::content::ContentBuilder;

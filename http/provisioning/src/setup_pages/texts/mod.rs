@@ -1,0 +1,4 @@
+//! TODO
+
+mod en;
+mod es;
