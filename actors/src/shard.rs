@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::LocalPart;
@@ -62,13 +63,24 @@ impl ShardHandle {
     /// `NotLeader`. Reads change nothing, so the request is retried at the leader, which may be
     /// this node again. A request that this node's replica serves receives the replica's records.
     pub async fn read(&self) -> Result<View, RequestError> {
-        if let Some(records) = scope::records_of(self.id()) {
-            return Ok(records);
+        match self.read_at_once() {
+            Some(records) => Ok(records),
+            None => self.read_with_quorum().await,
         }
-        if self.0.has_lost_quorum() {
-            return Err(self.not_leader());
-        }
-        self.0.read().await.map_err(|unavailable| self.read_error(&unavailable))
+    }
+
+    fn read_at_once(&self) -> Option<View> {
+        scope::records_of(self.id())
+            .or_else(|| if self.0.has_lost_quorum() { None } else { self.0.read_with_lease() })
+    }
+
+    fn read_with_quorum(&self) -> BoxFuture<'_, Result<View, RequestError>> {
+        Box::pin(async move {
+            if self.0.has_lost_quorum() {
+                return Err(self.not_leader());
+            }
+            self.0.read().await.map_err(|unavailable| self.read_error(&unavailable))
+        })
     }
 
     /// True if this node has a replica that follows another node and keeps up with it.

@@ -32,18 +32,21 @@ const MAX_VALUES: usize = 80_000;
 
 /// Decodes a body that is one JSON object.
 pub fn decode<T: DeserializeOwned>(body: &[u8]) -> Result<T, Error> {
+    // Decision: both attempts use the same deserializer, because each type compiles once for each deserializer.
+    let convert = |json: Value| serde_path_to_error::deserialize(json).map(|Object(value)| value);
+    convert(parse(body)?).or_else(|_| {
+        // Some languages write every number as a floating-point number.
+        let mut json = parse(body)?;
+        write_whole_numbers_as_integers(&mut json);
+        convert(json).map_err(explain)
+    })
+}
+
+fn parse(body: &[u8]) -> Result<Value, Error> {
     // Some programs on Windows write a byte order mark (RFC 8259 §8.1).
     let body = body.strip_prefix(b"\xef\xbb\xbf").unwrap_or(body);
     inspect(body)?;
-    if let Ok(Object(value)) = serde_json::from_slice(body) {
-        return Ok(value);
-    }
-    // Some languages write every number as a floating-point number.
-    let mut json = serde_json::from_slice(body).map_err(|_| malformed("syntax error"))?;
-    write_whole_numbers_as_integers(&mut json);
-    // Only the explanation of an error needs the path of the field.
-    let object = serde_path_to_error::deserialize::<_, Object<T>>(json);
-    object.map(|Object(value)| value).map_err(explain)
+    serde_json::from_slice(body).map_err(|_| malformed("syntax error"))
 }
 
 /// Replaces numbers such as `3600.0` by integers. Other numbers keep their value. JSON does not

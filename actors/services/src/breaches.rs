@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aws_lc_rs::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
+use futures::future::BoxFuture;
 use janua_base::url_source::UrlSource;
 use tokio::time::timeout;
 use url::Url;
@@ -45,17 +46,19 @@ impl BreachClient {
     }
 
     /// True if the service lists the password as breached. False if the lookup fails.
-    pub async fn is_breached(&self, party: Party, password: &Plaintext) -> bool {
-        let digits = digits(password);
-        let (prefix, suffix) = digits.split_at(PREFIX_LENGTH);
-        match timeout(TIMEOUT, self.fetch_suffixes(party, prefix)).await {
-            Ok(Ok(known)) => return is_among(&known, suffix),
-            Ok(Err(error)) => {
-                tracing::warn!(%error, "a password was not looked up among breached ones");
+    pub fn is_breached<'a>(&'a self, party: Party, password: &'a Plaintext) -> BoxFuture<'a, bool> {
+        Box::pin(async move {
+            let digits = digits(password);
+            let (prefix, suffix) = digits.split_at(PREFIX_LENGTH);
+            match timeout(TIMEOUT, self.fetch_suffixes(party, prefix)).await {
+                Ok(Ok(known)) => return is_among(&known, suffix),
+                Ok(Err(error)) => {
+                    tracing::warn!(%error, "a password was not looked up among breached ones");
+                }
+                Err(_) => tracing::warn!("the lookup of a password among breached ones timed out"),
             }
-            Err(_) => tracing::warn!("the lookup of a password among breached ones timed out"),
-        }
-        false
+            false
+        })
     }
 
     async fn fetch_suffixes(&self, party: Party, prefix: &str) -> Result<String, LookupError> {

@@ -4,6 +4,7 @@
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use hickory_resolver::TokioResolver;
 use hickory_resolver::config::{
     ConnectionConfig, LookupIpStrategy, NameServerConfig, ResolverConfig, ResolverOpts,
@@ -30,28 +31,33 @@ pub struct DnsError {
 /// Returns the TXT records of a name, from this name server or from those of the system.
 ///
 /// Decision: nothing is cached. Administrators repeat the look-up until their change is visible.
-pub async fn txt_records(server: Option<SocketAddr>, name: &str) -> Result<Vec<String>, DnsError> {
-    let error = |reason: String| DnsError { name: name.into(), reason };
-    let failed = |cause: NetError| error(cause.to_string());
-    let resolver = resolver(server).map_err(failed)?;
-    let late = |_| error("no answer in time".into());
-    // The dot at the end prevents the search in the domain of this host.
-    match timeout(LOOKUP, resolver.txt_lookup(format!("{name}."))).await.map_err(late)? {
-        Ok(found) => {
-            let records = found.answers().iter();
-            Ok(records.filter_map(|record| text(&record.data)).collect())
+pub fn txt_records(
+    server: Option<SocketAddr>,
+    name: &str,
+) -> BoxFuture<'_, Result<Vec<String>, DnsError>> {
+    Box::pin(async move {
+        let error = |reason: String| DnsError { name: name.into(), reason };
+        let failed = |cause: NetError| error(cause.to_string());
+        let resolver = resolver(server).map_err(failed)?;
+        let late = |_| error("no answer in time".into());
+        // The dot at the end prevents the search in the domain of this host.
+        match timeout(LOOKUP, resolver.txt_lookup(format!("{name}."))).await.map_err(late)? {
+            Ok(found) => {
+                let records = found.answers().iter();
+                Ok(records.filter_map(|record| text(&record.data)).collect())
+            }
+            Err(error) if error.is_no_records_found() => Ok(Vec::new()),
+            Err(error) => Err(failed(error)),
         }
-        Err(error) if error.is_no_records_found() => Ok(Vec::new()),
-        Err(error) => Err(failed(error)),
-    }
+    })
 }
 
 /// Returns the addresses of a host, from the hosts file and the name servers of the system.
 ///
 /// Decision: the resolver of the C library is not used. With a silent name server, it would occupy a thread that the
 /// storage needs, also after the timeout of the call.
-pub(crate) async fn addresses(host: &str) -> Result<Vec<IpAddr>, NetError> {
-    Ok(resolver(None)?.lookup_ip(host).await?.iter().collect())
+pub(crate) fn addresses(host: &str) -> BoxFuture<'_, Result<Vec<IpAddr>, NetError>> {
+    Box::pin(async move { Ok(resolver(None)?.lookup_ip(host).await?.iter().collect()) })
 }
 
 fn resolver(server: Option<SocketAddr>) -> Result<TokioResolver, NetError> {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use janua_base::codec;
 use janua_base::password::Password;
 use janua_services::fair::Party;
@@ -46,32 +47,36 @@ enum HashingReply {
 
 impl LocalNode {
     /// Returns the PHC string of a new password. If another node received the request, that node may hash.
-    pub async fn hash_password(
+    pub fn hash_password(
         &self,
         party: Party,
         password: Plaintext,
-    ) -> Result<String, RequestError> {
-        if let Some(origin) = ReceivingNode::for_job(|| self.hashing.backlog())
-            && let Some(phc) = origin.hash(party, &password).await?
-        {
-            return Ok(phc);
-        }
-        Ok(self.hashing.hash(party, password).await?)
+    ) -> BoxFuture<'_, Result<String, RequestError>> {
+        Box::pin(async move {
+            if let Some(origin) = ReceivingNode::for_job(|| self.hashing.backlog())
+                && let Some(phc) = origin.hash(party, &password).await?
+            {
+                return Ok(phc);
+            }
+            Ok(self.hashing.hash(party, password).await?)
+        })
     }
 
     /// Verifies `password` against the stored one. If another node received the request, that node may verify.
-    pub async fn verify_password(
+    pub fn verify_password(
         &self,
         party: Party,
         password: Plaintext,
         stored: Option<Password>,
-    ) -> Result<PasswordCheck, RequestError> {
-        if let Some(origin) = ReceivingNode::for_job(|| self.hashing.backlog())
-            && let Some(check) = origin.verify(party, &password, stored.clone()).await?
-        {
-            return Ok(check);
-        }
-        Ok(self.hashing.verify(party, password, stored).await?)
+    ) -> BoxFuture<'_, Result<PasswordCheck, RequestError>> {
+        Box::pin(async move {
+            if let Some(origin) = ReceivingNode::for_job(|| self.hashing.backlog())
+                && let Some(check) = origin.verify(party, &password, stored.clone()).await?
+            {
+                return Ok(check);
+            }
+            Ok(self.hashing.verify(party, password, stored).await?)
+        })
     }
 }
 

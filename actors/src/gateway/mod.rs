@@ -27,22 +27,21 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
 
+pub use actor::GatewayMessage;
 use bytes::Bytes;
+pub use chunks::{Chunk, Chunks, Source};
 use dashmap::DashMap;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use janua_base::ids::ShardId;
-use parking_lot::Mutex;
-use ractor::{Actor, ActorRef, ActorStatus};
-use tokio::sync::{SetOnce, watch};
-use tokio::task::AbortHandle;
-
-pub use actor::GatewayMessage;
-pub use chunks::{Chunk, Chunks, Source};
 pub use link::{CallError, CallReply};
 pub use members::MemberLinks;
+use parking_lot::Mutex;
+use ractor::{Actor, ActorRef, ActorStatus};
 pub use sessions::{Links, Peer, Stream};
+use tokio::sync::{SetOnce, watch};
+use tokio::task::AbortHandle;
 
 use self::actor::GatewayActor;
 pub(crate) use self::frame::Kind;
@@ -299,16 +298,18 @@ impl Gateway {
         link.call_in_chunks(self.next_call(), head, source, within).await
     }
 
-    pub(crate) async fn call(
+    pub(crate) fn call(
         &self,
         peer: u64,
         kind: Kind,
         head: Bytes,
         body: Bytes,
         within: Duration,
-    ) -> Result<CallReply, CallError> {
-        let link = self.link(peer).ok_or(CallError::Unreachable)?;
-        link.call((kind, self.next_call()), head, body, within).await
+    ) -> BoxFuture<'_, Result<CallReply, CallError>> {
+        Box::pin(async move {
+            let link = self.link(peer).ok_or(CallError::Unreachable)?;
+            link.call((kind, self.next_call()), head, body, within).await
+        })
     }
 
     fn next_call(&self) -> u64 {

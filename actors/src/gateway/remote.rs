@@ -123,25 +123,28 @@ impl LocalNode {
         }
     }
 
-    pub(crate) async fn find_leader_before(
-        &self,
+    pub(crate) fn find_leader_before<'a>(
+        &'a self,
         deadline: Instant,
-        shard: &ShardHandle,
-        contacted: &mut BTreeSet<u64>,
-    ) -> Result<Leader, RequestError> {
-        // A node without peers reads from its own shard, which returns the exact error.
-        if self.gateway.get().is_none() {
-            return Ok(Leader::Local);
-        }
-        let leader = timeout_at(deadline, self.find_leader(shard.id(), contacted, None)).await;
-        let leader = leader.map_err(|_| RequestError::unavailable("the shard has no leader"))?;
-        if let Ok(Leader::Remote { node: peer, .. }) = leader
-            && !contacted.insert(peer)
-        {
-            // This peer was contacted before: start another round.
-            *contacted = BTreeSet::from([peer]);
-        }
-        leader
+        shard: &'a ShardHandle,
+        contacted: &'a mut BTreeSet<u64>,
+    ) -> BoxFuture<'a, Result<Leader, RequestError>> {
+        Box::pin(async move {
+            // A node without peers reads from its own shard, which returns the exact error.
+            if self.gateway.get().is_none() {
+                return Ok(Leader::Local);
+            }
+            let leader = timeout_at(deadline, self.find_leader(shard.id(), contacted, None)).await;
+            let leader =
+                leader.map_err(|_| RequestError::unavailable("the shard has no leader"))?;
+            if let Ok(Leader::Remote { node: peer, .. }) = leader
+                && !contacted.insert(peer)
+            {
+                // This peer was contacted before: start another round.
+                *contacted = BTreeSet::from([peer]);
+            }
+            leader
+        })
     }
 
     async fn call_peer(

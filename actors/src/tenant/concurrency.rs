@@ -8,6 +8,7 @@
 use std::collections::{HashMap, VecDeque};
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use janua_base::secret::SecretHash;
 use ractor::ActorRef;
 use tokio::sync::oneshot;
@@ -141,12 +142,19 @@ impl ConcurrencyLimits {
 
 impl TenantRef {
     /// Waits for a permit of `key`, which admits `max` requests at the same time.
-    pub(crate) async fn enter(&self, key: LimitKey, max: usize) -> Result<Permit, RequestError> {
-        let sender = Sender::current();
-        let permit =
-            self.send(|permit| TenantMessage::RequestPermit { key, max, sender, permit }).await?;
-        // Without a reply, the actor was stopped, and the request had no effect.
-        permit.unwrap_or_else(|| Err(self.0.shard.not_leader()))
+    pub(crate) fn enter(
+        &self,
+        key: LimitKey,
+        max: usize,
+    ) -> BoxFuture<'_, Result<Permit, RequestError>> {
+        Box::pin(async move {
+            let sender = Sender::current();
+            let permit = self
+                .send(|permit| TenantMessage::RequestPermit { key, max, sender, permit })
+                .await?;
+            // Without a reply, the actor was stopped, and the request had no effect.
+            permit.unwrap_or_else(|| Err(self.0.shard.not_leader()))
+        })
     }
 }
 

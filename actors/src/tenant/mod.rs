@@ -96,14 +96,17 @@ impl TenantRef {
     ///
     /// Invariant: the lease is checked first, then the version is read, and then the records.
     pub async fn cached(&self) -> Result<Arc<CachedTenant>, RequestError> {
-        let records = self.0.shard.read().await?;
+        self.cached_as_of(&self.0.shard.read().await?)
+    }
+
+    fn cached_as_of(&self, records: &ShardView) -> Result<Arc<CachedTenant>, RequestError> {
         let version = self.0.node.cache_versions.tenant(self.0.number);
         if let Some(cached) = self.0.cached.read().clone()
             && cached.version == version
         {
             return Ok(cached);
         }
-        let cached = CachedTenant::load(&self.0, &records, version)?;
+        let cached = CachedTenant::load(&self.0, records, version)?;
         *self.0.cached.write() = Some(cached.clone());
         Ok(cached)
     }

@@ -59,16 +59,18 @@ pub struct ClientRequest<'a> {
     pub(super) admitted: bool,
 }
 
-impl ClientRequest<'_> {
+impl<'a> ClientRequest<'a> {
     /// Authenticates the request by its access token or API key, if it has one.
-    pub async fn authenticate_without_client(self) -> Result<Caller, Error> {
-        match self.claims.bearer {
-            Some(token) => {
-                super::session(self.app, &self.claims, token, self.credentials, Usage::Activity)
-                    .await
+    pub fn authenticate_without_client(self) -> BoxFuture<'a, Result<Caller, Error>> {
+        Box::pin(async move {
+            match self.claims.bearer {
+                Some(token) => {
+                    super::session(self.app, &self.claims, token, self.credentials, Usage::Activity)
+                        .await
+                }
+                None => super::anonymous(self.app, &self.claims, self.admitted).await,
             }
-            None => super::anonymous(self.app, &self.claims, self.admitted).await,
-        }
+        })
     }
 
     /// Returns the tenant that the headers name, or else the default tenant. It serves credentials

@@ -15,11 +15,14 @@ mod methods;
 mod policy;
 
 use std::future::Future;
+use std::sync::Arc;
 
 use bytes::Bytes;
-use futures::future::{BoxFuture, FutureExt};
+use futures::future::{self, BoxFuture, FutureExt};
 use http::{Method, StatusCode};
 use janua_actors::session::Usage;
+use janua_actors::tenant::TenantRef;
+use janua_base::ids::TenantNumber;
 use utoipa::openapi::schema::Object;
 use utoipa::openapi::{RefOr, Schema};
 
@@ -47,8 +50,13 @@ pub struct Content {
     pub schema: fn(&mut Schemas) -> RefOr<Schema>,
 }
 
-type Handler =
-    Box<dyn Fn(Call, Bytes) -> BoxFuture<'static, Result<Response, Error>> + Send + Sync>;
+/// Size in bytes from which a body is decoded off the runtime's threads.
+const LARGE_BODY: usize = 64 * 1024;
+
+type PendingResponse = BoxFuture<'static, Result<Response, Error>>;
+
+/// Decodes the input of a request, and returns the future of its handler. Each endpoint compiles only this part.
+type Handler = Arc<dyn Fn(Call, &[u8]) -> Result<PendingResponse, Error> + Send + Sync>;
 
 /// A declared endpoint.
 pub struct Endpoint {
@@ -126,16 +134,12 @@ impl Endpoint {
         F: Fn(Call, I) -> R + Copy + Send + Sync + 'static,
         R: Future<Output = Result<O, Error>> + Send + 'static,
     {
-        let answer = move |call: Call, body: Bytes| {
-            async move {
-                let (call, input) = crate::input::decode::<I>(call, body).await?;
-                let output = handler(call, input).await?;
-                output.respond()
-            }
-            .boxed()
+        let answer = move |call: Call, body: &[u8]| {
+            let input = I::decode(&call, body)?;
+            Ok(respond(Box::pin(handler(call, input))))
         };
         let mut endpoint =
-            Self::without_input(method, path, access, limit, Box::new(answer), O::describe);
+            Self::without_input(method, path, access, limit, Arc::new(answer), O::describe);
         endpoint.input = I::describe;
         endpoint.query = I::query;
         endpoint.takes_body = I::TAKES_BODY;
@@ -328,6 +332,28 @@ impl Endpoint {
         call: Call,
         body: Bytes,
     ) -> impl Future<Output = Result<Response, Error>> + use<> {
-        call.sender().scope((self.handler)(call, body))
+        let sender = call.sender();
+        sender.scope(if body.len() < LARGE_BODY {
+            (self.handler)(call, &body).unwrap_or_else(|error| future::err(error).boxed())
+        } else {
+            handle_large_body(self.handler.clone(), call, body).boxed()
+        })
     }
+}
+
+/// Converts the output of a handler. Endpoints with the same output share this code.
+fn respond<O: Output>(output: BoxFuture<'static, Result<O, Error>>) -> PendingResponse {
+    Box::pin(async { output.await?.respond() })
+}
+
+async fn handle_large_body(handler: Handler, call: Call, body: Bytes) -> Result<Response, Error> {
+    let app = call.app.clone();
+    let tenant = call.caller.tenant.as_ref().map_or(TenantNumber::DEFAULT, TenantRef::number);
+    let organization = call.authorization.organization;
+    let decode = move || handler(call, &body);
+    let response = match app.runtime().ok() {
+        Some(runtime) => runtime.decode_large_body(tenant, organization, decode).await?,
+        None => decode(),
+    };
+    response?.await
 }

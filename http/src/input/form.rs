@@ -29,7 +29,7 @@ impl<T: DeserializeOwned + ToSchema + Send + 'static> Input for Form<T> {
     const MEDIA_TYPES: &'static [&'static str] = &[FORM];
 
     fn decode(_: &Call, body: &[u8]) -> Result<Self, Error> {
-        serde_json::from_value(fields(body)?).map(Self).map_err(malformed)
+        T::deserialize(fields(body)?).map(Self).map_err(malformed)
     }
 
     fn describe(schemas: &mut Schemas) -> Option<RequestBody> {
@@ -40,7 +40,7 @@ impl<T: DeserializeOwned + ToSchema + Send + 'static> Input for Form<T> {
 }
 
 /// Returns the fields of a form as a JSON object.
-fn fields(body: &[u8]) -> Result<Value, Error> {
+fn fields(body: &[u8]) -> Result<Map<String, Value>, Error> {
     let mut fields = Map::new();
     for (name, value) in url::form_urlencoded::parse(body) {
         if fields.len() == MAX_FIELDS {
@@ -55,7 +55,7 @@ fn fields(body: &[u8]) -> Result<Value, Error> {
             return Err(Error::invalid(vec![Detail::new(name, "must occur only once")]));
         }
     }
-    Ok(Value::Object(fields))
+    Ok(fields)
 }
 
 fn malformed(_: serde_json::Error) -> Error {

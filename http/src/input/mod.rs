@@ -2,10 +2,7 @@
 
 mod form;
 
-use bytes::Bytes;
 use garde::Validate;
-use janua_actors::tenant::TenantRef;
-use janua_base::ids::TenantNumber;
 use serde::de::DeserializeOwned;
 use utoipa::ToSchema;
 use utoipa::openapi::content::ContentBuilder;
@@ -32,21 +29,6 @@ pub const FORM: &str = "application/x-www-form-urlencoded";
 
 /// Maximum number of invalid fields that a response lists.
 const MAX_DETAILS: usize = 100;
-
-/// Size in bytes from which a body is decoded off the runtime's threads.
-const LARGE_BODY: usize = 64 * 1024;
-
-/// Decodes the input of a request. The call is returned with it.
-pub(crate) async fn decode<I: Input>(call: Call, body: Bytes) -> Result<(Call, I), Error> {
-    let app = call.app.clone();
-    let Some(runtime) = app.runtime().ok().filter(|_| body.len() >= LARGE_BODY) else {
-        return I::decode(&call, &body).map(|input| (call, input));
-    };
-    let tenant = call.caller.tenant.as_ref().map_or(TenantNumber::DEFAULT, TenantRef::number);
-    let organization = call.authorization.organization;
-    let decode = move || I::decode(&call, &body).map(|input| (call, input));
-    runtime.decode_large_body(tenant, organization, decode).await?
-}
 
 /// Input of a handler, beside the call.
 pub trait Input: Sized + Send + 'static {

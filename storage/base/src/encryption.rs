@@ -19,6 +19,7 @@ pub struct Key([u8; 32]);
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Encrypted {
     nonce: [u8; 12],
+    #[serde(with = "crate::codec::bytes")]
     content: Vec<u8>,
 }
 

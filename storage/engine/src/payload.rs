@@ -5,7 +5,7 @@ use std::fmt;
 use bytes::Bytes;
 use janua_base::timestamp::Timestamp;
 use openraft::EntryPayload;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Serialize};
 
 use crate::raft::Entry;
 
@@ -17,17 +17,8 @@ pub struct Payload {
     /// Data version that a node needs to apply the content.
     pub data_version: u16,
     /// Input of `Logic::apply`. The log and the messages to all followers share one buffer.
-    #[serde(serialize_with = "serialize_content", deserialize_with = "deserialize_content")]
+    #[serde(with = "janua_base::codec::bytes")]
     pub content: Bytes,
-}
-
-/// Writes the content with one copy. Serde would otherwise visit each byte.
-fn serialize_content<S: Serializer>(content: &Bytes, serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.serialize_bytes(content)
-}
-
-fn deserialize_content<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Bytes, D::Error> {
-    <&[u8]>::deserialize(deserializer).map(Bytes::copy_from_slice)
 }
 
 impl fmt::Debug for Payload {

@@ -195,6 +195,13 @@ impl Shard {
         view(tree)
     }
 
+    /// Returns the result of [`Self::read`] if this node has a lease.
+    pub fn read_with_lease(&self) -> Option<View> {
+        let tree = self.core.tree().ok()?;
+        let has_lease = self.has_lease(&self.serving().ok()?.metrics.borrow_watched());
+        has_lease.then(|| view(tree))?.ok()
+    }
+
     /// Returns the records of this node's replica. They may be older than acknowledged writes; a
     /// node without a replica has none.
     pub fn follow(&self) -> Result<View, Unavailable> {

@@ -5,6 +5,7 @@ use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use futures::future::BoxFuture;
 use janua_base::ids::TenantNumber;
 use janua_base::password::Password;
 use parking_lot::Mutex;
@@ -65,9 +66,15 @@ impl HashingPool {
     }
 
     /// Returns the PHC string of a new password.
-    pub async fn hash(&self, party: Party, password: Plaintext) -> Result<String, HashingError> {
-        let (cost, salt) = (self.cost, self.clock.random());
-        self.run(party, move |memory| cost.hash(&password, &salt, memory)).await
+    pub fn hash(
+        &self,
+        party: Party,
+        password: Plaintext,
+    ) -> BoxFuture<'_, Result<String, HashingError>> {
+        Box::pin(async move {
+            let (cost, salt) = (self.cost, self.clock.random());
+            self.run(party, move |memory| cost.hash(&password, &salt, memory)).await
+        })
     }
 
     /// Verifies `password` against the stored one. Without a stored password, it does the same work
@@ -77,27 +84,29 @@ impl HashingPool {
     /// result of such a hash takes at least as long as a native one. All other negative results
     /// take at least as long as the tenant's slowest recent foreign hash. Otherwise the response time would
     /// reveal which addresses have such a hash. The caller waits for the delay.
-    pub async fn verify(
+    pub fn verify(
         &self,
         party: Party,
         password: Plaintext,
         stored: Option<Password>,
-    ) -> Result<PasswordCheck, HashingError> {
-        let (cost, salt) = (self.cost, self.clock.random());
-        let is_foreign = stored.as_ref().is_some_and(|stored| !cost.wrote(stored));
-        let work = move |memory: &mut Memory| {
-            let begun = Instant::now();
-            let verified = cost.verify(&password, stored.as_ref(), &salt, memory)?;
-            Ok((verified, begun.elapsed()))
-        };
-        let (mut verified, took) = self.run(party, work).await?;
-        if !verified.matches {
-            // The duration of a rejection must not tell if the account exists, or which hash it has.
-            let minimum_duration =
-                self.minimum_duration(party.tenant(), is_foreign.then_some(took));
-            verified.delay = minimum_duration.saturating_sub(took);
-        }
-        Ok(verified)
+    ) -> BoxFuture<'_, Result<PasswordCheck, HashingError>> {
+        Box::pin(async move {
+            let (cost, salt) = (self.cost, self.clock.random());
+            let is_foreign = stored.as_ref().is_some_and(|stored| !cost.wrote(stored));
+            let work = move |memory: &mut Memory| {
+                let begun = Instant::now();
+                let verified = cost.verify(&password, stored.as_ref(), &salt, memory)?;
+                Ok((verified, begun.elapsed()))
+            };
+            let (mut verified, took) = self.run(party, work).await?;
+            if !verified.matches {
+                // The duration of a rejection must not tell if the account exists, or which hash it has.
+                let minimum_duration =
+                    self.minimum_duration(party.tenant(), is_foreign.then_some(took));
+                verified.delay = minimum_duration.saturating_sub(took);
+            }
+            Ok(verified)
+        })
     }
 
     async fn run<T: Send + 'static>(

@@ -12,6 +12,7 @@ mod urls;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use janua_base::encryption::mac;
 use janua_base::url_source::UrlSource;
 use url::Url;
@@ -84,12 +85,12 @@ impl Outbound {
     }
 
     /// Sends a request and returns the response. The caller holds a `slot`.
-    pub async fn send(
+    pub fn send(
         &self,
         request: Request,
         source: UrlSource,
-    ) -> Result<Response, OutboundError> {
-        self.send_as(request, source, None, None).await
+    ) -> BoxFuture<'_, Result<Response, OutboundError>> {
+        Box::pin(async move { self.send_as(request, source, None, None).await })
     }
 
     /// Sends a request like `send`, to a server that may have a private certificate authority. `named` is a host

@@ -5,6 +5,7 @@ mod replies;
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use janua_base::email::with_ascii_domain;
 use janua_base::ids::MessageId;
 use janua_base::timestamp::Timestamp;
@@ -178,27 +179,29 @@ impl Connections {
     }
 
     /// Sends a mail to the server, and returns its reply.
-    pub async fn send(&self, mail: Mail<'_>) -> Result<String, SmtpError> {
-        let message = compose(mail).map_err(SmtpError::Permanent)?;
-        match self.0.send(message).await {
-            Ok(reply) => {
-                let lines: Vec<_> = reply.message().collect();
-                Ok(format!("{} {}", reply.code(), lines.join(" ")))
+    pub fn send<'a>(&'a self, mail: Mail<'a>) -> BoxFuture<'a, Result<String, SmtpError>> {
+        Box::pin(async move {
+            let message = compose(mail).map_err(SmtpError::Permanent)?;
+            match self.0.send(message).await {
+                Ok(reply) => {
+                    let lines: Vec<_> = reply.message().collect();
+                    Ok(format!("{} {}", reply.code(), lines.join(" ")))
+                }
+                Err(error) if !error.is_permanent() => Err(SmtpError::Temporary(error.to_string())),
+                Err(error) => {
+                    let text = error.to_string();
+                    let code = error.status().map(u16::from).unwrap_or_default();
+                    // A server that rejects the greeting or the login rejects an empty session, too.
+                    let concerns_sender =
+                        replies::concern_sender(code, &text) || !self.accepts_session().await;
+                    Err(if concerns_sender {
+                        SmtpError::SenderRejected(text)
+                    } else {
+                        SmtpError::Permanent(text)
+                    })
+                }
             }
-            Err(error) if !error.is_permanent() => Err(SmtpError::Temporary(error.to_string())),
-            Err(error) => {
-                let text = error.to_string();
-                let code = error.status().map(u16::from).unwrap_or_default();
-                // A server that rejects the greeting or the login rejects an empty session, too.
-                let concerns_sender =
-                    replies::concern_sender(code, &text) || !self.accepts_session().await;
-                Err(if concerns_sender {
-                    SmtpError::SenderRejected(text)
-                } else {
-                    SmtpError::Permanent(text)
-                })
-            }
-        }
+        })
     }
 }
 

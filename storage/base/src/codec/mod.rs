@@ -3,6 +3,7 @@
 //! An enum grows at its end, because the order of its variants is their encoding. `golden/` contains one
 //! encoded example of every released format, and a test decodes them all.
 
+pub mod bytes;
 mod decoder;
 mod skipped;
 

@@ -108,6 +108,7 @@ pub struct EncodedCommand {
     pub name: String,
     /// The data version that it requires.
     pub since: u16,
+    #[serde(with = "codec::bytes")]
     pub content: Vec<u8>,
 }
 

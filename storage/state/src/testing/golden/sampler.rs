@@ -112,6 +112,10 @@ impl<'de> Deserializer<'de> for &mut Sampler {
         visitor.visit_seq(Items { sampler: self, left: 1 })
     }
 
+    fn deserialize_bytes<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        self.deserialize_seq(visitor)
+    }
+
     fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         visitor.visit_map(Items { sampler: self, left: 1 })
     }
@@ -159,7 +163,7 @@ impl<'de> Deserializer<'de> for &mut Sampler {
     }
 
     serde::forward_to_deserialize_any! {
-        i8 i128 char bytes byte_buf identifier ignored_any
+        i8 i128 char byte_buf identifier ignored_any
     }
 
     fn deserialize_any<V: Visitor<'de>>(self, _: V) -> Result<V::Value, Error> {
