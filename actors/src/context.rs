@@ -5,9 +5,11 @@ use std::net::IpAddr;
 use janua_base::ids::{OrganizationId, RequestId, SessionId, UserId};
 use janua_base::secret::{Secret, SecretHash};
 use janua_state::frame::authorization::{Authorization, Principal};
+use janua_state::frame::command::Rejection;
 use janua_state::frame::event::Origin;
 use sha2::{Digest, Sha256};
 
+use crate::error::RequestError;
 use crate::mail::PostLoginRedirect;
 use crate::runtime::SessionCaller;
 
@@ -109,6 +111,11 @@ impl Context {
             device_token: None,
             exceeds_rate_limit: false,
         }
+    }
+
+    /// Returns the organization in which the request acts.
+    pub fn organization(&self) -> Result<OrganizationId, RequestError> {
+        self.authorization.organization.ok_or(Rejection::OrganizationNotFound.into())
     }
 
     /// The origin of the request, for events.

@@ -2,9 +2,8 @@
 //! provides.
 
 use std::net::IpAddr;
-use std::sync::Arc;
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use http::{HeaderValue, Method};
@@ -21,7 +20,7 @@ use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
 use crate::base_path::BasePath;
-use crate::capability::{AccountPage, Capability, GrantExport};
+use crate::capability::{AccountPage, Capability, GrantExport, SetupLinkSource};
 use crate::endpoint::{Access, Endpoint};
 use crate::error::Error;
 use crate::forwarding::ForwardedRequestHandler;
@@ -63,6 +62,8 @@ pub struct App {
     pub services: Services,
     /// The rate limits.
     pub limits: Limits,
+    /// The source of setup links, if a capability has one.
+    pub setup_links: Option<SetupLinkSource>,
     /// The pages that capabilities add to the navigation of the account.
     pub account_pages: Vec<AccountPage>,
     pub(crate) grant_exports: Vec<GrantExport>,
@@ -95,6 +96,7 @@ impl App {
     ) -> Result<Arc<Self>, InvalidRoutes> {
         let tags = capabilities.iter().filter_map(|capability| capability.tag).collect();
         let path_examples = capabilities.iter().flat_map(|one| one.path_examples.clone()).collect();
+        let setup_links = capabilities.iter().find_map(|one| one.setup_links);
         let account_pages = capabilities.iter().flat_map(|one| one.account_pages.clone()).collect();
         let grant_exports = capabilities.iter().filter_map(|one| one.grant_export).collect();
         let endpoints: Vec<_> =
@@ -108,6 +110,7 @@ impl App {
         let (admin, public) = external.into_iter().partition(apart);
         Ok(Arc::new(Self {
             limits,
+            setup_links,
             account_pages,
             grant_exports,
             protocols,

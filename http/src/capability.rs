@@ -1,6 +1,9 @@
 //! Registration of a capability in the HTTP layer.
 
 use futures::future::BoxFuture;
+use janua_actors::context::Context;
+use janua_actors::tenant::TenantRef;
+use janua_base::secret::Secret;
 use serde_json::Value;
 
 use crate::call::Call;
@@ -22,10 +25,15 @@ pub struct Capability {
     pub account_pages: Vec<AccountPage>,
     /// The capability's part of `grants` in the export of an account.
     pub grant_export: Option<GrantExport>,
+    /// The source of setup links for the hosted settings of an organization.
+    pub setup_links: Option<SetupLinkSource>,
 }
 
 /// Lists the applications that the current user has authorized.
 pub type GrantExport = fn(&Call) -> BoxFuture<'_, Result<Vec<Value>, Error>>;
+
+/// Creates a setup link for the organization of a request, and returns its URL.
+pub type SetupLinkSource = fn(&TenantRef, Context) -> BoxFuture<'_, Result<Secret, Error>>;
 
 /// An entry in the navigation of the hosted account pages.
 #[derive(Debug, Clone, Copy)]
@@ -44,6 +52,7 @@ impl Capability {
             path_examples: Vec::new(),
             account_pages: Vec::new(),
             grant_export: None,
+            setup_links: None,
         }
     }
 
@@ -67,6 +76,11 @@ impl Capability {
     /// Adds grants to the export of an account.
     pub fn with_grant_export(self, export: GrantExport) -> Self {
         Self { grant_export: Some(export), ..self }
+    }
+
+    /// Lets the hosted settings of an organization create setup links.
+    pub fn with_setup_links(self, source: SetupLinkSource) -> Self {
+        Self { setup_links: Some(source), ..self }
     }
 
     /// Omits the endpoints from the API documents.

@@ -16,6 +16,7 @@ pub struct ExtensionOptions {
 /// anything reads them. Further calls have no effect.
 pub fn register_extensions() {
     janua_state::frame::capability::register(&[
+        &janua_provisioning_state::CAPABILITY,
         &janua_webhooks_state::CAPABILITY,
         &janua_openid_state::CAPABILITY,
     ]);
@@ -32,7 +33,9 @@ pub fn actors(options: ExtensionOptions) -> Vec<ExtensionFactory> {
 /// Returns all endpoints by capability, in the order of the API documents.
 pub fn endpoints() -> Vec<Capability> {
     register_extensions();
-    let mut capabilities = janua_api::capabilities();
+    let mut capabilities = janua_api::identity_capabilities();
+    capabilities.extend(janua_provisioning_api::capabilities());
+    capabilities.extend(janua_api::management_capabilities());
     capabilities.extend([janua_webhooks_api::capability(), janua_pages::capability()]);
     capabilities.push(janua_console::capability());
     capabilities.extend(janua_openid_api::capabilities());

@@ -1,4 +1,4 @@
 //! Use cases of SCIM and setup links.
 
 pub mod scim;
-mod setup_links;
+pub mod setup_links;

@@ -8,10 +8,10 @@ use janua_actors::mail::{MailContent, MailKind};
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
-use janua_base::ids::{ConnectionId, OrganizationId};
+use janua_base::ids::ConnectionId;
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
-use janua_identity::single_sign_on::{ConnectionKind, ConnectionUpdate};
+use janua_identity::single_sign_on::{ConnectionKind, ConnectionUpdate, Connections};
 use janua_identity::upstream::{FlowParams, SETUP_PAGE, StartedFlow};
 use janua_state::features::upstream::Purpose as FlowPurpose;
 use janua_state::frame::authorization::{Authorization, Principal};
@@ -52,36 +52,42 @@ pub struct Setup {
     pub requests: Vec<ScimClientRequest>,
 }
 
-impl Context {
-    /// Returns the organization in which the request acts.
-    pub(crate) fn organization(&self) -> Result<OrganizationId, RequestError> {
-        self.authorization.organization.ok_or(Rejection::OrganizationNotFound.into())
-    }
-
-    /// Returns the same request as an action of the holder of a setup link.
-    pub fn by_setup_link(&self, token: &Secret, setup: &Setup) -> Self {
+impl Setup {
+    /// Returns the same request as an action of the holder of the link.
+    pub fn context(&self, request: Context, token: &Secret) -> Context {
         let authorization = Authorization {
             principal: Principal::SetupLink(token.hash()),
             permission: Some(Permission::new("settings:write")),
-            organization: Some(setup.organization.id),
+            organization: Some(self.organization.id),
         };
-        Self { authorization, ..self.clone() }
+        Context { authorization, ..request }
     }
 }
 
-impl TenantRef {
+/// The setup links of a tenant's organizations.
+#[derive(Clone, Copy)]
+pub struct SetupLinks<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> SetupLinks<'a> {
+    /// Returns the handle for a tenant.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Creates a setup link for the organization of the request, and mails it if there is an address.
-    pub async fn create_setup_link(
-        &self,
+    pub async fn create(
+        self,
         context: &Context,
         email: Option<EmailAddress>,
     ) -> Result<CreatedSetupLink, RequestError> {
-        let created = self.propose_with(context, async {
-            let clock = &self.0.node.clock;
-            let token = Secret::new(Purpose::SetupLink, self.number(), &clock.random());
+        let created = self.tenant.propose_with(context, async {
+            let clock = &self.tenant.node().clock;
+            let token = Secret::new(Purpose::SetupLink, self.tenant.number(), &clock.random());
             let mut query = vec![("token", token.expose())];
-            query.extend(self.tenant_parameter());
-            let link = self.link(SETUP_PAGE, &query);
+            query.extend(self.tenant.tenant_parameter());
+            let link = self.tenant.link(SETUP_PAGE, &query);
             let url = Secret::given(&link);
             let mail = match email {
                 Some(email) => {
@@ -93,14 +99,14 @@ impl TenantRef {
                         valid_ms: None,
                         invitation: None,
                     };
-                    Some((email.as_str().into(), self.outgoing_mail(&content, TTL).await?))
+                    Some((email.as_str().into(), self.tenant.outgoing_mail(&content, TTL).await?))
                 }
                 None => None,
             };
             let (ms, random) = clock.id_bits();
             let connection = ConnectionId::new(ms, random);
             let ttl_ms = TTL.as_secs() * 1000;
-            let (token, limit) = (token.hash(), self.0.node.mail_limits.invitation);
+            let (token, limit) = (token.hash(), self.tenant.node().mail_limits.invitation);
             let create = CreateSetupLink { token, connection, ttl_ms, mail, limit };
             Ok(PreparedCommand::new(&create)?.with_secrets(url))
         });
@@ -109,15 +115,15 @@ impl TenantRef {
     }
 
     /// Revokes all setup links of the organization of the request.
-    pub async fn revoke_setup_links(&self, context: &Context) -> Result<(), RequestError> {
-        self.propose(context, RevokeSetupLinks).await
+    pub async fn revoke_all(self, context: &Context) -> Result<(), RequestError> {
+        self.tenant.propose(context, RevokeSetupLinks).await
     }
 
     /// Returns the state of the setup that a link permits.
-    pub async fn setup(&self, token: &Secret) -> Result<Setup, RequestError> {
-        let payload: SetupToken = self.unused_token(&token.hash()).await?;
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+    pub async fn open(self, token: &Secret) -> Result<Setup, RequestError> {
+        let payload: SetupToken = self.tenant.unused_token(&token.hash()).await?;
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let (id, connection_id) = (payload.organization, payload.connection);
         if !view.has_setup_link(id, token.hash())? {
             return Err(Rejection::InvalidToken.into());
@@ -130,7 +136,7 @@ impl TenantRef {
         let holder = Principal::SetupLink(token.hash());
         Ok(Setup {
             organization,
-            features: view.features(holder, Some(id), self.0.node.default_self_service())?,
+            features: view.features(holder, Some(id), self.tenant.node().default_self_service())?,
             connection_id,
             connection: view.get((id, connection_id))?,
             domains: view.domains_of(id)?,
@@ -141,21 +147,27 @@ impl TenantRef {
 
     /// Creates or changes the connection of a setup. A new one is disabled until a test login has succeeded.
     pub async fn set_up_connection(
-        &self,
+        self,
         context: &Context,
         setup: &Setup,
         update: ConnectionUpdate,
     ) -> Result<Connection, RequestError> {
         match setup.connection {
-            Some(_) => self.update_connection(context, setup.connection_id, update).await,
-            None => self.create_connection_with_id(context, setup.connection_id, update).await,
+            Some(_) => {
+                Connections::of(self.tenant).update(context, setup.connection_id, update).await
+            }
+            None => {
+                Connections::of(self.tenant)
+                    .create_with_id(context, setup.connection_id, update)
+                    .await
+            }
         }
     }
 
     /// Selects the protocol of a setup, and creates its disabled connection. It replaces a disabled connection with
     /// another protocol.
     pub async fn choose_protocol(
-        &self,
+        self,
         context: &Context,
         setup: &Setup,
         kind: ConnectionKind,
@@ -166,36 +178,43 @@ impl TenantRef {
             Some(present) if present.is_enabled => {
                 return Err(RequestError::field("type", "cannot be changed"));
             }
-            Some(present) => self.delete_connection(&context.for_step(), present.id).await?,
+            Some(present) => {
+                Connections::of(self.tenant).delete(&context.for_step(), present.id).await?
+            }
             None => {}
         }
         let update = ConnectionUpdate { kind: Some(kind), ..ConnectionUpdate::default() };
-        self.create_connection_with_id(context, setup.connection_id, update).await.map(drop)
+        Connections::of(self.tenant)
+            .create_with_id(context, setup.connection_id, update)
+            .await
+            .map(drop)
     }
 
     /// Starts a test login. The browser returns to the page of the setup.
     pub async fn start_test_login(
-        &self,
+        self,
         context: &Context,
         setup: &Setup,
         page_state: String,
     ) -> Result<StartedFlow, RequestError> {
         setup.features.require(Feature::Sso)?;
-        let provider = self.connection_provider(setup.connection_id).await?;
+        let provider = Connections::of(self.tenant).provider(setup.connection_id).await?;
         let provider = provider.ok_or(Rejection::NotFound)?;
         let params = FlowParams {
-            redirect_uri: Some(format!("{}{SETUP_PAGE}", self.0.node.issuer)),
+            redirect_uri: Some(format!("{}{SETUP_PAGE}", self.tenant.node().issuer)),
             page_state: Some(page_state),
             ..FlowParams::default()
         };
         let context = &context.for_step();
-        self.started(context, self.prepare_flow(&provider, params, FlowPurpose::Test)).await
+        self.tenant
+            .started(context, self.tenant.prepare_flow(&provider, params, FlowPurpose::Test))
+            .await
     }
 
     /// Completes the setup, which ends its link. Returns true if members can sign in with the connection.
-    pub async fn complete_setup(&self, context: &Context) -> Result<bool, RequestError> {
-        let is_enabled = self.propose(context, CompleteSetup).await?;
-        self.complete_remapping(context).await?;
+    pub async fn complete(self, context: &Context) -> Result<bool, RequestError> {
+        let is_enabled = self.tenant.propose(context, CompleteSetup).await?;
+        Connections::of(self.tenant).complete_remapping(context).await?;
         Ok(is_enabled)
     }
 }

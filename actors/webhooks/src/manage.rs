@@ -8,6 +8,7 @@ use janua_actors::proposal::PreparedCommand;
 use janua_base::ids::EventId;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
+use janua_identity::organizations::Organizations;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::event::Event;
 use janua_state::frame::event_type::{EventType, matches};
@@ -327,7 +328,7 @@ impl Webhooks {
     }
 
     async fn check_url(&self, context: &Context, url: &str) -> Result<(), RequestError> {
-        self.tenant.features(context).await?.require(Feature::EventDelivery)?;
+        Organizations::of(self.tenant).features(context).await?.require(Feature::EventDelivery)?;
         let party = self.tenant.party(context.authorization.organization);
         let _slot = self.tenant.node().outbound.slot(party).await?;
         let source = context.authorization.principal.url_source();

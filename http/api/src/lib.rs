@@ -1,4 +1,4 @@
-//! The endpoints of the REST API and of SCIM, one module for each capability.
+//! The endpoints of the REST API, one module for each capability.
 
 mod administrators;
 mod api_keys;
@@ -27,8 +27,8 @@ mod users;
 
 use janua_http::capability::Capability;
 
-/// Returns the capabilities of the API, in the order of the API documents.
-pub fn capabilities() -> Vec<Capability> {
+/// Returns the capabilities for users and organizations, in the order of the API documents.
+pub fn identity_capabilities() -> Vec<Capability> {
     vec![
         passwords::capability(),
         password_reset::capability(),
@@ -42,8 +42,13 @@ pub fn capabilities() -> Vec<Capability> {
         upstream::capability(),
         organizations::capability(),
         roles::capability(),
-        scim::capability(),
         single_sign_on::capability(),
+    ]
+}
+
+/// Returns the capabilities that manage tenants and the cluster, in the order of the API documents.
+pub fn management_capabilities() -> Vec<Capability> {
+    vec![
         tenants::current_capability(),
         tenants::capability(),
         administrators::capability(),

@@ -1,5 +1,6 @@
 //! The state of a connection to an identity provider, as the setup page and the settings of an organization show it.
 
+use janua_identity::single_sign_on::Saml;
 use janua_state::identity::single_sign_on::Connection;
 use janua_state::identity::single_sign_on::saml::{Failure, Warning};
 
@@ -19,6 +20,7 @@ pub struct ConnectionRow {
 }
 
 impl ConnectionRow {
+    /// Describes a connection in the language of the page.
     pub fn of(page: &Page, connection: &Connection) -> Self {
         let (t, saml) = (page.frame.t, connection.saml());
         let warning = |warning| match warning {
@@ -31,7 +33,7 @@ impl ConnectionRow {
             protocol: if saml.is_some() { "SAML 2.0" } else { "OpenID Connect" },
             issuer: connection.issuer().into(),
             is_enabled: connection.is_enabled,
-            warnings: page.owner.connection_warnings(connection).into_iter().map(warning).collect(),
+            warnings: Saml::of(&page.owner).warnings(connection).into_iter().map(warning).collect(),
             failure: saml.and_then(|saml| saml.last_failure.clone()).map(failure),
         }
     }

@@ -15,7 +15,7 @@ use janua_http::error::{Code, Error, NEW_PASSWORD};
 use janua_http::fields::{FieldValue, Name, Password};
 use janua_http::input::{self, Empty, Form};
 use janua_http::output::Raw;
-use janua_identity::organizations::{NewMember, ReceivedInvitation};
+use janua_identity::organizations::{Invitations, NewMember, ReceivedInvitation};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::roles::{RoleId, SystemRole};
 use serde::Deserialize;
@@ -124,7 +124,7 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 async fn has_joined_by_login(page: &Page, call: &Call, token: &Secret) -> Result<bool, Error> {
     let is_returning = parameter(&call.query, "token").is_none();
     match page.session(call).await?.filter(|_| is_returning) {
-        Some(caller) => Ok(page.owner.has_accepted_invitation(&caller, token).await?),
+        Some(caller) => Ok(Invitations::of(&page.owner).has_accepted(&caller, token).await?),
         None => Ok(false),
     }
 }
@@ -175,7 +175,7 @@ async fn accept(
     caller: &SessionCaller,
     token: &Secret,
 ) -> Result<Raw, Error> {
-    match page.owner.accept_invitation(&call.context(), caller, token).await {
+    match Invitations::of(&page.owner).accept(&call.context(), caller, token).await {
         // A member may have moved to the invited address.
         Ok(_) | Err(RequestError::Rejected(Rejection::MemberAlreadyExists, _)) => {
             page.go_to_with("/ui/account", "done=joined").map(Raw)
@@ -197,7 +197,8 @@ async fn register(
         first_name: optional(&form.first_name.value()?),
         last_name: optional(&form.last_name.value()?),
     };
-    let accepted = page.owner.register_by_invitation(&page.login_context(call), token, new).await?;
+    let accepted =
+        Invitations::of(&page.owner).register(&page.login_context(call), token, new).await?;
     let response = page.go_to_with("/ui/account", "done=joined")?;
     Ok(match accepted.session.and_then(|session| session.cookie) {
         Some(cookie) => page.keep_session(call, response, &cookie),
@@ -214,7 +215,7 @@ fn sign_in(page: &Page, call: &Call, token: &Secret) -> Result<Raw, Error> {
 
 /// Returns the invitation; `None` if it has ended.
 async fn find(page: &Page, token: &Secret) -> Result<Option<ReceivedInvitation>, Error> {
-    match page.owner.received_invitation(token).await {
+    match Invitations::of(&page.owner).by_token(token).await {
         Ok(received) => Ok(Some(received)),
         Err(RequestError::Rejected(
             Rejection::InvalidToken | Rejection::TokenUsed | Rejection::OrganizationNotFound,

@@ -16,7 +16,7 @@
 
 pub mod account;
 pub mod assets;
-mod connection;
+pub mod connection;
 pub mod cookies;
 pub mod error_page;
 pub mod form;
@@ -41,7 +41,7 @@ pub mod sign_in;
 mod sign_up;
 pub mod texts;
 pub mod time;
-mod upstream;
+pub mod upstream;
 mod verify;
 
 use janua_http::capability::Capability;
@@ -64,7 +64,6 @@ pub fn capability() -> Capability {
         mfa::endpoints(),
         passkeys::endpoints(),
         upstream::endpoints(),
-        setup::endpoints(),
         invitation::endpoints(),
         organizations::endpoints(),
         account::endpoints(),

@@ -17,6 +17,7 @@ use janua_http::language::Language;
 use janua_http::output::Raw;
 use janua_identity::mfa::LoginResult;
 use janua_identity::passwords::Credentials;
+use janua_identity::single_sign_on::Connections;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -105,7 +106,7 @@ async fn sign_in(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error>
 /// has entered no password.
 async fn connection(page: &Page, form: &SignInForm) -> Result<Option<ConnectionId>, Error> {
     let Ok(email) = form.email.checked("email") else { return Ok(None) };
-    let found = page.owner.discover_connection(&email).await?;
+    let found = Connections::of(&page.owner).discover(&email).await?;
     let found = found.filter(|found| found.is_required || form.password.as_sent().is_empty());
     Ok(found.map(|found| found.connection))
 }

@@ -21,6 +21,7 @@ use janua_http::error::{Code, Error};
 use janua_http::flow_cookie;
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
+use janua_identity::single_sign_on::Connections;
 use janua_identity::upstream::{FlowParams, HOSTED_PAGE, ProviderInfo, ProviderLogin, StartedFlow};
 use janua_state::frame::command::Rejection;
 use serde::Deserialize;
@@ -120,7 +121,7 @@ async fn name(page: &Page, call: &Call) -> Result<String, Error> {
 /// organizations.
 pub async fn linkable(page: &Page, call: &Call) -> Result<Vec<ProviderInfo>, Error> {
     let mut providers = page.owner.providers().await?;
-    for (id, organization) in page.owner.connections_of_member(call.session()?).await? {
+    for (id, organization) in Connections::of(&page.owner).list_of_member(call.session()?).await? {
         let name = format!("{organization} ({})", page.frame.t.settings_connect);
         providers.push(ProviderInfo { id: id.to_string(), name, enabled: true, known: false });
     }

@@ -1,24 +1,36 @@
 //! Links by which a customer's administrator sets up single sign-on.
 
+use futures::future::BoxFuture;
 use garde::Validate;
-use janua_api::single_sign_on::WRITE;
+use janua_actors::context::Context;
+use janua_actors::tenant::TenantRef;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
-use janua_http::endpoint::{Endpoint, Limit, delete, post};
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::{Email, FieldValue};
 use janua_http::input::{Empty, OptionalJson};
 use janua_http::limits::counted::Counted;
 use janua_http::output::{Created, Done};
 use janua_http::serialize;
+use janua_identity::organizations::Invitations;
+use janua_provisioning_actors::setup_links::SetupLinks;
+use janua_state::frame::permission::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 const PATH: &str = "/organizations/{orgId}/setup-links";
 
+const WRITE: Access = Access::Organization(&Permission::new("settings:write"));
+
 /// The endpoints for setup links.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints()).with_setup_links(create_for_page)
+}
+
+fn endpoints() -> Vec<Endpoint> {
     vec![
         post(PATH, WRITE, Limit::Api, create)
             .describes(
@@ -58,12 +70,16 @@ async fn create(
     OptionalJson(body): OptionalJson<SetupLinkRequest>,
 ) -> Result<Counted<Created<SetupLink>>, Error> {
     let tenant = call.tenant()?;
-    let created = tenant.create_setup_link(&call.context(), body.email.value()?).await?;
-    let level = body.email.and_then(|_| tenant.invitation_level(&call.context()));
+    let created = SetupLinks::of(tenant).create(&call.context(), body.email.value()?).await?;
+    let level = body.email.and_then(|_| Invitations::of(tenant).limit_level(&call.context()));
     Ok(Counted(Created(SetupLink { url: created.url, expires_at: created.expires }), level))
 }
 
+fn create_for_page(tenant: &TenantRef, context: Context) -> BoxFuture<'_, Result<Secret, Error>> {
+    Box::pin(async move { Ok(SetupLinks::of(tenant).create(&context, None).await?.url) })
+}
+
 async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
-    call.tenant()?.revoke_setup_links(&call.context()).await?;
+    SetupLinks::of(call.tenant()?).revoke_all(&call.context()).await?;
     Ok(Done("Setup links revoked successfully"))
 }

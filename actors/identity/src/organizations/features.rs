@@ -3,8 +3,9 @@
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::runtime::LocalNode;
-use janua_actors::tenant::TenantRef;
 use janua_state::identity::organizations::Features;
+
+use super::Organizations;
 
 impl LocalNode {
     /// The setting `tenancy.organization_self_service`.
@@ -13,11 +14,11 @@ impl LocalNode {
     }
 }
 
-impl TenantRef {
+impl Organizations<'_> {
     /// Returns the features that the caller may set up in the organization of the request.
-    pub async fn features(&self, context: &Context) -> Result<Features, RequestError> {
-        let records = self.0.shard.read().await?;
-        let (caller, default) = (&context.authorization, self.0.node.default_self_service());
-        Ok(self.0.view(&records).features(caller.principal, caller.organization, default)?)
+    pub async fn features(self, context: &Context) -> Result<Features, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let (caller, default) = (&context.authorization, self.tenant.node().default_self_service());
+        Ok(self.tenant.view(&records).features(caller.principal, caller.organization, default)?)
     }
 }

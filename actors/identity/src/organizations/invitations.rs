@@ -111,50 +111,61 @@ fn sender(view: &View<'_>, member: Option<UserId>) -> Result<Option<String>, Req
     Ok(view.get::<User>(member)?.as_ref().and_then(sender_text))
 }
 
-impl TenantRef {
+/// The invitations to a tenant's organizations.
+#[derive(Clone, Copy)]
+pub struct Invitations<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> Invitations<'a> {
+    /// Returns the handle for a tenant.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Lists the invitations of an organization that were not accepted yet.
-    pub async fn invitations(
-        &self,
+    pub async fn list(
+        self,
         organization: OrganizationId,
         filter: ListFilter,
         request: PageRequest,
     ) -> Result<Page<Invitation>, RequestError> {
-        let records = self.0.shard.read().await?;
-        let tenant = self.0.clone();
-        self.scan(self.party(Some(organization)), move || {
-            let now = tenant.node.clock.now();
-            let is_listed = |invitation: &Invitation| {
-                let role = std::iter::once(invitation.role);
-                let is_match = filter.matches(&[&invitation.email], role);
-                ControlFlow::Continue(is_match && invitation.expires > now)
-            };
-            let view = tenant.view(&records);
-            let (mut page, definitions) =
-                (view.page(organization, &request, is_listed)?, view.definitions()?);
-            for invitation in &mut page.items {
-                definitions.remove_deleted(&mut invitation.permissions);
-            }
-            Ok(page)
-        })
-        .await
+        let records = self.tenant.shard().read().await?;
+        let tenant = self.tenant.clone();
+        self.tenant
+            .scan(self.tenant.party(Some(organization)), move || {
+                let now = tenant.node().clock.now();
+                let is_listed = |invitation: &Invitation| {
+                    let role = std::iter::once(invitation.role);
+                    let is_match = filter.matches(&[&invitation.email], role);
+                    ControlFlow::Continue(is_match && invitation.expires > now)
+                };
+                let view = tenant.view(&records);
+                let (mut page, definitions) =
+                    (view.page(organization, &request, is_listed)?, view.definitions()?);
+                for invitation in &mut page.items {
+                    definitions.remove_deleted(&mut invitation.permissions);
+                }
+                Ok(page)
+            })
+            .await
     }
 
     /// Invites an address to the organization of the request.
-    pub async fn invite(
-        &self,
+    pub async fn create(
+        self,
         context: &Context,
         organization: OrganizationId,
         new: NewInvitation,
     ) -> Result<Invitation, RequestError> {
-        let invited = self.propose_with(context, async {
+        let invited = self.tenant.propose_with(context, async {
             let NewInvitation { email, role, permissions, message } = new;
             let by = match context.authorization.principal {
                 Principal::User { user, .. } => Some(user),
                 _ => None,
             };
-            let mail =
-                self.invitation_to(organization, by, email.as_str(), message.as_deref()).await?;
-            let (ms, random) = self.0.node.clock.id_bits();
+            let mail = self.mail_to(organization, by, email.as_str(), message.as_deref()).await?;
+            let (ms, random) = self.tenant.node().clock.id_bits();
             let invitation = Invitation {
                 id: InvitationId::new(ms, random),
                 organization,
@@ -167,26 +178,25 @@ impl TenantRef {
                 created: Timestamp(ms),
                 expires: Timestamp(ms),
             };
-            let limit = self.0.node.mail_limits.invitation;
+            let limit = self.tenant.node().mail_limits.invitation;
             PreparedCommand::new(&Invite { invitation, mail, limit })
         });
         Ok(invited.await?.reply)
     }
 
     /// Sends an invitation again. The link in the earlier mail is no longer valid.
-    pub async fn resend_invitation(
-        &self,
+    pub async fn resend(
+        self,
         context: &Context,
         organization: OrganizationId,
         id: InvitationId,
     ) -> Result<Invitation, RequestError> {
-        let sent = self.propose_with(context, async {
-            let records = self.0.shard.read().await?;
-            let known = self.0.view(&records).get::<Invitation>((organization, id))?;
+        let sent = self.tenant.propose_with(context, async {
+            let records = self.tenant.shard().read().await?;
+            let known = self.tenant.view(&records).get::<Invitation>((organization, id))?;
             let Invitation { email, message, invited_by, .. } = known.ok_or(Rejection::NotFound)?;
-            let mail =
-                self.invitation_to(organization, invited_by, &email, message.as_deref()).await?;
-            let limit = self.0.node.mail_limits.invitation;
+            let mail = self.mail_to(organization, invited_by, &email, message.as_deref()).await?;
+            let limit = self.tenant.node().mail_limits.invitation;
             PreparedCommand::new(&ResendInvitation { id, mail, limit })
         });
         Ok(sent.await?.reply)
@@ -196,90 +206,85 @@ impl TenantRef {
     ///
     /// Decision: it reads this node's replica and never fails. The mail was already sent, and an error would repeat the
     /// request.
-    pub fn invitation_level(&self, context: &Context) -> Option<Level> {
-        let (node, authorization) = (&self.0.node, &context.authorization);
-        let (records, organization) = (self.0.shard.follow().ok()?, authorization.organization?);
-        let (view, now) = (self.0.view(&records), node.clock.now());
+    pub fn limit_level(self, context: &Context) -> Option<Level> {
+        let (node, authorization) = (self.tenant.node(), &context.authorization);
+        let (records, organization) =
+            (self.tenant.shard().follow().ok()?, authorization.organization?);
+        let (view, now) = (self.tenant.view(&records), node.clock.now());
         node.mail_limits.invitation.level(&view, authorization.principal, organization, now).ok()?
     }
 
     /// Reads an invitation that was not accepted yet.
-    pub async fn invitation(
-        &self,
+    pub async fn get(
+        self,
         organization: OrganizationId,
         id: InvitationId,
     ) -> Result<Option<Invitation>, RequestError> {
-        let records = self.0.shard.read().await?;
-        Ok(self.0.view(&records).invitation(organization, id)?)
+        let records = self.tenant.shard().read().await?;
+        Ok(self.tenant.view(&records).invitation(organization, id)?)
     }
 
     /// Revokes an invitation to the organization of the request.
-    pub async fn revoke_invitation(
-        &self,
-        context: &Context,
-        id: InvitationId,
-    ) -> Result<(), RequestError> {
-        self.propose(context, RevokeInvitation { id }).await
+    pub async fn revoke(self, context: &Context, id: InvitationId) -> Result<(), RequestError> {
+        self.tenant.propose(context, RevokeInvitation { id }).await
     }
 
     /// Reads the invitation of a mailed token, which remains valid.
-    pub async fn received_invitation(
-        &self,
-        token: &Secret,
-    ) -> Result<ReceivedInvitation, RequestError> {
-        let payload: InvitationToken = self.unused_token(&token.hash()).await?;
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+    pub async fn by_token(self, token: &Secret) -> Result<ReceivedInvitation, RequestError> {
+        let payload: InvitationToken = self.tenant.unused_token(&token.hash()).await?;
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let invitation = view.invitation(payload.organization, payload.invitation)?;
         ReceivedInvitation::new(&view, invitation.ok_or(Rejection::InvalidToken)?)
     }
 
     /// Lists the invitations of the caller's address. It has none before the caller is its verified owner.
-    pub async fn received_invitations(
-        &self,
+    pub async fn list_received(
+        self,
         caller: &SessionCaller,
         request: PageRequest,
     ) -> Result<Page<ReceivedInvitation>, RequestError> {
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
-        let found = view.invitations_for(&caller.active.user, &request, self.0.node.clock.now())?;
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
+        let found =
+            view.invitations_for(&caller.active.user, &request, self.tenant.node().clock.now())?;
         found.try_filter_map(|invitation| ReceivedInvitation::new(&view, invitation).map(Some))
     }
 
     /// True if the invitation of a mailed token was accepted, and was for the caller's address.
-    pub async fn has_accepted_invitation(
-        &self,
+    pub async fn has_accepted(
+        self,
         caller: &SessionCaller,
         token: &Secret,
     ) -> Result<bool, RequestError> {
-        let records = self.0.shard.read().await?;
-        let found = self.0.view(&records).get::<OneTimeToken>(token.hash())?;
+        let records = self.tenant.shard().read().await?;
+        let found = self.tenant.view(&records).get::<OneTimeToken>(token.hash())?;
         let Some(used) = found.filter(|found| found.used.is_some()) else { return Ok(false) };
         let payload = used.payload::<InvitationToken>()?;
         Ok(payload.is_some_and(|payload| payload.email == caller.active.user.profile.email))
     }
 
-    /// Accepts one of the caller's `received_invitations`.
-    pub async fn accept_listed_invitation(
-        &self,
+    /// Accepts an invitation that `list_received` returns.
+    pub async fn accept_listed(
+        self,
         context: &Context,
         caller: &SessionCaller,
         organization: OrganizationId,
         id: InvitationId,
     ) -> Result<(), RequestError> {
         let accept = AcceptListedInvitation { organization, id };
-        self.propose(&context.by(caller), accept).await.map(drop)
+        self.tenant.propose(&context.by(caller), accept).await.map(drop)
     }
 
     /// Accepts an invitation as the caller, whose address it must be for.
-    pub async fn accept_invitation(
-        &self,
+    pub async fn accept(
+        self,
         context: &Context,
         caller: &SessionCaller,
         token: &Secret,
     ) -> Result<AcceptedInvitation, RequestError> {
         let accept = AcceptInvitation { token: token.hash() };
-        let accepted = self.propose(&context.by(caller), accept).await?;
+        let accepted = self.tenant.propose(&context.by(caller), accept).await?;
         Ok(AcceptedInvitation {
             organization: accepted.organization,
             role: accepted.member.role,
@@ -289,34 +294,35 @@ impl TenantRef {
     }
 
     /// Accepts an invitation as a new user. If the address has an account, its user has to sign in first.
-    pub async fn register_by_invitation(
-        &self,
+    pub async fn register(
+        self,
         context: &Context,
         token: &Secret,
         new: NewMember,
     ) -> Result<AcceptedInvitation, RequestError> {
-        let registering = self.propose_with(context, self.new_member(context, token.hash(), new));
+        let registering =
+            self.tenant.propose_with(context, self.new_member(context, token.hash(), new));
         let (accepted, seed) = registering.await?.with_secrets()?;
         let storage::AcceptedInvitation { organization, member, profile, session } = accepted;
         let session = match session {
-            Some(session) => Some(self.login_response(context, session, seed).await?),
+            Some(session) => Some(self.tenant.login_response(context, session, seed).await?),
             None => None,
         };
         Ok(AcceptedInvitation { organization, role: member.role, profile, session })
     }
 
     async fn new_member(
-        &self,
+        self,
         context: &Context,
         token: SecretHash,
         new: NewMember,
     ) -> Result<PreparedCommand<storage::AcceptedInvitation>, RequestError> {
-        let settings = self.settings().await?;
-        let InvitationToken { email, .. } = self.unused_token(&token).await?;
-        let permit = self.enter(LimitKey::Registrations(email.clone()), 1).await?;
+        let settings = self.tenant.settings().await?;
+        let InvitationToken { email, .. } = self.tenant.unused_token(&token).await?;
+        let permit = self.tenant.enter(LimitKey::Registrations(email.clone()), 1).await?;
         let NewMember { password, first_name, last_name } = new;
         // This check only avoids an unnecessary hash: `apply` decides.
-        let password = match (self.has_account(&email).await?, password) {
+        let password = match (self.tenant.has_account(&email).await?, password) {
             (true, Some(_)) => return Err(Rejection::EmailAlreadyExists.into()),
             (true, None) => return Err(Rejection::AuthenticationRequired.into()),
             (false, None) => return Err(RequestError::missing("password")),
@@ -326,9 +332,10 @@ impl TenantRef {
             return Err(Rejection::InsufficientPermissions.into());
         }
         let rules = Rules::of(&settings.passwords, &email, [&first_name, &last_name]);
-        let password = self.hash_new_password(self.party(None), password, rules).await?;
-        let (session, seed) = self.new_session(context, &DeviceInfo::default()).await?;
-        let (ms, random) = self.0.node.clock.id_bits();
+        let password =
+            self.tenant.hash_new_password(self.tenant.party(None), password, rules).await?;
+        let (session, seed) = self.tenant.new_session(context, &DeviceInfo::default()).await?;
+        let (ms, random) = self.tenant.node().clock.id_bits();
         let user = NewUser {
             first_name,
             last_name,
@@ -340,20 +347,20 @@ impl TenantRef {
     }
 
     /// Creates the mail that invites an address, with the names of organization and user.
-    async fn invitation_to(
-        &self,
+    async fn mail_to(
+        self,
         organization: OrganizationId,
         invited_by: Option<UserId>,
         email: &str,
         message: Option<&str>,
     ) -> Result<TokenMail, RequestError> {
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let organization = view.get::<Organization>(organization)?;
         let organization = organization.ok_or(Rejection::OrganizationNotFound)?.name;
         let name = view.user_by_email(email)?.and_then(|user| user.profile.first_name);
         let sender = sender(&view, invited_by)?;
         let text = InvitationText { organization, sender, message: message.map(str::to_owned) };
-        self.invitation_mail(email, name, TTL, text).await
+        self.tenant.invitation_mail(email, name, TTL, text).await
     }
 }

@@ -4,7 +4,6 @@ use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::settings::Creation;
-use janua_actors::tenant::TenantRef;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::Rejection;
@@ -14,7 +13,7 @@ use janua_state::identity::organizations::{
 use janua_state::identity::roles::{RoleId, SystemRole};
 use unicode_normalization::UnicodeNormalization;
 
-use super::{MembershipInfo, OrganizationInfo};
+use super::{MembershipInfo, OrganizationInfo, Organizations};
 
 /// Plan of an organization until a server changes it.
 const PLAN: &str = "free";
@@ -53,19 +52,19 @@ pub struct NewOrganization {
     pub owner: Option<UserId>,
 }
 
-impl TenantRef {
+impl Organizations<'_> {
     /// Creates an organization.
-    pub async fn create_organization(
-        &self,
+    pub async fn create(
+        self,
         context: &Context,
         new: NewOrganization,
     ) -> Result<OrganizationInfo, RequestError> {
-        let creation = self.settings().await?.organizations.creation;
+        let creation = self.tenant.settings().await?.organizations.creation;
         let is_server = context.authorization.principal.is_server();
         if creation == Creation::Servers && !is_server {
             return Err(Rejection::ServerRequired.into());
         }
-        let (ms, random) = self.0.node.clock.id_bits();
+        let (ms, random) = self.tenant.node().clock.id_bits();
         let has_derived_slug = new.slug.is_none();
         let organization = Organization {
             id: OrganizationId::new(ms, random),
@@ -88,9 +87,9 @@ impl TenantRef {
             created: Timestamp(ms),
         };
         let create = Create { organization, has_derived_slug, owner: new.owner };
-        let organization = self.propose(context, create).await?;
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+        let organization = self.tenant.propose(context, create).await?;
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let has_owner = view.member_counts(organization.id)?.total > 0;
         let role = RoleId::System(SystemRole::Owner);
         let permissions = view.known_permissions()?;
@@ -99,54 +98,54 @@ impl TenantRef {
     }
 
     /// Reads an organization in which the caller may act.
-    pub async fn organization(&self, id: OrganizationId) -> Result<OrganizationInfo, RequestError> {
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+    pub async fn get(self, id: OrganizationId) -> Result<OrganizationInfo, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let organization = view.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?;
         Ok(OrganizationInfo::new(&view, organization, None)?)
     }
 
     /// Changes the organization of the request.
-    pub async fn update_organization(
-        &self,
+    pub async fn update(
+        self,
         context: &Context,
         changes: Changes,
     ) -> Result<OrganizationInfo, RequestError> {
-        let organization = self.propose(context, Update { changes }).await?;
+        let organization = self.tenant.propose(context, Update { changes }).await?;
         self.with_member_count(organization).await
     }
 
     /// Deletes the organization of the request. Its members keep their accounts.
-    pub async fn delete_organization(&self, context: &Context) -> Result<(), RequestError> {
-        self.propose(context, Delete).await
+    pub async fn delete(self, context: &Context) -> Result<(), RequestError> {
+        self.tenant.propose(context, Delete).await
     }
 
     /// Makes another member the owner of the organization of the request.
-    pub async fn transfer_organization(
-        &self,
+    pub async fn transfer(
+        self,
         context: &Context,
         user: UserId,
     ) -> Result<OrganizationInfo, RequestError> {
-        let organization = self.propose(context, Transfer { user }).await?;
+        let organization = self.tenant.propose(context, Transfer { user }).await?;
         self.with_member_count(organization).await
     }
 
     /// Ends the caller's membership.
-    pub async fn leave_organization(
-        &self,
+    pub async fn leave(
+        self,
         context: &Context,
         caller: &SessionCaller,
         organization: OrganizationId,
     ) -> Result<(), RequestError> {
-        self.propose(&context.by(caller), Leave { organization }).await
+        self.tenant.propose(&context.by(caller), Leave { organization }).await
     }
 
     async fn with_member_count(
-        &self,
+        self,
         organization: Organization,
     ) -> Result<OrganizationInfo, RequestError> {
-        let records = self.0.shard.read().await?;
-        Ok(OrganizationInfo::new(&self.0.view(&records), organization, None)?)
+        let records = self.tenant.shard().read().await?;
+        Ok(OrganizationInfo::new(&self.tenant.view(&records), organization, None)?)
     }
 }
 

@@ -27,17 +27,28 @@ pub struct MemberInfo {
     pub permissions: Vec<Permission>,
 }
 
-impl TenantRef {
+/// The members of a tenant's organizations.
+#[derive(Clone, Copy)]
+pub struct Members<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> Members<'a> {
+    /// Returns the handle for a tenant.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Lists the members of an organization.
-    pub async fn members(
-        &self,
+    pub async fn list(
+        self,
         organization: OrganizationId,
         filter: &ListFilter,
         request: &PageRequest,
     ) -> Result<Page<MemberInfo>, RequestError> {
-        let records = self.0.shard.read().await?;
+        let records = self.tenant.shard().read().await?;
         let is_long = request.offset >= LARGE_OFFSET;
-        let (tenant, filter, request) = (self.0.clone(), filter.clone(), request.clone());
+        let (tenant, filter, request) = (self.tenant.clone(), filter.clone(), request.clone());
         let read = move || -> Result<Page<MemberInfo>, RequestError> {
             let view = tenant.view(&records);
             let known = view.known_permissions()?;
@@ -46,55 +57,59 @@ impl TenantRef {
                 Ok(Some(MemberInfo { member, user, permissions }))
             })
         };
-        if is_long { self.scan(self.party(Some(organization)), read).await } else { read() }
+        if is_long {
+            self.tenant.scan(self.tenant.party(Some(organization)), read).await
+        } else {
+            read()
+        }
     }
 
     /// Reads a member of an organization.
-    pub async fn member(
-        &self,
+    pub async fn get(
+        self,
         organization: OrganizationId,
         user: UserId,
     ) -> Result<MemberInfo, RequestError> {
-        let records = self.0.shard.read().await?;
-        let member = self.0.view(&records).get::<Member>((organization, user))?;
-        self.member_info(member.ok_or(Rejection::NotFound)?).await
+        let records = self.tenant.shard().read().await?;
+        let member = self.tenant.view(&records).get::<Member>((organization, user))?;
+        self.describe(member.ok_or(Rejection::NotFound)?).await
     }
 
     /// Adds a user to the organization of the request, which a server selects.
-    pub async fn add_member(
-        &self,
+    pub async fn add(
+        self,
         context: &Context,
         organization: OrganizationId,
         user: UserId,
         role: RoleId,
         permissions: Permissions,
     ) -> Result<MemberInfo, RequestError> {
-        self.organization_for_server(Some(organization)).await?;
+        self.tenant.organization_for_server(Some(organization)).await?;
         let context = context.in_organization(organization);
-        let member = self.propose(&context, AddMember { user, role, permissions }).await?;
-        self.member_info(member).await
+        let member = self.tenant.propose(&context, AddMember { user, role, permissions }).await?;
+        self.describe(member).await
     }
 
     /// Changes the main role and the direct permissions of a member. `None` leaves a value.
-    pub async fn set_member_role(
-        &self,
+    pub async fn set_role(
+        self,
         context: &Context,
         user: UserId,
         role: Option<RoleId>,
         permissions: Option<Permissions>,
     ) -> Result<MemberInfo, RequestError> {
-        let member = self.propose(context, SetRole { user, role, permissions }).await?;
-        self.member_info(member).await
+        let member = self.tenant.propose(context, SetRole { user, role, permissions }).await?;
+        self.describe(member).await
     }
 
     /// Removes a member from the organization of the request.
-    pub async fn remove_member(&self, context: &Context, user: UserId) -> Result<(), RequestError> {
-        self.propose(context, RemoveMember { user }).await
+    pub async fn remove(self, context: &Context, user: UserId) -> Result<(), RequestError> {
+        self.tenant.propose(context, RemoveMember { user }).await
     }
 
-    pub(crate) async fn member_info(&self, mut member: Member) -> Result<MemberInfo, RequestError> {
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+    pub(crate) async fn describe(self, mut member: Member) -> Result<MemberInfo, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         // The reply to a retried request has the earlier membership, which may be hidden or have ended since.
         let present = view.get::<Member>((member.organization, member.user))?;
         let user = view.account_of(&present.ok_or(Rejection::NotFound)?)?;

@@ -7,7 +7,10 @@ mod members;
 mod search;
 mod selection;
 
-pub use invitations::{AcceptedInvitation, NewInvitation, NewMember, ReceivedInvitation};
+pub use invitations::{
+    AcceptedInvitation, Invitations, NewInvitation, NewMember, ReceivedInvitation,
+};
+use janua_actors::tenant::TenantRef;
 use janua_base::error::StorageError;
 use janua_state::frame::permission::Permission;
 use janua_state::frame::view::View;
@@ -15,9 +18,22 @@ use janua_state::identity::organizations::quota::StorageLevel;
 use janua_state::identity::organizations::{Member, Organization};
 use janua_state::identity::roles::RoleId;
 pub use lifecycle::NewOrganization;
-pub use members::MemberInfo;
+pub use members::{MemberInfo, Members};
 pub use search::OrganizationFilter;
 pub use selection::{AccessToken, SELECTOR};
+
+/// The organizations of a tenant.
+#[derive(Clone, Copy)]
+pub struct Organizations<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> Organizations<'a> {
+    /// Returns the handle for a tenant.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+}
 
 /// An organization, as a caller sees it.
 #[derive(Debug, Clone)]

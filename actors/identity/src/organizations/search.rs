@@ -4,13 +4,12 @@ use std::ops::ControlFlow;
 
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
-use janua_actors::tenant::TenantRef;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::identity::organizations::{ExternalIdOwner, ListFilter, Member, Organization};
 
-use super::{MembershipInfo, OrganizationInfo};
+use super::{MembershipInfo, OrganizationInfo, Organizations};
 
 /// Filters of a list of organizations.
 #[derive(Debug, Clone, Default)]
@@ -37,10 +36,10 @@ impl OrganizationFilter {
     }
 }
 
-impl TenantRef {
+impl Organizations<'_> {
     /// Lists the organizations of a user, or those of the tenant for a server, in the order of their creation.
-    pub async fn organizations(
-        &self,
+    pub async fn list(
+        self,
         caller: Option<&SessionCaller>,
         filter: OrganizationFilter,
         request: PageRequest,
@@ -48,22 +47,22 @@ impl TenantRef {
         let current = caller.map(SessionCaller::user);
         match (current.or(filter.user), filter.user) {
             (Some(user), Some(named)) if user != named => Err(Rejection::ServerRequired.into()),
-            (Some(user), _) => self.organizations_of(user, &filter, &request).await,
+            (Some(user), _) => self.list_of_user(user, &filter, &request).await,
             (None, _) if filter.list.role.is_some() => {
                 Err(RequestError::field("role", "requires userId, because a server has no role"))
             }
-            (None, _) => self.organizations_of_tenant(filter, request).await,
+            (None, _) => self.list_all(filter, request).await,
         }
     }
 
-    async fn organizations_of(
-        &self,
+    async fn list_of_user(
+        self,
         user: UserId,
         filter: &OrganizationFilter,
         request: &PageRequest,
     ) -> Result<Page<OrganizationInfo>, RequestError> {
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let known = view.known_permissions()?;
         let mut memberships = view.organizations_of(user)?;
         memberships.retain(|(organization, member)| filter.matches(organization, Some(member)));
@@ -74,12 +73,12 @@ impl TenantRef {
         })
     }
 
-    async fn organizations_of_tenant(
-        &self,
+    async fn list_all(
+        self,
         filter: OrganizationFilter,
         request: PageRequest,
     ) -> Result<Page<OrganizationInfo>, RequestError> {
-        let (tenant, records) = (self.0.clone(), self.0.shard.read().await?);
+        let (tenant, records) = (self.tenant.clone(), self.tenant.shard().read().await?);
         let is_scan = filter.external_id.is_none() && filter.id().is_none();
         let read = move || -> Result<Page<OrganizationInfo>, RequestError> {
             let view = tenant.view(&records);
@@ -98,6 +97,6 @@ impl TenantRef {
             };
             page.try_filter_map(|one| Ok(Some(OrganizationInfo::new(&view, one, None)?)))
         };
-        if is_scan { self.scan(self.party(None), read).await } else { read() }
+        if is_scan { self.tenant.scan(self.tenant.party(None), read).await } else { read() }
     }
 }

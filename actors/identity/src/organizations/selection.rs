@@ -15,6 +15,8 @@ use janua_state::identity::organizations::access::SessionRequest;
 use janua_state::identity::organizations::{Organization, access};
 use janua_state::identity::sessions::SelectOrganization;
 
+use super::Organizations;
+
 /// Header that selects an organization.
 pub const SELECTOR: &str = "X-Organization-ID";
 
@@ -71,26 +73,28 @@ impl TenantRef {
         let found = self.0.view(&records).get::<Organization>(id)?;
         found.map(|organization| organization.id).ok_or(Rejection::OrganizationNotFound.into())
     }
+}
 
+impl Organizations<'_> {
     /// Selects the organization in which the caller's session acts from now on. Returns an access token for it.
     ///
     /// Invariant: the new token does not outlive the presented one. A thief could otherwise renew it without a refresh.
-    pub async fn switch_organization(
-        &self,
+    pub async fn switch(
+        self,
         context: &Context,
         caller: &SessionCaller,
         organization: OrganizationId,
     ) -> Result<AccessToken, RequestError> {
         let context = context.by(caller).in_organization(organization);
-        let selected = self.propose_with(&context, async {
-            let ttl = self.settings().await?.tokens.access_ttl;
-            PreparedCommand::new(&SelectOrganization { access: self.access_grant(ttl) })
+        let selected = self.tenant.propose_with(&context, async {
+            let ttl = self.tenant.settings().await?.tokens.access_ttl;
+            PreparedCommand::new(&SelectOrganization { access: self.tenant.access_grant(ttl) })
         });
         let mut claims = selected.await?.reply;
         if let Some(presented) = caller.token_expires {
             claims.expires = claims.expires.min(presented);
         }
-        let token = self.access_token(&claims, context.idempotency.is_some()).await?;
+        let token = self.tenant.access_token(&claims, context.idempotency.is_some()).await?;
         Ok(AccessToken { token, expires: claims.expires })
     }
 }

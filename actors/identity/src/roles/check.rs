@@ -4,7 +4,6 @@ use std::net::IpAddr;
 
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
-use janua_actors::tenant::TenantRef;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::permission::Permission;
@@ -13,6 +12,7 @@ use janua_state::identity::organizations::{Member, Organization, access};
 use janua_state::identity::roles::Source;
 use janua_state::identity::users::{Status, User};
 
+use super::Roles;
 use crate::organizations::SELECTOR;
 
 const READ_USERS: Permission = Permission::new("users:read");
@@ -56,13 +56,13 @@ impl DenialReason {
     }
 }
 
-impl TenantRef {
+impl Roles<'_> {
     /// Checks permissions of a user. Users may check their own; those of others require `users:read` in the organization. A
     /// server has that permission as a scope, which the endpoint checks.
     ///
     /// Invariant: a user cannot distinguish an organization that does not exist from one without the checked user.
     pub async fn check_permissions(
-        &self,
+        self,
         caller: Option<&SessionCaller>,
         address: IpAddr,
         check: PermissionCheck,
@@ -81,8 +81,8 @@ impl TenantRef {
             },
             None => organization,
         };
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         // The session of a suspended user has ended, so own permissions need no account.
         let account = if is_own { None } else { view.get::<User>(user)? };
         if caller.is_none() {

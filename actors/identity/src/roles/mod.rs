@@ -17,8 +17,9 @@ use janua_state::identity::roles::{
     AssignRole, CreateRole, CustomRoleId, DefinePermission, DeletePermission, DeleteRole, Grants,
     PermissionDefinition, Role, RoleId, SystemRole, UnassignRole, UpdatePermission, UpdateRole,
 };
+pub use resources::ResourceGrants;
 
-use super::organizations::MemberInfo;
+use crate::organizations::{MemberInfo, Members};
 
 /// A role of an organization.
 #[derive(Debug, Clone)]
@@ -92,11 +93,22 @@ fn custom(id: RoleId) -> Result<CustomRoleId, RequestError> {
     }
 }
 
-impl TenantRef {
+/// The roles of a tenant's organizations, and the permissions that they can grant.
+#[derive(Clone, Copy)]
+pub struct Roles<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> Roles<'a> {
+    /// Returns the handle for a tenant.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Lists the roles of an organization: the system roles, then the custom ones in the order of their creation.
-    pub async fn roles(&self, organization: OrganizationId) -> Result<Vec<RoleInfo>, RequestError> {
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+    pub async fn list(self, organization: OrganizationId) -> Result<Vec<RoleInfo>, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let counts = view.member_counts(organization)?;
         let (mut roles, definitions) = (Vec::new(), view.definitions()?);
         for role in SystemRole::ALL {
@@ -111,13 +123,13 @@ impl TenantRef {
     }
 
     /// Reads a role of an organization.
-    pub async fn role(
-        &self,
+    pub async fn get(
+        self,
         organization: OrganizationId,
         id: RoleId,
     ) -> Result<RoleInfo, RequestError> {
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let count = view.member_counts(organization)?.with_role(id);
         match id {
             RoleId::System(role) => Ok(RoleInfo::of_system(&view, role, count)?),
@@ -129,12 +141,8 @@ impl TenantRef {
     }
 
     /// Creates a role in the organization of the request.
-    pub async fn create_role(
-        &self,
-        context: &Context,
-        new: NewRole,
-    ) -> Result<RoleInfo, RequestError> {
-        let (ms, random) = self.0.node.clock.id_bits();
+    pub async fn create(self, context: &Context, new: NewRole) -> Result<RoleInfo, RequestError> {
+        let (ms, random) = self.tenant.node().clock.id_bits();
         let role = Role {
             id: CustomRoleId::new(ms, random),
             name: new.name,
@@ -142,13 +150,13 @@ impl TenantRef {
             permissions: new.permissions,
             created: Timestamp(ms),
         };
-        let role = self.propose(context, CreateRole { role }).await?;
+        let role = self.tenant.propose(context, CreateRole { role }).await?;
         Ok(RoleInfo::of_custom(role, 0))
     }
 
     /// Changes a role of the organization of the request. The change applies to all members with the role at once.
-    pub async fn update_role(
-        &self,
+    pub async fn update(
+        self,
         context: &Context,
         organization: OrganizationId,
         id: RoleId,
@@ -156,43 +164,43 @@ impl TenantRef {
     ) -> Result<RoleInfo, RequestError> {
         let RoleChanges { name, description, permissions } = changes;
         let update = UpdateRole { id: custom(id)?, name, description, permissions };
-        let role = self.propose(context, update).await?;
-        let records = self.0.shard.read().await?;
-        let counts = self.0.view(&records).member_counts(organization)?;
+        let role = self.tenant.propose(context, update).await?;
+        let records = self.tenant.shard().read().await?;
+        let counts = self.tenant.view(&records).member_counts(organization)?;
         Ok(RoleInfo::of_custom(role, counts.with_role(id)))
     }
 
     /// Deletes a role of the organization of the request.
-    pub async fn delete_role(&self, context: &Context, id: RoleId) -> Result<(), RequestError> {
-        self.propose(context, DeleteRole { id: custom(id)? }).await
+    pub async fn delete(self, context: &Context, id: RoleId) -> Result<(), RequestError> {
+        self.tenant.propose(context, DeleteRole { id: custom(id)? }).await
     }
 
     /// Gives a member a role: a system role replaces the main role, a custom one is added.
-    pub async fn assign_role(
-        &self,
+    pub async fn assign(
+        self,
         context: &Context,
         role: RoleId,
         user: UserId,
     ) -> Result<MemberInfo, RequestError> {
-        let member = self.propose(context, AssignRole { role, user }).await?;
-        self.member_info(member).await
+        let member = self.tenant.propose(context, AssignRole { role, user }).await?;
+        Members::of(self.tenant).describe(member).await
     }
 
     /// Takes a role from a member. A member without its main role becomes a viewer.
-    pub async fn unassign_role(
-        &self,
+    pub async fn unassign(
+        self,
         context: &Context,
         role: RoleId,
         user: UserId,
     ) -> Result<MemberInfo, RequestError> {
-        let member = self.propose(context, UnassignRole { role, user }).await?;
-        self.member_info(member).await
+        let member = self.tenant.propose(context, UnassignRole { role, user }).await?;
+        Members::of(self.tenant).describe(member).await
     }
 
     /// Lists the permissions of the catalogue, then those that the tenant defines.
-    pub async fn permissions(&self) -> Result<Vec<PermissionDefinition>, RequestError> {
-        let records = self.0.shard.read().await?;
-        let defined = self.0.view(&records).list::<PermissionDefinition>(())?;
+    pub async fn permissions(self) -> Result<Vec<PermissionDefinition>, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let defined = self.tenant.view(&records).list::<PermissionDefinition>(())?;
         let known = permission::catalogue().iter().map(|entry| PermissionDefinition {
             permission: Permission::new(entry.id),
             name: entry.name.into(),
@@ -205,28 +213,28 @@ impl TenantRef {
 
     /// Defines a permission of the tenant's application.
     pub async fn define_permission(
-        &self,
+        self,
         context: &Context,
         definition: PermissionDefinition,
     ) -> Result<PermissionDefinition, RequestError> {
-        self.propose(context, DefinePermission { definition }).await
+        self.tenant.propose(context, DefinePermission { definition }).await
     }
 
     /// Changes a permission of the tenant's application. Its roles apply in every organization at once.
     pub async fn update_permission(
-        &self,
+        self,
         context: &Context,
         update: UpdatePermission,
     ) -> Result<PermissionDefinition, RequestError> {
-        self.propose(context, update).await
+        self.tenant.propose(context, update).await
     }
 
     /// Deletes a permission of the tenant's application, and ends all its grants.
     pub async fn delete_permission(
-        &self,
+        self,
         context: &Context,
         permission: Permission,
     ) -> Result<(), RequestError> {
-        self.propose(context, DeletePermission { permission }).await
+        self.tenant.propose(context, DeletePermission { permission }).await
     }
 }

@@ -3,7 +3,6 @@
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::redirect;
-use janua_actors::tenant::TenantRef;
 use janua_base::encryption::Encrypted;
 use janua_base::ids::ConnectionId;
 use janua_base::secret::Secret;
@@ -12,8 +11,9 @@ use janua_state::identity::roles::RoleId;
 use janua_state::identity::single_sign_on::saml::AttributeMapping;
 use janua_state::identity::single_sign_on::{Connection, ConnectionChanges};
 
-use super::MetadataSource;
 use super::connections::provider_of;
+use super::saml::read_metadata;
+use super::{Connections, MetadataSource};
 
 /// End of the address of a discovery document, which people also take for the issuer.
 const DISCOVERY: &str = "/.well-known/openid-configuration";
@@ -93,10 +93,10 @@ impl ConnectionUpdate {
     }
 }
 
-impl TenantRef {
+impl Connections<'_> {
     /// Checks an update of the right kind, reads its metadata and encrypts its secret.
-    pub(super) async fn changes(
-        &self,
+    pub(super) async fn check_update(
+        self,
         context: &Context,
         before: &Connection,
         update: ConnectionUpdate,
@@ -116,15 +116,17 @@ impl TenantRef {
             return Err(RequestError::field("groupsClaim", rule));
         }
         if let Some(Some(page)) = &update.idp_initiated_redirect_uri {
-            redirect::checked(&*self.settings().await?, "idpInitiatedRedirectUri", page)?;
+            redirect::checked(&*self.tenant.settings().await?, "idpInitiatedRedirectUri", page)?;
         }
-        let party = self.party(Some(before.organization));
+        let party = self.tenant.party(Some(before.organization));
         let url_source = match &update.metadata {
             Some(MetadataSource::Url(url)) if before.called_url() == Some(url) => before.url_source,
             _ => context.authorization.principal.url_source(),
         };
         let metadata = match update.metadata {
-            Some(source) => Some(self.0.node.read_metadata(party, source, url_source).await?),
+            Some(source) => {
+                Some(read_metadata(self.tenant.node(), party, source, url_source).await?)
+            }
             None => None,
         };
         let changes = ConnectionChanges {
@@ -162,16 +164,16 @@ impl TenantRef {
     }
 
     /// Rejects an issuer without a discovery document. Nobody could sign in with it.
-    async fn check_issuer(&self, connection: &Connection) -> Result<(), RequestError> {
-        let node = &self.0.node;
+    async fn check_issuer(self, connection: &Connection) -> Result<(), RequestError> {
+        let node = self.tenant.node();
         node.outbound
             .check(connection.issuer(), connection.url_source)
             .map_err(|problem| RequestError::field("issuer", problem))?;
         let provider = provider_of(connection, None);
         let provider = provider.ok_or_else(|| RequestError::field("issuer", "must be a URL"))?;
-        match node.upstream.issuer(self.party(provider.organization()), &provider).await {
+        match node.upstream.issuer(self.tenant.party(provider.organization()), &provider).await {
             Err(UpstreamError::Unavailable(reason)) => {
-                tracing::info!(tenant = %self.id(), reason, "an issuer was rejected");
+                tracing::info!(tenant = %self.tenant.id(), reason, "an issuer was rejected");
                 let rule = format!("must be an OpenID Connect issuer that serves {DISCOVERY}");
                 Err(RequestError::field("issuer", rule))
             }
@@ -180,11 +182,11 @@ impl TenantRef {
     }
 
     async fn encrypt_client_secret(
-        &self,
+        self,
         id: ConnectionId,
         secret: &Secret,
     ) -> Result<Encrypted, RequestError> {
-        let (cached, nonce) = (self.cached().await?, self.0.node.clock.random());
+        let (cached, nonce) = (self.tenant.cached().await?, self.tenant.node().clock.random());
         Ok(cached.key.encrypt(nonce, id.as_bytes(), secret.expose().as_bytes())?)
     }
 }

@@ -18,66 +18,78 @@ use janua_state::identity::single_sign_on::{
     check_authority,
 };
 
-use super::{ConnectionKind, ConnectionUpdate};
+use super::{ConnectionKind, ConnectionUpdate, Saml};
+use crate::organizations::Organizations;
 use crate::upstream::FlowProvider;
 
-impl TenantRef {
+/// The connections of a tenant's organizations.
+#[derive(Clone, Copy)]
+pub struct Connections<'a> {
+    pub(super) tenant: &'a TenantRef,
+}
+
+impl<'a> Connections<'a> {
+    /// Returns the handle for a tenant.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Lists the connections of an organization.
-    pub async fn connections(
-        &self,
+    pub async fn list(
+        self,
         organization: OrganizationId,
         request: &PageRequest,
     ) -> Result<Page<Connection>, RequestError> {
-        let records = self.0.shard.read().await?;
+        let records = self.tenant.shard().read().await?;
         let all = |_: &Connection| ControlFlow::Continue(true);
-        Ok(self.0.view(&records).page(organization, request, all)?)
+        Ok(self.tenant.view(&records).page(organization, request, all)?)
     }
 
     /// Returns a connection of an organization.
-    pub async fn connection(
-        &self,
+    pub async fn get(
+        self,
         organization: OrganizationId,
         id: ConnectionId,
     ) -> Result<Connection, RequestError> {
-        let records = self.0.shard.read().await?;
-        let found = self.0.view(&records).get::<Connection>((organization, id))?;
+        let records = self.tenant.shard().read().await?;
+        let found = self.tenant.view(&records).get::<Connection>((organization, id))?;
         found.ok_or(Rejection::NotFound.into())
     }
 
     /// Returns the URL to which the provider of a connection redirects. It is registered there.
-    pub fn callback_url(&self, id: ConnectionId) -> String {
-        format!("{}/auth/oauth/{id}/callback", self.0.node.issuer)
+    pub fn callback_url(self, id: ConnectionId) -> String {
+        format!("{}/auth/oauth/{id}/callback", self.tenant.node().issuer)
     }
 
     /// Creates a connection in the organization of the request.
-    pub async fn create_connection(
-        &self,
+    pub async fn create(
+        self,
         context: &Context,
         update: ConnectionUpdate,
     ) -> Result<Connection, RequestError> {
-        let (ms, random) = self.0.node.clock.id_bits();
-        self.create_connection_with_id(context, ConnectionId::new(ms, random), update).await
+        let (ms, random) = self.tenant.node().clock.id_bits();
+        self.create_with_id(context, ConnectionId::new(ms, random), update).await
     }
 
     /// Creates a connection whose callback URL is known already.
-    pub(super) async fn create_connection_with_id(
-        &self,
+    pub async fn create_with_id(
+        self,
         context: &Context,
         id: ConnectionId,
         update: ConnectionUpdate,
     ) -> Result<Connection, RequestError> {
         let organization = context.organization()?;
-        let created = self.propose_with(context, async {
+        let created = self.tenant.propose_with(context, async {
             self.require_authority(context, SetupChange::Connection).await?;
-            self.features(context).await?.require(Feature::Sso)?;
+            Organizations::of(self.tenant).features(context).await?.require(Feature::Sso)?;
             let kind = update.kind.unwrap_or(ConnectionKind::Oidc);
             update.require_kind(kind)?;
-            let mut before = Connection::new(id, organization, self.0.node.clock.now());
+            let mut before = Connection::new(id, organization, self.tenant.node().clock.now());
             if kind == ConnectionKind::Saml {
-                let saml = self.new_service_provider(organization, id).await?;
+                let saml = Saml::of(self.tenant).new_service_provider(organization, id).await?;
                 before.protocol = Protocol::Saml(saml.into());
             }
-            let changes = self.changes(context, &before, update).await?;
+            let changes = self.check_update(context, &before, update).await?;
             PreparedCommand::new(&CreateConnection { connection: changes.merge_into(before) })
         });
         let connection = created.await?.reply;
@@ -86,23 +98,23 @@ impl TenantRef {
     }
 
     /// Changes a connection of the organization of the request.
-    pub async fn update_connection(
-        &self,
+    pub async fn update(
+        self,
         context: &Context,
         id: ConnectionId,
         update: ConnectionUpdate,
     ) -> Result<Connection, RequestError> {
         let organization = context.organization()?;
-        let updated = self.propose_with(context, async {
+        let updated = self.tenant.propose_with(context, async {
             self.require_authority(context, SetupChange::Connection).await?;
-            let before = self.connection(organization, id).await?;
+            let before = self.get(organization, id).await?;
             let calls_provider = update.metadata.is_some()
                 || update.issuer.as_ref().is_some_and(|issuer| issuer != before.issuer());
             if calls_provider || update.enabled != Some(false) {
-                self.features(context).await?.require(Feature::Sso)?;
+                Organizations::of(self.tenant).features(context).await?.require(Feature::Sso)?;
             }
             update.require_kind(ConnectionKind::of(&before))?;
-            let changes = self.changes(context, &before, update).await?;
+            let changes = self.check_update(context, &before, update).await?;
             PreparedCommand::new(&UpdateConnection { id, changes })
         });
         let connection = updated.await?.reply;
@@ -111,71 +123,61 @@ impl TenantRef {
     }
 
     /// Deletes a connection of the organization of the request.
-    pub async fn delete_connection(
-        &self,
-        context: &Context,
-        id: ConnectionId,
-    ) -> Result<(), RequestError> {
-        self.propose(context, DeleteConnection { id }).await?;
+    pub async fn delete(self, context: &Context, id: ConnectionId) -> Result<(), RequestError> {
+        self.tenant.propose(context, DeleteConnection { id }).await?;
         self.complete_remapping(context).await
     }
 
     /// Runs the steps that apply a changed mapping of roles. If the request ends early, a background job completes them.
-    pub(super) async fn complete_remapping(&self, context: &Context) -> Result<(), RequestError> {
+    pub async fn complete_remapping(self, context: &Context) -> Result<(), RequestError> {
         let organization = context.organization()?;
         // The mapping may take the permission from its author, and a completed setup ends its link.
         let mut step = Context::system();
         step.authorization.organization = Some(organization);
         while self.is_remapping(organization).await? {
-            self.propose(&step, ContinueRemapping).await?;
+            self.tenant.propose(&step, ContinueRemapping).await?;
         }
         Ok(())
     }
 
-    async fn is_remapping(&self, organization: OrganizationId) -> Result<bool, RequestError> {
-        let records = self.0.shard.read().await?;
-        Ok(self.0.view(&records).get::<Remapping>(organization)?.is_some())
+    async fn is_remapping(self, organization: OrganizationId) -> Result<bool, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        Ok(self.tenant.view(&records).get::<Remapping>(organization)?.is_some())
     }
 
     /// Rejects a principal that may not make a change, before any outgoing call.
     pub(super) async fn require_authority(
-        &self,
+        self,
         context: &Context,
         change: SetupChange,
     ) -> Result<(), RequestError> {
-        let records = self.0.shard.read().await?;
-        let now = self.0.node.clock.now();
-        Ok(check_authority(&self.0.view(&records), now, &context.authorization, change)?)
+        let records = self.tenant.shard().read().await?;
+        let now = self.tenant.node().clock.now();
+        Ok(check_authority(&self.tenant.view(&records), now, &context.authorization, change)?)
     }
 
     /// Rejects the link of a connection by a user who is no active member of its organization.
     pub(crate) async fn require_linkable(
-        &self,
+        self,
         provider: &str,
         user: UserId,
     ) -> Result<(), RequestError> {
         let Ok(id) = provider.parse() else { return Ok(()) };
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         Ok(view.connection(id)?.ok_or(Rejection::NotFound)?.require_linkable(&view, user)?)
     }
 
     /// Finds a connection of any organization.
-    pub(super) async fn find_connection(
-        &self,
-        id: ConnectionId,
-    ) -> Result<Option<Connection>, RequestError> {
-        let records = self.0.shard.read().await?;
-        Ok(self.0.view(&records).connection(id)?)
+    pub(super) async fn find(self, id: ConnectionId) -> Result<Option<Connection>, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        Ok(self.tenant.view(&records).connection(id)?)
     }
 
     /// Returns the provider of a connection, also of a disabled one. `None` if its issuer is not known yet.
-    pub(crate) async fn connection_provider(
-        &self,
-        id: ConnectionId,
-    ) -> Result<Option<FlowProvider>, RequestError> {
-        let cached = self.cached().await?;
-        let Some(connection) = self.find_connection(id).await? else { return Ok(None) };
+    pub async fn provider(self, id: ConnectionId) -> Result<Option<FlowProvider>, RequestError> {
+        let cached = self.tenant.cached().await?;
+        let Some(connection) = self.find(id).await? else { return Ok(None) };
         let Some(oidc) = connection.oidc() else {
             return Ok(connection.is_complete().then(|| FlowProvider::Saml(connection.into())));
         };

@@ -2,10 +2,11 @@
 
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
-use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
 use janua_base::ids::ConnectionId;
 use janua_state::identity::organizations::Organization;
+
+use super::Connections;
 
 /// Connection for the addresses of a domain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -15,14 +16,14 @@ pub struct Discovery {
     pub is_required: bool,
 }
 
-impl TenantRef {
+impl Connections<'_> {
     /// Lists the enabled connections of the caller's organizations, each with the name of its organization.
-    pub async fn connections_of_member(
-        &self,
+    pub async fn list_of_member(
+        self,
         caller: &SessionCaller,
     ) -> Result<Vec<(ConnectionId, String)>, RequestError> {
-        let records = self.0.shard.read().await?;
-        let (view, mut found) = (self.0.view(&records), Vec::new());
+        let records = self.tenant.shard().read().await?;
+        let (view, mut found) = (self.tenant.view(&records), Vec::new());
         for (organization, member) in view.organizations_of(caller.user())? {
             if !member.is_suspended && !view.is_hidden(&member)? {
                 let connections = view.connections_of(organization.id)?.into_iter();
@@ -34,12 +35,9 @@ impl TenantRef {
     }
 
     /// Finds the connection for an address. The result depends only on the domain, so that it does not reveal accounts.
-    pub async fn discover_connection(
-        &self,
-        email: &EmailAddress,
-    ) -> Result<Option<Discovery>, RequestError> {
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+    pub async fn discover(self, email: &EmailAddress) -> Result<Option<Discovery>, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let Some(id) = view.organization_by_address(email.as_str())? else { return Ok(None) };
         let Some(organization) = view.get::<Organization>(id)? else {
             return Ok(None);

@@ -18,6 +18,9 @@ use janua_state::identity::single_sign_on::{
     AddDomain, Domain, RemoveDomain, SetupChange, VerifyDomain,
 };
 
+use super::Connections;
+use crate::organizations::Organizations;
+
 /// Label of the TXT record below the domain, so that it is apart from other records.
 const LABEL: &str = "_janua-challenge";
 
@@ -40,49 +43,60 @@ fn normalize(text: &str) -> Result<String, RequestError> {
     domain.map(String::from).map_err(|error| RequestError::field("domain", error.to_string()))
 }
 
-impl TenantRef {
+/// The domains of a tenant's organizations.
+#[derive(Clone, Copy)]
+pub struct Domains<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> Domains<'a> {
+    /// Returns the handle for a tenant.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Lists the domains of an organization.
-    pub async fn domains(
-        &self,
+    pub async fn list(
+        self,
         organization: OrganizationId,
         request: &PageRequest,
     ) -> Result<Page<Domain>, RequestError> {
-        let records = self.0.shard.read().await?;
+        let records = self.tenant.shard().read().await?;
         let all = |_: &Domain| ControlFlow::Continue(true);
-        Ok(self.0.view(&records).page(organization, request, all)?)
+        Ok(self.tenant.view(&records).page(organization, request, all)?)
     }
 
     /// Adds a domain to the organization of the request. A server may declare it verified.
-    pub async fn add_domain(
-        &self,
+    pub async fn add(
+        self,
         context: &Context,
         domain: &str,
         is_verified: bool,
     ) -> Result<Domain, RequestError> {
         let domain = normalize(domain)?;
-        let random = URL_SAFE_NO_PAD.encode(self.0.node.clock.random::<24>());
+        let random = URL_SAFE_NO_PAD.encode(self.tenant.node().clock.random::<24>());
         let txt_value = format!("janua-domain-verification={random}");
-        self.propose(context, AddDomain { domain, txt_value, is_verified }).await
+        self.tenant.propose(context, AddDomain { domain, txt_value, is_verified }).await
     }
 
     /// Looks up the TXT record of a domain. If it is right, the domain belongs to the organization of the request.
-    pub async fn verify_domain(
-        &self,
-        context: &Context,
-        domain: &str,
-    ) -> Result<Domain, RequestError> {
+    pub async fn verify(self, context: &Context, domain: &str) -> Result<Domain, RequestError> {
         let organization = context.organization()?;
         let domain = normalize(domain).map_err(|_| Rejection::NotFound)?;
-        let verified = self.propose_with(context, async {
-            self.require_authority(context, SetupChange::Other).await?;
-            self.features(context).await?.require(Features::WITH_DOMAINS)?;
-            let records = self.0.shard.read().await?;
-            let found = self.0.view(&records).get::<Domain>((organization, &domain))?;
+        let verified = self.tenant.propose_with(context, async {
+            Connections::of(self.tenant).require_authority(context, SetupChange::Other).await?;
+            Organizations::of(self.tenant)
+                .features(context)
+                .await?
+                .require(Features::WITH_DOMAINS)?;
+            let records = self.tenant.shard().read().await?;
+            let found = self.tenant.view(&records).get::<Domain>((organization, &domain))?;
             drop(records);
             let Domain { txt_value, verified, .. } = found.ok_or(Rejection::NotFound)?;
             if verified.is_none() {
-                let _slot = self.0.node.outbound.slot(self.party(Some(organization))).await?;
-                let texts = dns::txt_records(self.0.node.dns, &txt_name(&domain)).await?;
+                let _slot =
+                    self.tenant.node().outbound.slot(self.tenant.party(Some(organization))).await?;
+                let texts = dns::txt_records(self.tenant.node().dns, &txt_name(&domain)).await?;
                 if texts.iter().all(|text| text.trim() != txt_value) {
                     return Err(Rejection::DomainNotVerified.into());
                 }
@@ -93,9 +107,9 @@ impl TenantRef {
     }
 
     /// Removes a domain from the organization of the request.
-    pub async fn remove_domain(&self, context: &Context, domain: &str) -> Result<(), RequestError> {
+    pub async fn remove(self, context: &Context, domain: &str) -> Result<(), RequestError> {
         let domain = normalize(domain).map_err(|_| Rejection::NotFound)?;
-        self.propose(context, RemoveDomain { domain }).await
+        self.tenant.propose(context, RemoveDomain { domain }).await
     }
 }
 

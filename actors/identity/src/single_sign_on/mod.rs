@@ -1,4 +1,4 @@
-//! Single sign-on of organizations: connections, domains, and the links that set them up.
+//! Single sign-on of organizations: connections and domains.
 
 mod changes;
 mod connections;
@@ -7,8 +7,8 @@ mod domains;
 mod saml;
 
 pub use changes::{ConnectionKind, ConnectionUpdate};
+pub use connections::Connections;
 pub use discovery::Discovery;
-pub use domains::{txt_name, without_scheme};
-pub use janua_provisioning_actors::setup_links::{CreatedSetupLink, Setup};
+pub use domains::{Domains, txt_name, without_scheme};
 pub(crate) use saml::ScheduledRefresh;
-pub use saml::{MetadataSource, NextPage, PostedResponse, ServiceProviderUrls};
+pub use saml::{MetadataSource, NextPage, PostedResponse, Saml, ServiceProviderUrls};

@@ -24,6 +24,8 @@ pub use login::ProviderLogin;
 pub(crate) use provider::FlowProvider;
 pub use start::{FLOW_SECONDS, FlowParams, HOSTED_PAGE, SETUP_PAGE, StartedFlow};
 
+use crate::single_sign_on::Connections;
+
 /// Provider in the list for users.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProviderInfo {
@@ -126,7 +128,7 @@ impl TenantRef {
     /// Finds a provider of the tenant or a connection by name. A disabled connection can be tested.
     async fn provider(&self, name: &str) -> Result<FlowProvider, RequestError> {
         let found = match name.parse() {
-            Ok(connection) => self.connection_provider(connection).await?,
+            Ok(connection) => Connections::of(self).provider(connection).await?,
             Err(_) => self.find_provider(name).await?.map(|one| FlowProvider::OAuth(one.into())),
         };
         found.ok_or(Rejection::NotFound.into())

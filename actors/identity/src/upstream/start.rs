@@ -19,6 +19,7 @@ use janua_state::frame::command::Rejection;
 use zeroize::Zeroizing;
 
 use super::FlowProvider;
+use crate::single_sign_on::{Connections, Saml};
 
 /// Maximum duration of a flow, in seconds.
 pub const FLOW_SECONDS: u64 = 600;
@@ -97,7 +98,7 @@ impl TenantRef {
         let provider = self.enabled_provider(provider).await?;
         let context = &context.by(caller);
         let departing = async {
-            self.require_linkable(&provider.name(), caller.user()).await?;
+            Connections::of(self).require_linkable(&provider.name(), caller.user()).await?;
             let permit = self.require_recent_login(context, caller, password).await?;
             let purpose = Purpose::Link { user: caller.user(), session: caller.session() };
             Ok(self.prepare_flow(&provider, start, purpose).await?.with_permit(permit))
@@ -165,8 +166,9 @@ impl TenantRef {
                 (issuer, redirect_uri, url.into())
             }
             FlowProvider::Saml(connection) => {
-                let url = self.saml_login_url(connection, &state, start.reauthenticate).await?;
-                (connection.issuer().into(), self.callback_url(connection.id), url)
+                let url =
+                    Saml::of(self).login_url(connection, &state, start.reauthenticate).await?;
+                (connection.issuer().into(), Connections::of(self).callback_url(connection.id), url)
             }
         };
         let demand = start.reauthenticate.then(|| LoginDemand(node.clock.now()));

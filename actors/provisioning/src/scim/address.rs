@@ -6,6 +6,7 @@ use janua_scim::normalize::{invalid, is_primary};
 use janua_scim::path::Attributes;
 use serde_json::Value;
 
+use super::error::request_error;
 use super::resource::required;
 
 /// The number of hexadecimal digits that Microsoft Entra ID puts in front of the name of a deleted user.
@@ -35,9 +36,11 @@ pub fn of(resource: &Attributes) -> Result<String, RequestError> {
     match text.parse::<EmailAddress>() {
         Ok(address) => Ok(address.as_str().to_owned()),
         Err(_) if attribute == "emails" => {
-            Err(invalid("emails.value", "must be an email address").into())
+            Err(request_error(invalid("emails.value", "must be an email address")))
         }
-        Err(_) => Err(invalid("emails", "is required if userName is not an email address").into()),
+        Err(_) => {
+            Err(request_error(invalid("emails", "is required if userName is not an email address")))
+        }
     }
 }
 

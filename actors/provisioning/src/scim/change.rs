@@ -13,7 +13,7 @@ use janua_state::identity::users::User;
 use serde_json::json;
 
 use super::address;
-use super::error::is_bound;
+use super::error::{is_bound, request_error};
 use super::members::{WantedMembers, is_members};
 use super::resource::{self, Reader, ResourceId, user_attributes};
 use super::write::{Action, Operation, is_same_version};
@@ -58,7 +58,7 @@ fn change_user(
     }
     let present = reader.view.shown_scim_user(reader.scope, id)?.ok_or(Rejection::NotFound)?;
     let stored = user_attributes(&present)?;
-    reader.budget.spend_on_operations(PASSES * budget::weight(&stored))?;
+    reader.budget.spend_on_operations(PASSES * budget::weight(&stored)).map_err(request_error)?;
     require_version(operation, || resource::user_version(&stored))?;
     let expected = present.version();
     if matches!(action, Action::Delete) {
@@ -89,7 +89,8 @@ fn new_attributes(
             Ok(attributes)
         }
         Action::Patch(operations) => {
-            Ok(patch::apply(ResourceType::User, stored, operations, reader.budget)?)
+            patch::apply(ResourceType::User, stored, operations, reader.budget)
+                .map_err(request_error)
         }
         Action::Delete => Ok(stored),
     }
@@ -143,7 +144,10 @@ fn change_group(
             let group = reader.view.get::<ScimGroup>((reader.scope, id))?;
             let group = group.ok_or(Rejection::NotFound)?;
             let stored = resource::parse(&group.attributes)?;
-            reader.budget.spend_on_operations(PASSES * budget::weight(&stored))?;
+            reader
+                .budget
+                .spend_on_operations(PASSES * budget::weight(&stored))
+                .map_err(request_error)?;
             require_version(operation, || resource::group_version(&group))?;
             (Some(group), stored)
         }
@@ -178,13 +182,18 @@ fn patch_group(
 ) -> Result<(Attributes, WantedMembers), RequestError> {
     let budget = reader.budget;
     if let Some((wanted, others)) = WantedMembers::split(operations, budget)? {
-        return Ok((patch::apply(ResourceType::Group, stored, &others, budget)?, wanted));
+        return Ok((
+            patch::apply(ResourceType::Group, stored, &others, budget).map_err(request_error)?,
+            wanted,
+        ));
     }
     let mut items = Vec::new();
     reader.visit_members(id, |member| {
-        budget.spend_on_operations(
-            MEMBER_WEIGHT + member.display.as_ref().map_or(0, String::len) / 16,
-        )?;
+        budget
+            .spend_on_operations(
+                MEMBER_WEIGHT + member.display.as_ref().map_or(0, String::len) / 16,
+            )
+            .map_err(request_error)?;
         items.push(match member.display {
             Some(name) => json!({ "value": member.user.to_string(), "display": name }),
             None => json!({ "value": member.user.to_string() }),
@@ -192,7 +201,8 @@ fn patch_group(
         Ok(())
     })?;
     stored.insert("members".into(), items.into());
-    let mut attributes = patch::apply(ResourceType::Group, stored, operations, budget)?;
+    let mut attributes =
+        patch::apply(ResourceType::Group, stored, operations, budget).map_err(request_error)?;
     let wanted = WantedMembers::of_resource(&attributes, budget)?;
     attributes.remove("members");
     Ok((attributes, wanted))
@@ -206,10 +216,10 @@ fn writable(resource_type: ResourceType, sent: &Attributes) -> Result<Attributes
     });
     let stored: Vec<_> = stored.collect();
     if Size::of_attributes(stored.iter().copied()).bytes > MAX_RESOURCE_BYTES {
-        return Err(budget::too_large().into());
+        return Err(request_error(budget::too_large()));
     }
     let copies = stored.into_iter().map(|(name, value)| (name.clone(), value.clone()));
-    Ok(normalize::resource(resource_type, copies.collect())?)
+    normalize::resource(resource_type, copies.collect()).map_err(request_error)
 }
 
 /// Rejects a resource that has none of the versions that the client accepts.

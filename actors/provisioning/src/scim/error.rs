@@ -21,13 +21,10 @@ pub fn scim_error(
     RequestError::Rejected(Rejection::InvalidInput, vec![detail])
 }
 
-impl From<ScimError> for RequestError {
-    fn from(error: ScimError) -> Self {
-        match error {
-            ScimError::Invalid { scim_type, field, message } => {
-                scim_error(scim_type, field, message)
-            }
-            ScimError::Stopped => Self::unavailable(error.to_string()),
-        }
+/// Converts an error of the syntax or of the budget.
+pub fn request_error(error: ScimError) -> RequestError {
+    match error {
+        ScimError::Invalid { scim_type, field, message } => scim_error(scim_type, field, message),
+        ScimError::Stopped => RequestError::unavailable(error.to_string()),
     }
 }

@@ -20,6 +20,7 @@ use scim_v2::filter::{AttrExp, AttrPath, CompValue, CompareOp, Filter, ValFilter
 use serde_json::Value;
 
 use super::ScimService;
+use super::error::request_error;
 use super::members::{collect_ids, is_members};
 use super::resource::{MANY_ADDRESSES, Members, Reader, ResourceId};
 
@@ -70,7 +71,7 @@ impl ScimService {
     pub async fn list(&self, query: ListQuery) -> Result<ListPage, RequestError> {
         for resource_type in &query.resource_types {
             if let Some(filter) = &query.filter {
-                filter::check(filter, *resource_type)?;
+                filter::check(filter, *resource_type).map_err(request_error)?;
             }
         }
         let service = self.clone();
@@ -126,7 +127,7 @@ impl List<'_> {
         let (mut ids, mut result) = (Vec::new(), Ok(()));
         let mut add = |id| {
             ids.push(id);
-            result = budget.count(ID_WEIGHT);
+            result = budget.count(ID_WEIGHT).map_err(request_error);
             if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         };
         match (resource_type, scope) {
@@ -148,14 +149,20 @@ impl List<'_> {
     fn select(&self, ids: Vec<ResourceId>) -> Result<Vec<ResourceId>, RequestError> {
         let ListQuery { filter, sort_by, is_descending, .. } = self.query;
         let terms = filter.as_ref().map_or(0, filter::terms);
-        self.reader.budget.spend_on_filter(terms.saturating_mul(ids.len()))?;
+        self.reader
+            .budget
+            .spend_on_filter(terms.saturating_mul(ids.len()))
+            .map_err(request_error)?;
         let members = filter.as_ref().map_or(Members::None, compared_members);
         let with_groups =
             sort_by.as_ref().is_some_and(is_groups) || filter.as_ref().is_some_and(names_groups);
         let mut selected = Vec::new();
         for id in ids {
             let Some(resource) = self.reader.resource(id, &members, with_groups)? else { continue };
-            self.reader.budget.spend_on_filter(further_comparisons(&resource, terms))?;
+            self.reader
+                .budget
+                .spend_on_filter(further_comparisons(&resource, terms))
+                .map_err(request_error)?;
             let resource_type = id.resource_type();
             let is_match = filter
                 .as_ref()
@@ -231,8 +238,8 @@ impl List<'_> {
         if attribute == IndexedAttribute::EmailValue {
             ids.extend(view.scim_ids_with(scope, attribute, MANY_ADDRESSES)?);
         }
-        self.reader.budget.spend_on_filter(ids.len().saturating_sub(1))?;
-        self.reader.budget.count(ID_WEIGHT)?;
+        self.reader.budget.spend_on_filter(ids.len().saturating_sub(1)).map_err(request_error)?;
+        self.reader.budget.count(ID_WEIGHT).map_err(request_error)?;
         let mut found: BTreeSet<_> =
             ids.into_iter().map(|id| ResourceId::from_bytes(resource_type, id)).collect();
         // A user whom the directory has not changed has the address of the account.

@@ -14,6 +14,7 @@ use janua_state::identity::scim::{GroupId, GroupMember};
 use scim_v2::filter::{AttrExp, CompValue, CompareOp, PatchPath, ValFilter};
 use serde_json::Value;
 
+use super::error::request_error;
 use super::resource::Reader;
 
 /// The cost of a member that a request names, in values.
@@ -111,8 +112,10 @@ impl WantedMembers {
         };
         let definition = ResourceType::Group.attribute("members");
         for item in items {
-            budget.count(MEMBER_WEIGHT)?;
-            let item = normalize::item(definition, item.clone())?.unwrap_or_default();
+            budget.count(MEMBER_WEIGHT).map_err(request_error)?;
+            let item = normalize::item(definition, item.clone())
+                .map_err(request_error)?
+                .unwrap_or_default();
             if let Some(user) = item["value"].as_str().and_then(|id| id.parse().ok()) {
                 let member =
                     GroupMember { user, display: item["display"].as_str().map(str::to_owned) };
@@ -142,7 +145,7 @@ impl WantedMembers {
             return Ok((added, removed));
         }
         for (user, wanted) in self.named {
-            reader.budget.count(MEMBER_WEIGHT)?;
+            reader.budget.count(MEMBER_WEIGHT).map_err(request_error)?;
             match (wanted, reader.view.get::<GroupMember>((reader.scope, (group, user)))?) {
                 (Some(wanted), None) => added.push(wanted),
                 (Some(wanted), Some(present)) => {
@@ -165,7 +168,10 @@ fn selected_ids(path: &str, budget: &Budget) -> Result<Option<Vec<UserId>>, Requ
     if let Some(id) = plain.filter(|id| !id.contains(['"', '\\'])) {
         return Ok(Some(id.parse().into_iter().collect()));
     }
-    let PatchPath::Value(selection) = patch::parse_path(path, budget)? else { return Ok(None) };
+    let PatchPath::Value(selection) = patch::parse_path(path, budget).map_err(request_error)?
+    else {
+        return Ok(None);
+    };
     let is_whole = selection.attr.uri.is_none()
         && is_members(&selection.attr.name)
         && selection.sub_attr.is_none();

@@ -26,7 +26,7 @@ use janua_state::identity::scim::Scope;
 use serde_json::Value;
 
 use self::resource::{Members, Reader, ResourceId};
-pub use self::tokens::{GRACE, SERVICE_PATH, ScimCaller};
+pub use self::tokens::{GRACE, SERVICE_PATH, ScimCaller, ScimTokens};
 
 /// Users and groups as resources, for one directory.
 #[derive(Clone)]
@@ -47,14 +47,12 @@ pub struct ShownResource {
     pub location: String,
 }
 
-impl TenantRef {
-    /// Returns the service for an organization or, without one, for all users of the tenant.
-    pub fn scim(&self, organization: Option<OrganizationId>, base_url: String) -> ScimService {
-        ScimService { tenant: self.clone(), scope: organization.into(), base_url }
-    }
-}
-
 impl ScimService {
+    /// Creates the service for an organization or, without one, for all users of the tenant.
+    pub fn new(tenant: &TenantRef, organization: Option<OrganizationId>, base_url: String) -> Self {
+        Self { tenant: tenant.clone(), scope: organization.into(), base_url }
+    }
+
     /// The party whose share of the pools the directory uses.
     fn party(&self) -> Party {
         self.tenant.party(match self.scope {
@@ -108,7 +106,7 @@ impl ScimService {
         &self,
         work: impl Fn(&dyn Records, &Budget) -> Result<T, RequestError> + Send + 'static,
     ) -> Result<T, RequestError> {
-        let records = self.tenant.0.shard.read().await?;
+        let records = self.tenant.shard().read().await?;
         {
             let budget = Budget::inline();
             let result = work(&records, &budget);

@@ -26,8 +26,8 @@ pub async fn hash(
         Some(id) => {
             let user = id.parse().map_err(|_| Rejection::NotFound)?;
             // The rules for passwords must not reveal anything that the organization cannot read.
-            let records = tenant.0.shard.read().await?;
-            let view = tenant.0.view(&records);
+            let records = tenant.shard().read().await?;
+            let view = tenant.view(&records);
             let account =
                 view.shown_scim_user(service.scope, user)?.ok_or(Rejection::NotFound)?.account;
             if let Some(organization) = service.scope.organization()
@@ -52,7 +52,7 @@ pub async fn hash(
         hash => hash?,
     };
     let Some(stored) = stored else { return Ok(Some(hash)) };
-    let check = tenant.0.node.verify_password(party, password, Some(stored.clone())).await?;
+    let check = tenant.node().verify_password(party, password, Some(stored.clone())).await?;
     Ok(Some(if check.matches { stored.phc } else { hash }))
 }
 

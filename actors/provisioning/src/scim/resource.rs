@@ -20,6 +20,7 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 use super::address::emails;
+use super::error::request_error;
 
 /// Maximum length of the name of a group in bytes. The resource of each member contains it.
 const MAX_GROUP_NAME: usize = 1024;
@@ -130,7 +131,7 @@ impl Reader<'_> {
         };
         let id = ResourceId::User(profile.id);
         let attributes = user_attributes(user)?;
-        self.budget.count(budget::weight(&attributes))?;
+        self.budget.count(budget::weight(&attributes)).map_err(request_error)?;
         let version = user_version(&attributes);
         let mut resource = self.complete(id, attributes, times, &version);
         if with_groups {
@@ -143,7 +144,7 @@ impl Reader<'_> {
         let mut groups = Vec::new();
         for group in self.view.scim_groups_of(self.scope, user)? {
             let group = group?;
-            self.budget.count(ENTRY_WEIGHT)?;
+            self.budget.count(ENTRY_WEIGHT).map_err(request_error)?;
             let reference = self.location(ResourceId::Group(group.id));
             let (value, display) = (group.id.to_string(), group.name);
             groups.push(
@@ -155,7 +156,7 @@ impl Reader<'_> {
 
     fn group(&self, group: &ScimGroup, members: &Members) -> Result<Attributes, RequestError> {
         let mut attributes = parse(&group.attributes)?;
-        self.budget.count(budget::weight(&attributes))?;
+        self.budget.count(budget::weight(&attributes)).map_err(request_error)?;
         let members = self.members(group.id, members)?;
         if !members.is_empty() {
             attributes.insert("members".into(), Value::Array(members));
@@ -336,9 +337,10 @@ pub fn user_data(mut resource: Attributes) -> Result<UserData, RequestError> {
 pub fn group_data(resource: Attributes) -> Result<GroupData, RequestError> {
     let name = required(&resource, "displayName")?.to_owned();
     if name.len() > MAX_GROUP_NAME {
-        return Err(
-            invalid("displayName", &format!("must have at most {MAX_GROUP_NAME} bytes")).into()
-        );
+        return Err(request_error(invalid(
+            "displayName",
+            &format!("must have at most {MAX_GROUP_NAME} bytes"),
+        )));
     }
     let mut indexed = vec![(IndexedAttribute::GroupName, name.to_lowercase())];
     if let Some(id) = resource.get("externalId").and_then(Value::as_str) {
@@ -357,13 +359,13 @@ pub fn keep_equal(attributes: &mut String, stored: &str) -> Result<(), RequestEr
 
 pub(super) fn required<'a>(resource: &'a Attributes, name: &str) -> Result<&'a str, RequestError> {
     let text = resource.get(name).and_then(Value::as_str).filter(|text| !text.trim().is_empty());
-    text.ok_or_else(|| invalid(name, "is required").into())
+    text.ok_or_else(|| request_error(invalid(name, "is required")))
 }
 
 fn serialize(resource: Attributes) -> Result<String, RequestError> {
     let text = Value::Object(resource).to_string();
     if text.len() > MAX_RESOURCE_BYTES {
-        return Err(budget::too_large().into());
+        return Err(request_error(budget::too_large()));
     }
     Ok(text)
 }

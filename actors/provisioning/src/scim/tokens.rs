@@ -45,12 +45,12 @@ pub struct ScimCaller {
 impl ScimCaller {
     /// Records each request during a setup, and otherwise one in a while. The request succeeds even if this fails.
     pub async fn record_request(&self, request: String, status: u16, reason: Option<String>) {
-        let (tenant, organization) = (&self.tenant.0, self.organization);
+        let (tenant, organization) = (&self.tenant, self.organization);
         let shorten = |text: String| text.chars().take(MAX_TEXT_LENGTH).collect::<String>();
         let (request, reason) = (shorten(request), reason.map(shorten));
         let recorded = async {
             let (links, state) = {
-                let records = tenant.shard.read().await?;
+                let records = tenant.shard().read().await?;
                 let view = tenant.view(&records);
                 (
                     view.first::<SetupLink>(organization, 1)?,
@@ -59,14 +59,14 @@ impl ScimCaller {
             };
             let last = state.and_then(|state| state.last_request);
             let is_recent =
-                last.is_some_and(|at| tenant.node.clock.now().distance(at) < RESOLUTION);
+                last.is_some_and(|at| tenant.node().clock.now().distance(at) < RESOLUTION);
             if links.is_empty() && is_recent {
                 return Ok(());
             }
             let record = RecordRequest { organization, request, status, reason };
-            tenant.node.propose(tenant.number, &record).await
+            tenant.node().propose(tenant.number(), &record).await
         };
-        let within = tenant.node.extend_limit(MAX_RECORDING_TIME);
+        let within = tenant.node().extend_limit(MAX_RECORDING_TIME);
         let recorded = tokio::time::timeout(within, recorded).await;
         let recorded: Result<(), RequestError> =
             recorded.unwrap_or_else(|late| Err(RequestError::unavailable(late.to_string())));
@@ -74,43 +74,53 @@ impl ScimCaller {
             tracing::debug!(%error, "a request of a directory was not recorded");
         }
     }
-}
 
-impl Runtime {
     /// Finds the organization with this token; `None` if the token is unknown or has ended.
-    pub async fn scim_caller(&self, secret: &Secret) -> Result<Option<ScimCaller>, RequestError> {
+    pub async fn find(runtime: &Runtime, secret: &Secret) -> Result<Option<Self>, RequestError> {
         let Some(number) = secret.tenant(Purpose::ScimToken) else { return Ok(None) };
-        self.require_leadership(number)?;
-        let records = self.node().shards.of(number).read().await?;
+        runtime.require_leadership(number)?;
+        let records = runtime.node().shards.of(number).read().await?;
         let hash = secret.hash();
-        let found = View::new(&records, number).live_scim_token(hash, self.node().clock.now())?;
+        let found =
+            View::new(&records, number).live_scim_token(hash, runtime.node().clock.now())?;
         let Some(ScimToken { organization, .. }) = found else { return Ok(None) };
-        let tenant = self.tenant(number).await?;
-        Ok(tenant.map(|tenant| ScimCaller { tenant, organization, token: hash }))
+        let tenant = runtime.tenant(number).await?;
+        Ok(tenant.map(|tenant| Self { tenant, organization, token: hash }))
     }
 }
 
-impl TenantRef {
+/// The SCIM tokens of a tenant's organizations.
+#[derive(Clone, Copy)]
+pub struct ScimTokens<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> ScimTokens<'a> {
+    /// Returns the handle for a tenant.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Returns the state of an organization's directory, and the time at which its token was issued.
     pub async fn directory_state(
-        &self,
+        self,
         organization: OrganizationId,
     ) -> Result<(DirectoryState, Option<Timestamp>), RequestError> {
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let issued = view.get::<CurrentScimToken>(organization)?.map(|token| token.created);
         Ok((view.get(organization)?.unwrap_or_default(), issued))
     }
 
     /// Issues a token for the organization of the request. The present one remains valid for a while.
-    pub async fn issue_scim_token(
-        &self,
+    pub async fn issue(
+        self,
         context: &Context,
         grace: Duration,
     ) -> Result<(IssuedToken, Secret), RequestError> {
-        let issued = self.propose_with(context, async {
-            let random = self.0.node.clock.random();
-            let secret = Secret::new(Purpose::ScimToken, self.number(), &random);
+        let issued = self.tenant.propose_with(context, async {
+            let random = self.tenant.node().clock.random();
+            let secret = Secret::new(Purpose::ScimToken, self.tenant.number(), &random);
             let grace_ms = u64::try_from(grace.as_millis()).unwrap_or(u64::MAX);
             let issue = IssueToken { token: secret.hash(), grace_ms };
             Ok(PreparedCommand::new(&issue)?.with_secrets(secret))
@@ -119,7 +129,7 @@ impl TenantRef {
     }
 
     /// Revokes all tokens of the organization of the request.
-    pub async fn revoke_scim_token(&self, context: &Context) -> Result<(), RequestError> {
-        self.propose(context, RevokeToken).await
+    pub async fn revoke_all(self, context: &Context) -> Result<(), RequestError> {
+        self.tenant.propose(context, RevokeToken).await
     }
 }

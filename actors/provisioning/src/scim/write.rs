@@ -17,6 +17,7 @@ use janua_actors::settings::Registration;
 use janua_actors::tenant::LimitKey;
 use janua_base::ids::UserId;
 use janua_base::records::Records;
+use janua_identity::organizations::Organizations;
 use janua_scim::budget::{self, Budget, Size};
 use janua_scim::normalize;
 use janua_scim::patch::{self, Operator, PatchOperation};
@@ -29,7 +30,7 @@ use janua_state::identity::organizations::Feature;
 use janua_state::identity::scim::{Change, ContinueGroup, DryRun, GroupId, ResourceIds, Write};
 use serde_json::Value;
 
-use super::error::is_bound;
+use super::error::{is_bound, request_error};
 use super::resource::{Reader, ResourceId};
 use super::{ScimService, bulk, change, passwords};
 
@@ -68,7 +69,7 @@ impl Action {
     /// Reads a PATCH request. Beside a malformed operation, only the deactivation of a user applies.
     pub fn patch(resource_type: ResourceType, body: Attributes) -> Result<Self, RequestError> {
         let (mut operations, mut malformed) = (Vec::new(), None);
-        for operation in patch::parse(body)? {
+        for operation in patch::parse(body).map_err(request_error)? {
             match operation {
                 Ok(operation) => operations.push(operation),
                 Err(error) => malformed = malformed.or(Some(error)),
@@ -81,7 +82,7 @@ impl Action {
                 let (path, value) = (Some("active".into()), Some(false.into()));
                 Ok(Self::Patch(vec![PatchOperation { operator: Operator::Replace, path, value }]))
             }
-            Some(error) => Err(error.into()),
+            Some(error) => Err(request_error(error)),
         }
     }
 
@@ -204,7 +205,7 @@ impl ScimService {
         let is_revocation = matches!(&*operations, [one] if ends_access(one));
         let priority = if is_revocation { Priority::Revocation } else { Priority::Bulk };
         if !operations.iter().all(ends_access) {
-            self.tenant.features(context).await?.require(Feature::Scim)?;
+            Organizations::of(&self.tenant).features(context).await?.require(Feature::Scim)?;
         }
         let order = bulk::order(&operations);
         let mut unordered: Vec<_> = operations.into_iter().map(Some).collect();
@@ -297,8 +298,8 @@ impl ScimService {
     }
 
     async fn is_group_changing(&self, id: GroupId) -> Result<bool, RequestError> {
-        let records = self.tenant.0.shard.read().await?;
-        Ok(self.tenant.0.view(&records).is_group_changing(self.scope, id)?)
+        let records = self.tenant.shard().read().await?;
+        Ok(self.tenant.view(&records).is_group_changing(self.scope, id)?)
     }
 
     /// Computes the changes of all operations.
@@ -309,8 +310,10 @@ impl ScimService {
         batch: &Batch,
     ) -> Result<Computed, RequestError> {
         let Batch { operations, hashes, authorization, may_register } = batch;
-        budget.count(operations.iter().map(|one| DRY_RUN_WEIGHT + one.action.weight()).sum())?;
-        let clock = &self.tenant.0.node.clock;
+        budget
+            .count(operations.iter().map(|one| DRY_RUN_WEIGHT + one.action.weight()).sum())
+            .map_err(request_error)?;
+        let clock = &self.tenant.node().clock;
         let new_ids = operations.iter().map(|operation| {
             let (ms, random) = clock.id_bits();
             match operation.resource_type {
@@ -320,7 +323,7 @@ impl ScimService {
         });
         let new_ids: Vec<_> = new_ids.collect();
         let (tenant, now) = (self.tenant.number(), clock.now());
-        let features = self.tenant.0.node.default_self_service();
+        let features = self.tenant.node().default_self_service();
         let mut dry_run =
             DryRun::new(records, tenant, now, authorization.clone(), features, operations.len());
         let mut references: HashMap<String, String> = HashMap::new();

@@ -15,7 +15,7 @@ use janua_http::pagination::{Filtered, ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::serialize;
 use janua_identity::organizations::{
-    AcceptedInvitation, NewInvitation, NewMember, ReceivedInvitation,
+    AcceptedInvitation, Invitations, NewInvitation, NewMember, ReceivedInvitation,
 };
 use janua_state::frame::permission::Permission;
 use janua_state::identity::organizations as storage;
@@ -75,13 +75,14 @@ pub(super) fn invitation_endpoints() -> Vec<Endpoint> {
 async fn list(
     call: Call,
     Filtered(query, page): Filtered<ListQuery>,
-) -> Result<Data<Invitations>, Error> {
+) -> Result<Data<InvitationList>, Error> {
     let organization = call.organization()?;
     let list = ListId::new(&call, "invites", &query);
-    let found =
-        call.tenant()?.invitations(organization, query.try_into()?, list.request(page)?).await?;
+    let found = Invitations::of(call.tenant()?)
+        .list(organization, query.try_into()?, list.request(page)?)
+        .await?;
     let (invites, page) = list.split(found);
-    Ok(Data(Invitations { invites, page }))
+    Ok(Data(InvitationList { invites, page }))
 }
 
 async fn list_own(
@@ -90,7 +91,7 @@ async fn list_own(
 ) -> Result<Data<OwnInvitations>, Error> {
     let caller = call.session()?;
     let list = ListId::new(&call, "own invites", &caller.user());
-    let found = caller.tenant.received_invitations(caller, list.request(page)?).await?;
+    let found = Invitations::of(&caller.tenant).list_received(caller, list.request(page)?).await?;
     let (invites, page) = list.split(found);
     Ok(Data(OwnInvitations { invites, page }))
 }
@@ -106,26 +107,27 @@ async fn invite(
         permissions: body.permissions.value()?.unwrap_or_default(),
         message: body.message,
     };
-    let invited = call.tenant()?.invite(&call.context(), call.organization()?, new).await?;
-    Ok(Counted(Created(invited.into()), call.tenant()?.invitation_level(&call.context())))
+    let (invitations, context) = (Invitations::of(call.tenant()?), call.context());
+    let invited = invitations.create(&context, call.organization()?, new).await?;
+    Ok(Counted(Created(invited.into()), invitations.limit_level(&context)))
 }
 
 async fn resend(call: Call, _: Empty) -> Result<Counted<Data<SentInvitation>>, Error> {
     let (organization, id) = (call.organization()?, call.parameter("inviteId")?);
-    let sent = call.tenant()?.resend_invitation(&call.context(), organization, id).await?;
-    Ok(Counted(Data(sent.into()), call.tenant()?.invitation_level(&call.context())))
+    let sent = Invitations::of(call.tenant()?).resend(&call.context(), organization, id).await?;
+    Ok(Counted(Data(sent.into()), Invitations::of(call.tenant()?).limit_level(&call.context())))
 }
 
 async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
     let id = call.parameter("inviteId")?;
-    call.tenant()?.revoke_invitation(&call.context(), id).await?;
+    Invitations::of(call.tenant()?).revoke(&call.context(), id).await?;
     Ok(Done("Invitation revoked successfully"))
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<ShownInvitation>, Error> {
     let token = Secret::given(&call.parameter::<String>("token")?);
     let tenant = call.tenant_of(&token, Purpose::Invitation).await?;
-    Ok(Data(tenant.received_invitation(&token).await?.into()))
+    Ok(Data(Invitations::of(tenant).by_token(&token).await?.into()))
 }
 
 async fn accept(
@@ -136,14 +138,14 @@ async fn accept(
     let tenant = call.tenant_of(&token, Purpose::Invitation).await?;
     let context = call.context();
     let accepted = match call.optional_session().await? {
-        Some(caller) => tenant.accept_invitation(&context, &caller, &token).await?,
+        Some(caller) => Invitations::of(tenant).accept(&context, &caller, &token).await?,
         None => {
             let new = NewMember {
                 password: body.password.value()?,
                 first_name: body.first_name.value()?,
                 last_name: body.last_name.value()?,
             };
-            tenant.register_by_invitation(&context, &token, new).await?
+            Invitations::of(tenant).register(&context, &token, new).await?
         }
     };
     Ok(Data(accepted.into()))
@@ -196,7 +198,8 @@ pub struct AcceptInvitationRequest {
 /// A page of invitations.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
-pub struct Invitations {
+#[schema(as = Invitations)]
+pub struct InvitationList {
     invites: Vec<Invitation>,
     #[serde(flatten)]
     page: PageInfo,

@@ -12,7 +12,7 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::resources::UserStatus;
 use janua_http::serialize;
-use janua_identity::organizations::MemberInfo;
+use janua_identity::organizations::{MemberInfo, Members};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::roles::{RoleId, SystemRole};
 use serde::{Deserialize, Serialize};
@@ -67,17 +67,18 @@ pub(super) fn member_endpoints() -> Vec<Endpoint> {
 async fn list(
     call: Call,
     Filtered(query, page): Filtered<ListQuery>,
-) -> Result<Data<Members>, Error> {
+) -> Result<Data<MemberList>, Error> {
     let list = ListId::new(&call, "members", &query);
     let (organization, filter) = (call.organization()?, query.try_into()?);
-    let found = call.tenant()?.members(organization, &filter, &list.request(page)?).await?;
+    let found =
+        Members::of(call.tenant()?).list(organization, &filter, &list.request(page)?).await?;
     let (members, page) = list.split(found);
-    Ok(Data(Members { members, page }))
+    Ok(Data(MemberList { members, page }))
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<Member>, Error> {
     let (organization, user) = (call.organization()?, call.parameter("userId")?);
-    Ok(Data(call.tenant()?.member(organization, user).await?.into()))
+    Ok(Data(Members::of(call.tenant()?).get(organization, user).await?.into()))
 }
 
 async fn add(call: Call, Json(body): Json<AddMemberRequest>) -> Result<Created<Member>, Error> {
@@ -86,8 +87,9 @@ async fn add(call: Call, Json(body): Json<AddMemberRequest>) -> Result<Created<M
     let role = body.role.value()?;
     let role = role.unwrap_or(RoleId::System(SystemRole::Member));
     let permissions = body.permissions.value()?.unwrap_or_default();
-    let added =
-        call.tenant()?.add_member(&call.context(), organization, user, role, permissions).await?;
+    let added = Members::of(call.tenant()?)
+        .add(&call.context(), organization, user, role, permissions)
+        .await?;
     Ok(Created(added.into()))
 }
 
@@ -95,13 +97,14 @@ async fn set_role(call: Call, Json(body): Json<MemberRoleRequest>) -> Result<Dat
     let user = call.parameter("userId")?;
     let role = body.role.value()?;
     let permissions = body.permissions.value()?;
-    let changed = call.tenant()?.set_member_role(&call.context(), user, role, permissions).await?;
+    let changed =
+        Members::of(call.tenant()?).set_role(&call.context(), user, role, permissions).await?;
     Ok(Data(changed.into()))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
     let user = call.parameter("userId")?;
-    call.tenant()?.remove_member(&call.context(), user).await?;
+    Members::of(call.tenant()?).remove(&call.context(), user).await?;
     Ok(Done("Member removed successfully"))
 }
 
@@ -136,7 +139,8 @@ pub struct MemberRoleRequest {
 /// A page of members.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
-pub struct Members {
+#[schema(as = Members)]
+pub struct MemberList {
     members: Vec<Member>,
     #[serde(flatten)]
     page: PageInfo,

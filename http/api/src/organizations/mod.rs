@@ -20,7 +20,7 @@ use janua_http::openapi::Tag;
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::serialize;
-use janua_identity::organizations::{AccessToken, OrganizationInfo};
+use janua_identity::organizations::{AccessToken, OrganizationInfo, Organizations};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::organizations as storage;
 use janua_state::identity::roles::RoleId;
@@ -94,25 +94,28 @@ fn endpoints() -> Vec<Endpoint> {
 async fn list(
     call: Call,
     Filtered(query, page): Filtered<OrganizationQuery>,
-) -> Result<Data<Organizations>, Error> {
+) -> Result<Data<OrganizationList>, Error> {
     let caller = call.session().ok();
     let list = ListId::new(&call, "organizations", &(caller.map(|caller| caller.user()), &query));
-    let page = call.tenant()?.organizations(caller, query.try_into()?, list.request(page)?).await?;
+    let page = Organizations::of(call.tenant()?)
+        .list(caller, query.try_into()?, list.request(page)?)
+        .await?;
     let (organizations, page) = list.split(page);
-    Ok(Data(Organizations { organizations, page }))
+    Ok(Data(OrganizationList { organizations, page }))
 }
 
 async fn create(
     call: Call,
     Json(body): Json<CreateOrganizationRequest>,
 ) -> Result<Created<CreatedOrganization>, Error> {
-    let created = call.tenant()?.create_organization(&call.context(), body.try_into()?).await?;
+    let created =
+        Organizations::of(call.tenant()?).create(&call.context(), body.try_into()?).await?;
     let role = created.membership.map(|membership| membership.role);
     Ok(Created(CreatedOrganization::new(created.organization, role)))
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<Organization>, Error> {
-    Ok(Data(call.tenant()?.organization(call.organization()?).await?.into()))
+    Ok(Data(Organizations::of(call.tenant()?).get(call.organization()?).await?.into()))
 }
 
 async fn update(
@@ -120,11 +123,11 @@ async fn update(
     Json(body): Json<UpdateOrganizationRequest>,
 ) -> Result<Data<Organization>, Error> {
     let changes = body.try_into()?;
-    Ok(Data(call.tenant()?.update_organization(&call.context(), changes).await?.into()))
+    Ok(Data(Organizations::of(call.tenant()?).update(&call.context(), changes).await?.into()))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
-    call.tenant()?.delete_organization(&call.context()).await?;
+    Organizations::of(call.tenant()?).delete(&call.context()).await?;
     Ok(Done("Organization deleted successfully"))
 }
 
@@ -133,18 +136,19 @@ async fn transfer(
     Json(body): Json<TransferRequest>,
 ) -> Result<Data<Organization>, Error> {
     let user = body.user_id.value()?;
-    Ok(Data(call.tenant()?.transfer_organization(&call.context(), user).await?.into()))
+    Ok(Data(Organizations::of(call.tenant()?).transfer(&call.context(), user).await?.into()))
 }
 
 async fn leave(call: Call, _: Empty) -> Result<Done, Error> {
     let (caller, organization) = (call.session()?, organization_of(&call)?);
-    caller.tenant.leave_organization(&call.context(), caller, organization).await?;
+    Organizations::of(&caller.tenant).leave(&call.context(), caller, organization).await?;
     Ok(Done("You have left the organization"))
 }
 
 async fn switch(call: Call, _: Empty) -> Result<Data<SwitchedSession>, Error> {
     let (caller, organization) = (call.session()?, organization_of(&call)?);
-    let token = caller.tenant.switch_organization(&call.context(), caller, organization).await?;
+    let token =
+        Organizations::of(&caller.tenant).switch(&call.context(), caller, organization).await?;
     Ok(Data(token.into()))
 }
 
@@ -166,7 +170,8 @@ pub struct TransferRequest {
 /// A page of organizations.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
-pub struct Organizations {
+#[schema(as = Organizations)]
+pub struct OrganizationList {
     pub organizations: Vec<OrganizationSummary>,
     #[serde(flatten)]
     pub page: PageInfo,

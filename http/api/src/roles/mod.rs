@@ -13,7 +13,9 @@ use janua_http::input::{Empty, Json};
 use janua_http::openapi::Tag;
 use janua_http::output::{Created, Data, Done};
 use janua_http::{access, json, serialize};
-use janua_identity::roles::{NewRole, PermissionCheck, PermissionResult, RoleChanges, RoleInfo};
+use janua_identity::roles::{
+    NewRole, PermissionCheck, PermissionResult, RoleChanges, RoleInfo, Roles,
+};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::roles::{RoleId, Source};
 use serde::{Deserialize, Serialize};
@@ -73,9 +75,9 @@ fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
-async fn list(call: Call, _: Empty) -> Result<Data<Roles>, Error> {
-    let roles = call.tenant()?.roles(call.organization()?).await?;
-    Ok(Data(Roles { roles: roles.into_iter().map(Role::from).collect() }))
+async fn list(call: Call, _: Empty) -> Result<Data<RoleList>, Error> {
+    let roles = Roles::of(call.tenant()?).list(call.organization()?).await?;
+    Ok(Data(RoleList { roles: roles.into_iter().map(Role::from).collect() }))
 }
 
 async fn create(call: Call, Json(body): Json<CreateRoleRequest>) -> Result<Created<Role>, Error> {
@@ -84,13 +86,13 @@ async fn create(call: Call, Json(body): Json<CreateRoleRequest>) -> Result<Creat
         description: body.description.unwrap_or_default(),
         permissions: body.permissions.value()?.unwrap_or_default(),
     };
-    let created = Role::from(call.tenant()?.create_role(&call.context(), new).await?);
+    let created = Role::from(Roles::of(call.tenant()?).create(&call.context(), new).await?);
     Ok(Created(Role { member_count: None, ..created }))
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<Role>, Error> {
     let id = call.parameter("roleId")?;
-    Ok(Data(call.tenant()?.role(call.organization()?, id).await?.into()))
+    Ok(Data(Roles::of(call.tenant()?).get(call.organization()?, id).await?.into()))
 }
 
 async fn update(call: Call, Json(body): Json<UpdateRoleRequest>) -> Result<Data<Role>, Error> {
@@ -100,25 +102,26 @@ async fn update(call: Call, Json(body): Json<UpdateRoleRequest>) -> Result<Data<
         description: body.description,
         permissions: body.permissions.value()?,
     };
-    let changed = call.tenant()?.update_role(&call.context(), organization, id, changes).await?;
+    let changed =
+        Roles::of(call.tenant()?).update(&call.context(), organization, id, changes).await?;
     Ok(Data(changed.into()))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
     let id = call.parameter("roleId")?;
-    call.tenant()?.delete_role(&call.context(), id).await?;
+    Roles::of(call.tenant()?).delete(&call.context(), id).await?;
     Ok(Done("Role deleted successfully"))
 }
 
 async fn assign(call: Call, Json(body): Json<AssignRoleRequest>) -> Result<Data<Member>, Error> {
     let role = call.parameter("roleId")?;
     let user = body.user_id.value()?;
-    Ok(Data(call.tenant()?.assign_role(&call.context(), role, user).await?.into()))
+    Ok(Data(Roles::of(call.tenant()?).assign(&call.context(), role, user).await?.into()))
 }
 
 async fn unassign(call: Call, _: Empty) -> Result<Data<Member>, Error> {
     let (role, user) = (call.parameter("roleId")?, call.parameter("userId")?);
-    Ok(Data(call.tenant()?.unassign_role(&call.context(), role, user).await?.into()))
+    Ok(Data(Roles::of(call.tenant()?).unassign(&call.context(), role, user).await?.into()))
 }
 
 async fn check(
@@ -138,7 +141,7 @@ async fn check(
         permissions: permissions.iter().cloned().collect(),
     };
     let caller = call.session().ok();
-    let results = call.tenant()?.check_permissions(caller, call.client, check).await?;
+    let results = Roles::of(call.tenant()?).check_permissions(caller, call.client, check).await?;
     let results = results.into_iter().map(CheckedPermission::from).collect();
     Ok(Data(CheckedPermissions { results }))
 }
@@ -213,7 +216,8 @@ pub struct CheckContext {
 
 /// The roles of an organization.
 #[derive(Serialize, ToSchema)]
-pub struct Roles {
+#[schema(as = Roles)]
+pub struct RoleList {
     roles: Vec<Role>,
 }
 

@@ -8,6 +8,7 @@ use janua_http::fields::{FieldValue, Name, RequiredName, SinglePermission, Syste
 use janua_http::input::{Empty, Json};
 use janua_http::output::{Created, Data, Done};
 use janua_http::{access, json};
+use janua_identity::roles::Roles;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::roles::{PermissionDefinition, UpdatePermission};
 use serde::{Deserialize, Serialize};
@@ -46,7 +47,7 @@ async fn permissions(call: Call, _: Empty) -> Result<Data<PermissionList>, Error
             Err(_) => tenant.organization_for_server(Some(organization)).await?,
         };
     }
-    let permissions = tenant.permissions().await?;
+    let permissions = Roles::of(tenant).permissions().await?;
     let permissions = permissions.into_iter().map(DefinedPermission::from).collect();
     Ok(Data(PermissionList { permissions }))
 }
@@ -62,7 +63,9 @@ async fn define(
         category: body.category.value()?.unwrap_or_else(|| "Application".into()),
         roles: body.roles.value()?.unwrap_or_default(),
     };
-    Ok(Created(call.tenant()?.define_permission(&call.context(), definition).await?.into()))
+    Ok(Created(
+        Roles::of(call.tenant()?).define_permission(&call.context(), definition).await?.into(),
+    ))
 }
 
 async fn update(
@@ -76,11 +79,11 @@ async fn update(
         category: body.category.value()?,
         roles: body.roles.value()?,
     };
-    Ok(Data(call.tenant()?.update_permission(&call.context(), update).await?.into()))
+    Ok(Data(Roles::of(call.tenant()?).update_permission(&call.context(), update).await?.into()))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
-    call.tenant()?.delete_permission(&call.context(), addressed(&call)?).await?;
+    Roles::of(call.tenant()?).delete_permission(&call.context(), addressed(&call)?).await?;
     Ok(Done("Permission deleted successfully"))
 }
 

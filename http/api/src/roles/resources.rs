@@ -10,6 +10,7 @@ use janua_http::input::{Empty, Json};
 use janua_http::output::{Data, Done};
 use janua_http::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
+use janua_identity::roles::ResourceGrants;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::roles::ResourceGrant;
 use serde::{Deserialize, Serialize};
@@ -36,7 +37,8 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Resources>, Error> {
     let (organization, user): (_, UserId) = (call.organization()?, call.parameter("userId")?);
     let list = ListId::new(&call, "resources", &user);
-    let found = call.tenant()?.resource_grants(organization, user, list.request(page)?).await?;
+    let found =
+        ResourceGrants::of(call.tenant()?).list(organization, user, list.request(page)?).await?;
     let (resources, page) = list.split(found);
     Ok(Data(Resources { resources, page }))
 }
@@ -51,12 +53,12 @@ async fn grant(
         return Err(Error::invalid(vec![Detail::new("resourceId", rule)]));
     }
     let grant = ResourceGrant { resource, permissions: body.permissions.value()? };
-    Ok(Data(call.tenant()?.grant_resource(&call.context(), user, grant).await?.into()))
+    Ok(Data(ResourceGrants::of(call.tenant()?).grant(&call.context(), user, grant).await?.into()))
 }
 
 async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
     let (user, resource) = (call.parameter("userId")?, call.parameter("resourceId")?);
-    call.tenant()?.revoke_resource(&call.context(), user, resource).await?;
+    ResourceGrants::of(call.tenant()?).revoke(&call.context(), user, resource).await?;
     Ok(Done("Permissions for the resource removed successfully"))
 }
 

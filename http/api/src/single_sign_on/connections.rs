@@ -16,7 +16,9 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::{json, serialize};
-use janua_identity::single_sign_on::{ConnectionKind, ConnectionUpdate, MetadataSource};
+use janua_identity::single_sign_on::{
+    ConnectionKind, ConnectionUpdate, Connections, MetadataSource, Saml,
+};
 use janua_state::identity::single_sign_on;
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -284,7 +286,8 @@ pub struct Connection {
 /// The connections of an organization.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
-pub struct Connections {
+#[schema(as = Connections)]
+pub struct ConnectionList {
     connections: Vec<Connection>,
     #[serde(flatten)]
     page: PageInfo,
@@ -294,7 +297,7 @@ impl Connection {
     fn of(tenant: &TenantRef, connection: single_sign_on::Connection) -> Self {
         let (oidc, saml, idp) = (connection.oidc(), connection.saml(), connection.metadata());
         let known = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
-        let sp = saml.map(|_| tenant.service_provider_urls(connection.id));
+        let sp = saml.map(|_| Saml::of(tenant).service_provider_urls(connection.id));
         let mapping =
             connection.role_mapping.iter().map(|(group, role)| (group.clone(), role.name()));
         Self {
@@ -308,7 +311,7 @@ impl Connection {
             groups_claim: oidc.and_then(|oidc| oidc.groups_claim.clone()),
             jit_provisioning: connection.allows_jit_provisioning,
             enabled: connection.is_enabled,
-            redirect_uri: tenant.callback_url(connection.id),
+            redirect_uri: Connections::of(tenant).callback_url(connection.id),
             sp_entity_id: sp.as_ref().map(|sp| sp.entity_id.clone()),
             acs_url: sp.as_ref().map(|sp| sp.acs.clone()),
             sp_metadata_url: sp.map(|sp| sp.metadata),
@@ -318,20 +321,20 @@ impl Connection {
             certificates: idp.iter().flat_map(|idp| &idp.certificates).map(Into::into).collect(),
             attribute_mapping: saml.map(|saml| saml.attribute_mapping.clone().into()),
             idp_initiated_redirect_uri: saml.and_then(|saml| saml.idp_initiated_page.clone()),
-            warnings: tenant.connection_warnings(&connection).into_iter().map(Into::into).collect(),
+            warnings: Saml::of(tenant).warnings(&connection).into_iter().map(Into::into).collect(),
             last_failure: saml.and_then(|saml| saml.last_failure.clone()).map(Into::into),
             created_at: connection.created,
         }
     }
 }
 
-async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Connections>, Error> {
+async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<ConnectionList>, Error> {
     let tenant = call.tenant()?;
     let list = ListId::new(&call, "connections", &());
-    let found = tenant.connections(call.organization()?, &list.request(page)?).await?;
+    let found = Connections::of(tenant).list(call.organization()?, &list.request(page)?).await?;
     let found = found.try_filter_map(|one| Ok::<_, Error>(Some(Connection::of(tenant, one))))?;
     let (connections, page) = list.split(found);
-    Ok(Data(Connections { connections, page }))
+    Ok(Data(ConnectionList { connections, page }))
 }
 
 async fn create(
@@ -341,14 +344,14 @@ async fn create(
     let tenant = call.tenant()?;
     let update = body.into_update()?;
     let update = ConnectionUpdate { enabled: Some(update.enabled.unwrap_or(true)), ..update };
-    let connection = tenant.create_connection(&call.context(), update).await?;
+    let connection = Connections::of(tenant).create(&call.context(), update).await?;
     Ok(Created(Connection::of(tenant, connection)))
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<Connection>, Error> {
     let tenant = call.tenant()?;
     let id = call.parameter("connectionId")?;
-    let connection = tenant.connection(call.organization()?, id).await?;
+    let connection = Connections::of(tenant).get(call.organization()?, id).await?;
     Ok(Data(Connection::of(tenant, connection)))
 }
 
@@ -358,12 +361,12 @@ async fn update(
 ) -> Result<Data<Connection>, Error> {
     let tenant = call.tenant()?;
     let (id, update) = (call.parameter("connectionId")?, body.into_update()?);
-    let connection = tenant.update_connection(&call.context(), id, update).await?;
+    let connection = Connections::of(tenant).update(&call.context(), id, update).await?;
     Ok(Data(Connection::of(tenant, connection)))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
     let id = call.parameter("connectionId")?;
-    call.tenant()?.delete_connection(&call.context(), id).await?;
+    Connections::of(call.tenant()?).delete(&call.context(), id).await?;
     Ok(Done("Connection deleted successfully"))
 }

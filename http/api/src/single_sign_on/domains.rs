@@ -9,7 +9,7 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::{fields, validation};
-use janua_identity::single_sign_on::txt_name;
+use janua_identity::single_sign_on::{Domains, txt_name};
 use janua_state::identity::single_sign_on;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -71,7 +71,8 @@ pub struct Domain {
 /// The domains of an organization.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
-pub struct Domains {
+#[schema(as = Domains)]
+pub struct DomainList {
     domains: Vec<Domain>,
     #[serde(flatten)]
     page: PageInfo,
@@ -88,25 +89,28 @@ impl From<single_sign_on::Domain> for Domain {
     }
 }
 
-async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Domains>, Error> {
+async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<DomainList>, Error> {
     let list = ListId::new(&call, "domains", &());
-    let found = call.tenant()?.domains(call.organization()?, &list.request(page)?).await?;
+    let found =
+        Domains::of(call.tenant()?).list(call.organization()?, &list.request(page)?).await?;
     let (domains, page) = list.split(found);
-    Ok(Data(Domains { domains, page }))
+    Ok(Data(DomainList { domains, page }))
 }
 
 async fn create(call: Call, Json(body): Json<DomainRequest>) -> Result<Created<Domain>, Error> {
     let is_verified = body.verified.unwrap_or_default();
-    Ok(Created(call.tenant()?.add_domain(&call.context(), &body.domain, is_verified).await?.into()))
+    Ok(Created(
+        Domains::of(call.tenant()?).add(&call.context(), &body.domain, is_verified).await?.into(),
+    ))
 }
 
 async fn verify(call: Call, _: Empty) -> Result<Data<Domain>, Error> {
     let domain: String = call.parameter("domain")?;
-    Ok(Data(call.tenant()?.verify_domain(&call.context(), &domain).await?.into()))
+    Ok(Data(Domains::of(call.tenant()?).verify(&call.context(), &domain).await?.into()))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
     let domain: String = call.parameter("domain")?;
-    call.tenant()?.remove_domain(&call.context(), &domain).await?;
+    Domains::of(call.tenant()?).remove(&call.context(), &domain).await?;
     Ok(Done("Domain removed successfully"))
 }

@@ -1,4 +1,4 @@
-//! Single sign-on of organizations: discovery and login. Connections, domains and setup links have files of their own.
+//! Single sign-on of organizations: discovery and login. Connections, domains and SAML have files of their own.
 
 mod connections;
 mod domains;
@@ -15,6 +15,7 @@ use janua_http::input::Json;
 use janua_http::output::{Data, Redirect};
 use janua_http::query::Query;
 use janua_http::serialize;
+use janua_identity::single_sign_on::Connections;
 use janua_state::frame::permission::Permission;
 use serde::{Deserialize, Serialize};
 use url::form_urlencoded;
@@ -43,7 +44,6 @@ fn endpoints() -> Vec<Endpoint> {
     endpoints.extend(connections::endpoints());
     endpoints.extend(domains::endpoints());
     endpoints.extend(saml::endpoints());
-    endpoints.extend(setup_links::endpoints());
     endpoints
 }
 
@@ -88,7 +88,7 @@ async fn discover(
 ) -> Result<Data<Discovered>, Error> {
     let tenant = call.tenant()?;
     let email = body.email.value()?;
-    let found = tenant.discover_connection(&email).await?;
+    let found = Connections::of(tenant).discover(&email).await?;
     let url = found.map(|found| {
         let base = format!("{}/auth/sso/{}", call.app.settings.public_url, found.connection);
         if call.app.settings.default_tenant.as_ref() == Some(tenant.id()) {

@@ -14,7 +14,7 @@ use janua_http::input::{Empty, Form, plain_text};
 use janua_http::output::{Raw, Redirect, Response};
 use janua_http::stream::Body;
 use janua_http::{json, serialize};
-use janua_identity::single_sign_on::{NextPage, PostedResponse};
+use janua_identity::single_sign_on::{NextPage, PostedResponse, Saml};
 use janua_state::identity::single_sign_on::saml::{self, Certificate, Failure, Warning};
 use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
@@ -173,7 +173,8 @@ async fn addressed(call: &Call) -> Result<(TenantRef, ConnectionId), Error> {
 
 async fn metadata(call: Call, _: Empty) -> Result<Raw, Error> {
     let (tenant, id) = addressed(&call).await?;
-    let mut response = Response::new(Body::from(tenant.service_provider_metadata(id).await?));
+    let mut response =
+        Response::new(Body::from(Saml::of(tenant).service_provider_metadata(id).await?));
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(METADATA));
     Ok(Raw(response))
 }
@@ -182,7 +183,7 @@ async fn receive(call: Call, Form(form): Form<SamlResponseForm>) -> Result<Redir
     let (tenant, id) = addressed(&call).await?;
     let relay_state = Secret::given(&form.relay_state);
     let posted = PostedResponse { response: form.response.into(), relay_state };
-    let location = match tenant.receive_saml_response(&call.context(), id, &posted).await? {
+    let location = match Saml::of(tenant).receive_response(&call.context(), id, &posted).await? {
         NextPage::Url(url) => url.expose().to_owned(),
         NextPage::Rejected(redirect) => redirect_url(*redirect, &id.to_string()),
     };

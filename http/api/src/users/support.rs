@@ -13,7 +13,7 @@ use janua_http::pagination::{ListId, PageQuery};
 use janua_http::query::Query;
 use janua_http::resources::{ManagedUser, Passkey, SecondFactorStatus, Session};
 use janua_http::serialize;
-use janua_identity::organizations::{OrganizationFilter, OrganizationInfo};
+use janua_identity::organizations::{OrganizationFilter, OrganizationInfo, Organizations};
 use janua_identity::users::SupportMail;
 use janua_state::frame::event::Event;
 use janua_state::frame::pagination::{Page, PageRequest};
@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::managed::{READ, SUPPORT};
-use crate::organizations::{OrganizationSummary, Organizations};
+use crate::organizations::{OrganizationList, OrganizationSummary};
 use crate::passkeys::Passkeys;
 use crate::upstream::answers::LinkedIdentity;
 use crate::upstream::identities::IdentityList;
@@ -92,14 +92,14 @@ async fn identities(call: Call, _: Empty) -> Result<Data<IdentityList>, Error> {
 async fn organizations(
     call: Call,
     Query(page): Query<PageQuery>,
-) -> Result<Data<Organizations>, Error> {
+) -> Result<Data<OrganizationList>, Error> {
     let user = call.parameter("userId")?;
     // An unknown user is an error.
     call.tenant()?.user(user).await?;
     let list = ListId::new(&call, "organizations", &user);
     let (organizations, page) =
         list.split(organizations_of(&call, user, list.request(page)?).await?);
-    Ok(Data(Organizations { organizations, page }))
+    Ok(Data(OrganizationList { organizations, page }))
 }
 
 async fn organizations_of(
@@ -108,7 +108,7 @@ async fn organizations_of(
     request: PageRequest,
 ) -> Result<Page<OrganizationInfo>, Error> {
     let filter = OrganizationFilter { user: Some(user), ..OrganizationFilter::default() };
-    Ok(call.tenant()?.organizations(None, filter, request).await?)
+    Ok(Organizations::of(call.tenant()?).list(None, filter, request).await?)
 }
 
 async fn remove_passkey(call: Call, _: Empty) -> Result<Done, Error> {

@@ -3,7 +3,7 @@
 use janua_http::call::Call;
 use janua_http::error::{Code, Error};
 use janua_http::output::Raw;
-use janua_identity::organizations::ReceivedInvitation;
+use janua_identity::organizations::{Invitations, ReceivedInvitation};
 use janua_state::frame::pagination::PageRequest;
 
 use super::{AccountForm, PATH, render};
@@ -17,7 +17,7 @@ use crate::time::Time;
 const LIMIT: usize = 10;
 
 /// One page of invitations.
-pub(super) struct Invitations {
+pub(super) struct InvitationList {
     pub(super) rows: Vec<InvitationRow>,
     /// Address of the next page.
     pub(super) next: Option<String>,
@@ -34,11 +34,11 @@ pub(super) struct InvitationRow {
 }
 
 /// Reads the requested page.
-pub(super) async fn list(page: &Page, call: &Call) -> Result<Invitations, Error> {
+pub(super) async fn list(page: &Page, call: &Call) -> Result<InvitationList, Error> {
     let (caller, t) = (call.session()?, page.frame.t);
     let cursor = parameter(&call.query, "invitations").and_then(|cursor| cursor.parse().ok());
     let request = PageRequest { cursor, offset: 0, limit: LIMIT };
-    let found = caller.tenant.received_invitations(caller, request).await?;
+    let found = Invitations::of(&caller.tenant).list_received(caller, request).await?;
     let row = |ReceivedInvitation { invitation, organization, role, .. }| InvitationRow {
         id: invitation.id.to_string(),
         organization: organization.id.to_string(),
@@ -48,7 +48,7 @@ pub(super) async fn list(page: &Page, call: &Call) -> Result<Invitations, Error>
     };
     let next =
         found.next.map(|cursor| page.frame.flow.with(PATH, &format!("invitations={cursor}")));
-    Ok(Invitations { rows: found.items.into_iter().map(row).collect(), next })
+    Ok(InvitationList { rows: found.items.into_iter().map(row).collect(), next })
 }
 
 /// Accepts an invitation, or shows the page with the reason for a rejection.
@@ -57,11 +57,13 @@ pub(super) async fn accept(mut page: Page, call: &Call, form: &AccountForm) -> R
     let organization = form.organization.parse().map_err(|_| Error::not_found())?;
     let id = form.invitation.parse().map_err(|_| Error::not_found())?;
     let context = call.context();
-    let error =
-        match caller.tenant.accept_listed_invitation(&context, caller, organization, id).await {
-            Ok(()) => return page.go_to_with(PATH, "done=joined").map(Raw),
-            Err(error) => Error::from(error),
-        };
+    let error = match Invitations::of(&caller.tenant)
+        .accept_listed(&context, caller, organization, id)
+        .await
+    {
+        Ok(()) => return page.go_to_with(PATH, "done=joined").map(Raw),
+        Err(error) => Error::from(error),
+    };
     let text = match error.code() {
         Code::ResourceNotFound => Some(page.frame.t.invitation_ended_title.to_owned()),
         _ => form_errors::text(&error, &page.frame),

@@ -78,7 +78,7 @@ struct Account<'a> {
     /// True if the address is verified.
     is_verified: bool,
     methods: [MethodRow; 4],
-    invitations: invitations::Invitations,
+    invitations: invitations::InvitationList,
     sessions: Vec<sessions::SessionRow>,
 }
 

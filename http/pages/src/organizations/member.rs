@@ -8,7 +8,8 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::{FieldValue, Role};
 use janua_http::output::{Raw, Response};
-use janua_identity::organizations::MemberInfo;
+use janua_identity::organizations::{MemberInfo, Members, Organizations};
+use janua_identity::roles::Roles;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::roles::RoleId;
 use serde::Deserialize;
@@ -109,22 +110,23 @@ impl OrganizationForm for MemberForm {
             "save" => {
                 let permissions = permissions::parse(&self.permissions)?;
                 // An unchanged role keeps its source, so that it still ends with its group.
-                let present = tenant.member(selected.organization.id, user).await?.member.role;
+                let present =
+                    Members::of(tenant).get(selected.organization.id, user).await?.member.role;
                 let role = Some(role()?).filter(|role| *role != present);
-                tenant.set_member_role(&members, user, role, Some(permissions)).await?;
+                Members::of(tenant).set_role(&members, user, role, Some(permissions)).await?;
             }
             "assign" => {
-                tenant.assign_role(&roles, role()?, user).await?;
+                Roles::of(tenant).assign(&roles, role()?, user).await?;
             }
             "unassign" => {
-                tenant.unassign_role(&roles, role()?, user).await?;
+                Roles::of(tenant).unassign(&roles, role()?, user).await?;
             }
             "transfer" => {
-                tenant.transfer_organization(&selected.context(DELETE), user).await?;
+                Organizations::of(tenant).transfer(&selected.context(DELETE), user).await?;
                 return selected.go_to(members::PATH, &format!("&user={user}&done=transferred"));
             }
             "remove" => {
-                tenant.remove_member(&members, user).await?;
+                Members::of(tenant).remove(&members, user).await?;
                 return selected.go_to(members::PATH, "&done=removed");
             }
             _ => return Err(Error::not_found()),
@@ -135,8 +137,9 @@ impl OrganizationForm for MemberForm {
     async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
         let (page, id) = (&selected.page, selected.organization.id);
         let frame = &page.frame;
-        let MemberInfo { member, user, .. } = page.owner.member(id, user_id(self)?).await?;
-        let roles = page.owner.roles(id).await?;
+        let MemberInfo { member, user, .. } =
+            Members::of(&page.owner).get(id, user_id(self)?).await?;
+        let roles = Roles::of(&page.owner).list(id).await?;
         let is_further =
             |role: &Choice| role.id != member.role && matches!(role.id, RoleId::Custom(_));
         let further = choices(&roles, frame.t).into_iter().filter(is_further);

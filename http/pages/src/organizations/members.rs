@@ -8,8 +8,8 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Detail, Error};
 use janua_http::fields::{Email, FieldValue, Role};
 use janua_http::output::{Raw, Response};
-use janua_identity::organizations::{MemberInfo, NewInvitation};
-use janua_identity::roles::RoleInfo;
+use janua_identity::organizations::{Invitations, MemberInfo, Members, NewInvitation};
+use janua_identity::roles::{RoleInfo, Roles};
 use janua_state::frame::pagination::PageRequest;
 use janua_state::frame::permission::{Permission, Permissions};
 use janua_state::identity::organizations::{Invitation, InvitationId, ListFilter};
@@ -60,7 +60,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 
 #[derive(Template)]
 #[template(path = "members.html")]
-struct Members<'a> {
+struct MembersPage<'a> {
     page: &'a Frame,
     tabs: Vec<Tab>,
     name: &'a str,
@@ -156,11 +156,13 @@ impl OrganizationForm for MembersForm {
                     permissions: Permissions::default(),
                     message: Some(message).filter(|message| !message.is_empty()),
                 };
-                tenant.invite(&invitations, id, new).await?
+                Invitations::of(tenant).create(&invitations, id, new).await?
             }
-            "resend" => tenant.resend_invitation(&invitations, id, self.invitation()?).await?,
+            "resend" => {
+                Invitations::of(tenant).resend(&invitations, id, self.invitation()?).await?
+            }
             "revoke" => {
-                tenant.revoke_invitation(&invitations, self.invitation()?).await?;
+                Invitations::of(tenant).revoke(&invitations, self.invitation()?).await?;
                 return selected.go_to(PATH, "&done=revoked");
             }
             _ => return Err(Error::not_found()),
@@ -171,7 +173,7 @@ impl OrganizationForm for MembersForm {
     async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
         let (page, id) = (&selected.page, selected.organization.id);
         let (frame, t, query) = (&page.frame, page.frame.t, &selected.call.query);
-        let roles = page.owner.roles(id).await?;
+        let roles = Roles::of(&page.owner).list(id).await?;
         let search = parameter(query, "search").unwrap_or_default();
         let search: String = search.chars().take(MAX_SEARCH_LENGTH).collect();
         let (members, next) = if selected.allows(READ) {
@@ -179,7 +181,7 @@ impl OrganizationForm for MembersForm {
             let request = PageRequest { cursor, offset: 0, limit: LIMIT };
             let text = Some(search.clone()).filter(|text| !text.is_empty());
             let filter = ListFilter { role: None, search: text };
-            let found = page.owner.members(id, &filter, &request).await?;
+            let found = Members::of(&page.owner).list(id, &filter, &request).await?;
             let user = selected.call.session()?.user();
             let row = |info: MemberInfo| {
                 let edit = selected.address(member::PATH, &format!("&user={}", info.member.user));
@@ -200,7 +202,8 @@ impl OrganizationForm for MembersForm {
         let (invitations, next_invitations) = if selected.allows(READ_INVITATIONS) {
             let cursor = parameter(query, "invitations").and_then(|cursor| cursor.parse().ok());
             let request = PageRequest { cursor, offset: 0, limit: LIMIT };
-            let found = page.owner.invitations(id, ListFilter::default(), request).await?;
+            let found =
+                Invitations::of(&page.owner).list(id, ListFilter::default(), request).await?;
             (found.items, found.next)
         } else {
             (Vec::new(), None)
@@ -208,7 +211,7 @@ impl OrganizationForm for MembersForm {
         let next_invitations = next_invitations
             .map(|cursor| selected.address(PATH, &format!("&invitations={cursor}")));
         let done = confirmation(selected).await?;
-        let template = Members {
+        let template = MembersPage {
             page: frame,
             tabs: selected.tabs(PATH),
             name: &selected.organization.name,
@@ -241,14 +244,15 @@ async fn confirmation(selected: &Selected) -> Result<Option<String>, Error> {
             let Some(Ok(id)) = parameter(query, "sent").map(|id| id.parse()) else {
                 return Ok(None);
             };
-            let invitation = tenant.invitation(organization.id, id).await?;
+            let invitation = Invitations::of(tenant).get(organization.id, id).await?;
             invitation.map(|invitation| fill(t.invitation_sent, "email", &invitation.email))
         }
         Some("transferred") if selected.allows(READ) => {
             let Some(Ok(id)) = parameter(query, "user").map(|id| id.parse()) else {
                 return Ok(None);
             };
-            let owner = Person::other(&tenant.member(organization.id, id).await?.user.profile);
+            let owner =
+                Person::other(&Members::of(tenant).get(organization.id, id).await?.user.profile);
             Some(fill(t.member_transferred, "name", owner.title()))
         }
         _ => None,

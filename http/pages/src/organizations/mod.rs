@@ -22,7 +22,10 @@ use janua_http::error::{Code, Error, IN_ORGANIZATION};
 use janua_http::fields::{FieldValue, RequiredName};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, Response};
-use janua_identity::organizations::{NewOrganization, OrganizationFilter, OrganizationInfo};
+use janua_identity::organizations::{
+    NewOrganization, OrganizationFilter, OrganizationInfo, Organizations,
+};
+use janua_identity::roles::Roles;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::PageRequest;
 use janua_state::frame::permission::Permission;
@@ -69,7 +72,7 @@ fn organization_page(endpoint: Endpoint) -> Endpoint {
 
 #[derive(Template)]
 #[template(path = "organizations.html")]
-struct Organizations<'a> {
+struct OrganizationsPage<'a> {
     page: &'a Frame,
     done: Option<&'static str>,
     organizations: Vec<OrganizationRow>,
@@ -132,7 +135,7 @@ async fn act(call: Call, Form(form): Form<OrganizationsForm>) -> Result<Raw, Err
     let (caller, context) = (call.session()?, call.context());
     let organization = organization_id(&form.organization)?;
     if form.action == "leave" {
-        return match caller.tenant.leave_organization(&context, caller, organization).await {
+        return match Organizations::of(&caller.tenant).leave(&context, caller, organization).await {
             Ok(()) => page.go_to_with(PATH, "done=left").map(Raw),
             Err(error) => {
                 let status = add_error(&mut page, error.into())?;
@@ -140,7 +143,7 @@ async fn act(call: Call, Form(form): Form<OrganizationsForm>) -> Result<Raw, Err
             }
         };
     }
-    caller.tenant.switch_organization(&context, caller, organization).await?;
+    Organizations::of(&caller.tenant).switch(&context, caller, organization).await?;
     page.go_to_with(PATH, "done=selected").map(Raw)
 }
 
@@ -151,7 +154,7 @@ async fn create(
 ) -> Result<OrganizationId, Error> {
     let name = RequiredName::new(form.name.trim()).checked("name")?;
     let new = NewOrganization { name, ..NewOrganization::default() };
-    Ok(page.owner.create_organization(&call.context(), new).await?.organization.id)
+    Ok(Organizations::of(&page.owner).create(&call.context(), new).await?.organization.id)
 }
 
 async fn render(
@@ -168,7 +171,7 @@ async fn render(
     for info in found {
         let id = info.organization.id;
         let role = match info.membership.map(|membership| membership.role) {
-            Some(role @ RoleId::Custom(_)) => caller.tenant.role(id, role).await?.name,
+            Some(role @ RoleId::Custom(_)) => Roles::of(&caller.tenant).get(id, role).await?.name,
             Some(role) => role_title(t, role, "").to_owned(),
             None => String::new(),
         };
@@ -182,13 +185,13 @@ async fn render(
         });
     }
     let creates = page.owner.settings().await?.organizations.creation == Creation::Anyone;
-    page.show(status, &Organizations { page: &page.frame, done, organizations, creates, new })
+    page.show(status, &OrganizationsPage { page: &page.frame, done, organizations, creates, new })
 }
 
 /// Reads the organizations of the caller.
 async fn memberships(call: &Call) -> Result<Vec<OrganizationInfo>, Error> {
     let caller = call.session()?;
-    let found = caller.tenant.organizations(
+    let found = Organizations::of(&caller.tenant).list(
         Some(caller),
         OrganizationFilter::default(),
         PageRequest::all(),

@@ -6,6 +6,7 @@ use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::fields::{self, FieldValue};
 use janua_http::input::{Form, Input, Schemas};
+use janua_identity::roles::Roles;
 use janua_state::frame::permission::{Permission, Permissions};
 use serde::de::DeserializeOwned;
 use url::form_urlencoded;
@@ -75,7 +76,8 @@ pub(super) async fn checkboxes(selected: &Selected, chosen: &str) -> Result<Vec<
     let chosen = entries(chosen);
     let chosen = chosen.iter().filter_map(|one| Permission::parse_any(one).ok());
     let chosen: Vec<_> = chosen.take(MAX_CHOSEN).collect();
-    let known = selected.page.owner.permissions().await?.into_iter().map(|one| one.permission);
+    let known =
+        Roles::of(&selected.page.owner).permissions().await?.into_iter().map(|one| one.permission);
     let mut offered: Vec<_> = known.filter(|one| selected.allows(one)).collect();
     for permission in &chosen {
         if !offered.contains(permission) {

@@ -7,7 +7,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::{self, FieldValue, RequiredName};
 use janua_http::output::{Raw, Response};
-use janua_identity::roles::{NewRole, RoleChanges, RoleInfo};
+use janua_identity::roles::{NewRole, RoleChanges, RoleInfo, Roles};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::roles::RoleId;
 use serde::Deserialize;
@@ -41,7 +41,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 
 #[derive(Template)]
 #[template(path = "roles.html")]
-struct Roles<'a> {
+struct RolesPage<'a> {
     page: &'a Frame,
     tabs: Vec<Tab>,
     name: &'a str,
@@ -97,7 +97,9 @@ impl OrganizationForm for RoleForm {
         match parameter(&selected.call.query, "role") {
             Some(role) if selected.allows(READ) => {
                 let id = role.parse::<RoleId>().map_err(|_| Error::not_found())?;
-                Ok(Self::of(selected.page.owner.role(selected.organization.id, id).await?))
+                Ok(Self::of(
+                    Roles::of(&selected.page.owner).get(selected.organization.id, id).await?,
+                ))
             }
             _ => Ok(Self::default()),
         }
@@ -106,7 +108,9 @@ impl OrganizationForm for RoleForm {
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
         let (tenant, context) = (&selected.page.owner, selected.context(WRITE));
         if self.action == "delete" {
-            tenant.delete_role(&context, fields::Role::new(&self.role).checked("role")?).await?;
+            Roles::of(tenant)
+                .delete(&context, fields::Role::new(&self.role).checked("role")?)
+                .await?;
             return selected.go_to(PATH, "&done=deleted");
         }
         let name = RequiredName::new(self.name.trim()).checked("name")?;
@@ -116,7 +120,9 @@ impl OrganizationForm for RoleForm {
         let (done, role) = if self.role.is_empty() {
             (
                 "created",
-                tenant.create_role(&context, NewRole { name, description, permissions }).await?,
+                Roles::of(tenant)
+                    .create(&context, NewRole { name, description, permissions })
+                    .await?,
             )
         } else {
             let id = fields::Role::new(&self.role).checked("role")?;
@@ -125,7 +131,10 @@ impl OrganizationForm for RoleForm {
                 description: Some(description),
                 permissions: Some(permissions),
             };
-            ("saved", tenant.update_role(&context, selected.organization.id, id, changes).await?)
+            (
+                "saved",
+                Roles::of(tenant).update(&context, selected.organization.id, id, changes).await?,
+            )
         };
         selected.go_to(PATH, &format!("&done={done}&changed={}", role.id))
     }
@@ -134,7 +143,8 @@ impl OrganizationForm for RoleForm {
         let (page, t) = (&selected.page, selected.page.frame.t);
         let id = selected.organization.id;
         let changes_roles = selected.allows(WRITE);
-        let roles = if selected.allows(READ) { page.owner.roles(id).await? } else { Vec::new() };
+        let roles =
+            if selected.allows(READ) { Roles::of(&page.owner).list(id).await? } else { Vec::new() };
         let changed = parameter(&selected.call.query, "changed").and_then(|id| id.parse().ok());
         let changed = roles.iter().find(|role| Some(role.id) == changed);
         let done = match (selected.done().as_deref(), changed) {
@@ -161,7 +171,7 @@ impl OrganizationForm for RoleForm {
                 edit: (is_custom && changes_roles).then(edit),
             }
         };
-        let template = Roles {
+        let template = RolesPage {
             page: &page.frame,
             tabs: selected.tabs(PATH),
             name: &selected.organization.name,

@@ -8,6 +8,8 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Detail, Error};
 use janua_http::fields::{self, Confirmation, Domains, FieldValue, IpRanges, RequiredName};
 use janua_http::output::{Raw, Response};
+use janua_identity::organizations::Organizations;
+use janua_identity::single_sign_on::Connections;
 use janua_state::frame::pagination::PageRequest;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::organizations::{Changes, Feature, Features, Settings, SettingsChanges};
@@ -104,18 +106,18 @@ impl OrganizationForm for SettingsForm {
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
         match self.action.as_str() {
             "connect" => {
-                let context = selected.context(CONNECT);
-                let created = selected.page.owner.create_setup_link(&context, None).await?;
+                let create = selected.call.app.setup_links.ok_or_else(Error::not_found)?;
+                let url = create(&selected.page.owner, selected.context(CONNECT)).await?;
                 let present = Self::of(selected);
                 let template = OrganizationSettings {
-                    setup_link: Some(created.url),
+                    setup_link: Some(url),
                     ..OrganizationSettings::of(selected, &present).await?
                 };
                 selected.page.show(StatusCode::OK, &template).map(|Raw(response)| response)
             }
             "delete" => {
                 self.confirmation.checked("confirmation")?;
-                selected.page.owner.delete_organization(&selected.context(DELETE)).await?;
+                Organizations::of(&selected.page.owner).delete(&selected.context(DELETE)).await?;
                 selected.page.go_to_with(super::PATH, "done=deleted")
             }
             _ => {
@@ -159,7 +161,7 @@ async fn save(selected: &Selected, form: &SettingsForm) -> Result<(), Error> {
         },
         ..Changes::default()
     };
-    selected.page.owner.update_organization(&selected.context(WRITE), changes).await?;
+    Organizations::of(&selected.page.owner).update(&selected.context(WRITE), changes).await?;
     Ok(())
 }
 
@@ -181,8 +183,9 @@ fn timeout(minutes: &str) -> Result<Option<u32>, Error> {
 impl<'a> OrganizationSettings<'a> {
     async fn of(selected: &'a Selected, fields: &'a SettingsForm) -> Result<Self, Error> {
         let Selected { page, organization, .. } = selected;
-        let connections = page.owner.connections(organization.id, &PageRequest::all()).await?.items;
-        let features = page.owner.features(&selected.context(CONNECT)).await?;
+        let connections =
+            Connections::of(&page.owner).list(organization.id, &PageRequest::all()).await?.items;
+        let features = Organizations::of(&page.owner).features(&selected.context(CONNECT)).await?;
         Ok(Self {
             page: &selected.page.frame,
             tabs: selected.tabs(PATH),

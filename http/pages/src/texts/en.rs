@@ -350,8 +350,6 @@ pub(super) static TEXTS: Texts = Texts {
     setup_saved_title: "Your entries are saved",
     setup_directory_lead: "The setup is finished. You can close this page.",
     setup_saved_lead: "Single sign-on is not on yet, because no test login has succeeded. Ask for a new link to continue.",
-    setup_ended_title: "This link has ended",
-    setup_ended_lead: "The setup was finished, or the link was revoked or has expired. Ask the sender for a new one.",
     setup_required: "Enter a value.",
     setup_domain_invalid: "Enter a domain such as example.com.",
     setup_issuer_invalid: "There is no OpenID Connect issuer at this address. It must begin with https://.",

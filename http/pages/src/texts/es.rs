@@ -350,8 +350,6 @@ pub(super) static TEXTS: Texts = Texts {
     setup_saved_title: "Tus datos están guardados",
     setup_directory_lead: "La configuración ha terminado. Puedes cerrar esta página.",
     setup_saved_lead: "El inicio de sesión único aún no está activo, porque ninguna prueba ha salido bien. Pide un enlace nuevo para continuar.",
-    setup_ended_title: "Este enlace ya no sirve",
-    setup_ended_lead: "La configuración ha terminado, o el enlace se ha revocado o ha caducado. Pide uno nuevo a quien te lo envió.",
     setup_required: "Escribe un valor.",
     setup_domain_invalid: "Escribe un dominio como example.com.",
     setup_issuer_invalid: "En esta dirección no hay ningún emisor de OpenID Connect. Debe empezar por https://.",

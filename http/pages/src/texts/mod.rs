@@ -6,20 +6,20 @@ mod es;
 
 use janua_http::language::Language;
 
-/// Declares a table of texts, and the modules with its languages. All texts are plain, and the templates escape them.
+/// Declares the table of texts. All texts are plain, and the templates escape them.
 macro_rules! texts {
-    ($(#[$doc:meta])* $table:ident($english:ident, $spanish:ident): $($name:ident)*) => {
-        $(#[$doc])*
-        pub struct $table {
+    ($($name:ident)*) => {
+        /// The texts of one language, with placeholders such as `{brand}` and `{email}`.
+        pub struct Texts {
             $(pub $name: &'static str,)*
         }
 
-        impl $table {
+        impl Texts {
             /// Returns the texts in a language.
             pub const fn of(language: Language) -> &'static Self {
                 match language {
-                    Language::English => &$english::TEXTS,
-                    Language::Spanish => &$spanish::TEXTS,
+                    Language::English => &en::TEXTS,
+                    Language::Spanish => &es::TEXTS,
                 }
             }
 
@@ -32,8 +32,6 @@ macro_rules! texts {
 }
 
 texts! {
-    /// The texts of one language, with placeholders such as `{brand}` and `{email}`.
-    Texts(en, es):
     language error_prefix back continue_ cancel skip or and edit remove copy copied actions
     verified unverified terms privacy agreement agreement_terms agreement_privacy email password
     new_password current_password first_name last_name phone optional show_password sign_in
@@ -93,30 +91,12 @@ texts! {
     connection_on connection_off connection_unavailable connection_expiring connection_expired
     connection_failure setup_metadata_invalid
     settings_connect_open settings_connect_once setup_groups_claim_invalid setup_done_title
-    setup_done_lead setup_saved_title setup_saved_lead setup_ended_title setup_ended_lead
-    setup_directory_lead
+    setup_done_lead setup_saved_title setup_saved_lead setup_directory_lead
     setup_required setup_domain_invalid setup_issuer_invalid address_rejected problem_title
     stale_form not_found not_found_title unavailable broken unlisted_title unlisted_lead
     unlisted_hint bad_request fault_summary email_invalid email_missing password_missing
     password_short password_long password_guessable name_invalid credentials_hidden code_missing
     codes_locked not_allowed start_again
-}
-
-texts! {
-    /// The texts of the setup page. Instructions have one step on each line.
-    SetupTexts(setup_en, setup_es):
-    title lead progress complete step_domain step_provider step_directory step_test instructions
-    other succeeded failed domain domain_lead domain_label domain_further domain_add domain_added
-    domain_verified domain_removed txt_lead txt_name txt_value check provider provider_lead
-    provider_entra provider_okta provider_google provider_other callback issuer client_id
-    client_secret secret_kept groups_claim groups_claim_hint jit jit_on jit_off save
-    connection_saved directory directory_lead directory_entra directory_okta directory_google
-    scim_title scim_lead scim_finish directory_skip unavailable_title
-    scim_once scim_url scim_token scim_issue scim_requests scim_no_request test test_lead
-    test_unconnected test_without_domain test_start test_accepted test_address test_failed finish
-    finish_lead finish_untested protocol_choice protocol_replaces choose_saml choose_oidc saml_lead
-    saml_entra saml_okta saml_google saml_adfs saml_other sp_entity_id sp_acs sp_metadata
-    metadata_url metadata_url_hint metadata_xml metadata_xml_hint test_attributes
 }
 
 /// Inserts a number into a text of the form `singular|plural`.
@@ -144,8 +124,7 @@ mod tests {
 
     #[test]
     fn every_language_has_the_same_placeholders() {
-        let [english, spanish] = Language::ALL
-            .map(|language| [Texts::of(language).all(), SetupTexts::of(language).all()].concat());
+        let [english, spanish] = Language::ALL.map(|language| Texts::of(language).all());
         for ((name, english), (_, spanish)) in english.into_iter().zip(spanish) {
             assert!(!english.is_empty() && !spanish.is_empty(), "{name}");
             assert_eq!(names(english), names(spanish), "{name}");

@@ -169,7 +169,7 @@ fn base_url(call: &Call) -> String {
 }
 
 fn service(call: &Call) -> Result<ScimService, Error> {
-    Ok(call.tenant()?.scim(call.authorization.organization, base_url(call)))
+    Ok(ScimService::new(call.tenant()?, call.authorization.organization, base_url(call)))
 }
 
 async fn list(

@@ -67,7 +67,7 @@ impl Protocol for ScimProtocol {
 async fn authenticate(mut request: ClientRequest<'_>) -> Result<Caller, Error> {
     match request.claims.bearer {
         Some(token) if token.starts_with("scim_") => {
-            let caller = request.app.runtime()?.scim_caller(&Secret::given(token)).await?;
+            let caller = ScimCaller::find(request.app.runtime()?, &Secret::given(token)).await?;
             let caller = caller.ok_or_else(Error::invalid_token)?;
             request.accept(caller.tenant.clone(), Arc::new(DirectoryClient(caller))).await
         }

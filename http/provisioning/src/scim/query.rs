@@ -1,9 +1,8 @@
 //! Parameters of lists, in a query or in the body of a search (RFC 7644 §3.4.2 and §3.4.3).
 
 use garde::Validate;
-use janua_actors::error::RequestError;
 use janua_http::error::Error;
-use janua_provisioning_actors::scim::error::scim_error;
+use janua_provisioning_actors::scim::error::{request_error, scim_error};
 use janua_provisioning_actors::scim::list::{ListQuery, MAX_RESULTS};
 use janua_scim::error::{INVALID_VALUE, TOO_MANY};
 use janua_scim::filter;
@@ -150,7 +149,7 @@ impl ResourceQuery {
         let (attributes, excluded_attributes) = (self.attributes, self.excluded_attributes);
         Ok(ListQuery {
             resource_types: resource_types.to_vec(),
-            filter: filter.as_deref().map(filter::parse).transpose().map_err(RequestError::from)?,
+            filter: filter.as_deref().map(filter::parse).transpose().map_err(request_error)?,
             sort_by: self
                 .sort_by
                 .as_deref()

@@ -11,7 +11,7 @@ use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, OptionalJson};
 use janua_http::output::{Created, Data, Done};
 use janua_http::serialize;
-use janua_provisioning_actors::scim::GRACE;
+use janua_provisioning_actors::scim::{GRACE, ScimTokens};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -35,7 +35,8 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<ScimState>, Error> {
-    let (state, token_issued_at) = call.tenant()?.directory_state(call.organization()?).await?;
+    let (state, token_issued_at) =
+        ScimTokens::of(call.tenant()?).directory_state(call.organization()?).await?;
     Ok(Data(ScimState {
         url: base_url(&call),
         token_issued_at,
@@ -50,7 +51,7 @@ async fn issue(
     OptionalJson(body): OptionalJson<IssueScimTokenRequest>,
 ) -> Result<Created<NewScimToken>, Error> {
     let grace = body.grace_period.map_or(GRACE, |seconds| Duration::from_secs(seconds.into()));
-    let (issued, token) = call.tenant()?.issue_scim_token(&call.context(), grace).await?;
+    let (issued, token) = ScimTokens::of(call.tenant()?).issue(&call.context(), grace).await?;
     Ok(Created(NewScimToken {
         token,
         base_url: base_url(&call),
@@ -60,7 +61,7 @@ async fn issue(
 }
 
 async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
-    call.tenant()?.revoke_scim_token(&call.context()).await?;
+    ScimTokens::of(call.tenant()?).revoke_all(&call.context()).await?;
     Ok(Done("SCIM token revoked successfully"))
 }
 

@@ -6,6 +6,7 @@
 
 mod rows;
 mod steps;
+mod texts;
 mod update;
 
 use askama::Template;
@@ -15,24 +16,26 @@ use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
+use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, Response};
 use janua_identity::single_sign_on::{
-    ConnectionKind, ServiceProviderUrls, Setup, txt_name, without_scheme,
+    ConnectionKind, Connections, Domains, Saml, ServiceProviderUrls, txt_name, without_scheme,
 };
 use janua_identity::upstream::SETUP_PAGE;
 use janua_pages::connection::ConnectionRow;
 use janua_pages::cookies::Cookie;
-use janua_pages::form_errors;
 use janua_pages::frame::Frame;
 use janua_pages::hosted_flow::parameter;
 use janua_pages::notice::Notice;
 use janua_pages::page::Page;
-use janua_pages::texts::{SetupTexts, fill};
+use janua_pages::texts::fill;
 use janua_pages::upstream::redirect_to_provider;
-use janua_provisioning_actors::scim::{GRACE, SERVICE_PATH};
+use janua_pages::{PageProtocol, form_errors};
+use janua_provisioning_actors::scim::{GRACE, SERVICE_PATH, ScimTokens};
+use janua_provisioning_actors::setup_links::{Setup, SetupLinks};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::organizations::{Feature, Features};
 use janua_state::identity::single_sign_on::{Connection, Domain};
@@ -41,12 +44,18 @@ use utoipa::ToSchema;
 
 use self::rows::{DomainRow, RequestRow, TestRow};
 use self::steps::{Progress, Step};
+use self::texts::SetupTexts;
 
 /// Lifetime of the cookie with the token, in seconds.
 const COOKIE_TTL: u64 = 3600;
 
 /// The endpoints of the page.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    let pages = endpoints().into_iter().map(|page| page.with_protocol(&PageProtocol));
+    Capability::new(pages.collect()).undocumented()
+}
+
+fn endpoints() -> Vec<Endpoint> {
     vec![
         get(SETUP_PAGE, Access::Public, Limit::Api, show)
             .describes("Hosted page: set up the single sign-on of an organization, with the token of a setup link")
@@ -179,22 +188,23 @@ async fn act(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
     page.frame.path = None;
     let token = Secret::given(&form.token);
     let Some(setup) = find(&page, &token).await? else { return ended(&page) };
-    let context = call.context().by_setup_link(&token, &setup);
+    let context = setup.context(call.context(), &token);
     let acted = match form.action.as_str() {
         "test" => {
             let state = page.frame.flow.query();
-            let started = page.owner.start_test_login(&context, &setup, state).await?;
+            let started =
+                SetupLinks::of(&page.owner).start_test_login(&context, &setup, state).await?;
             redirect_to_provider(&page, &call, &started).map(|Raw(response)| response)
         }
         "issue-scim-token" => {
-            let (_, issued) = page.owner.issue_scim_token(&context, GRACE).await?;
+            let (_, issued) = ScimTokens::of(&page.owner).issue(&context, GRACE).await?;
             let url = format!("{}{SERVICE_PATH}", call.app.settings.public_url);
             let view = View { scim: Some(ScimAccess { url, token: issued }), ..View::of(&form) };
             render(&page, StatusCode::OK, &setup, &values(&token, &setup), view)
                 .map(|Raw(response)| response)
         }
         "finish" => {
-            let is_enabled = page.owner.complete_setup(&context).await?;
+            let is_enabled = SetupLinks::of(&page.owner).complete(&context).await?;
             let done = if !setup.features.allows(Feature::Sso) {
                 "/ui/done/setup-directory"
             } else if is_enabled {
@@ -235,17 +245,21 @@ async fn change(
     let owner = &page.owner;
     match form.action.as_str() {
         "add-domain" => {
-            owner.add_domain(context, without_scheme(&form.domain), false).await?;
+            Domains::of(owner).add(context, without_scheme(&form.domain), false).await?;
         }
         "verify-domain" => {
-            owner.verify_domain(context, &form.domain).await?;
+            Domains::of(owner).verify(context, &form.domain).await?;
         }
-        "remove-domain" => owner.remove_domain(context, &form.domain).await?,
-        "choose-saml" => owner.choose_protocol(context, setup, ConnectionKind::Saml).await?,
-        "choose-oidc" => owner.choose_protocol(context, setup, ConnectionKind::Oidc).await?,
+        "remove-domain" => Domains::of(owner).remove(context, &form.domain).await?,
+        "choose-saml" => {
+            SetupLinks::of(owner).choose_protocol(context, setup, ConnectionKind::Saml).await?
+        }
+        "choose-oidc" => {
+            SetupLinks::of(owner).choose_protocol(context, setup, ConnectionKind::Oidc).await?
+        }
         "connect" => {
             let update = update::read(form, setup.connection.as_ref())?;
-            owner.set_up_connection(context, setup, update).await?;
+            SetupLinks::of(owner).set_up_connection(context, setup, update).await?;
         }
         _ => return Err(Error::not_found()),
     }
@@ -256,7 +270,7 @@ async fn change(
 
 /// Returns the state of the setup; `None` if the link has ended.
 async fn find(page: &Page, token: &Secret) -> Result<Option<Setup>, Error> {
-    match page.owner.setup(token).await {
+    match SetupLinks::of(&page.owner).open(token).await {
         Ok(setup) => Ok(Some(setup)),
         Err(RequestError::Rejected(Rejection::InvalidToken | Rejection::TokenUsed, _)) => Ok(None),
         Err(error) => Err(error.into()),
@@ -264,8 +278,8 @@ async fn find(page: &Page, token: &Secret) -> Result<Option<Setup>, Error> {
 }
 
 fn ended(page: &Page) -> Result<Raw, Error> {
-    let (frame, t) = (&page.frame, page.frame.t);
-    page.show(StatusCode::OK, &Notice::new(frame, t.setup_ended_title, [t.setup_ended_lead]))
+    let (frame, t) = (&page.frame, SetupTexts::of(page.frame.language));
+    page.show(StatusCode::OK, &Notice::new(frame, t.ended_title, [t.ended_lead]))
 }
 
 /// Returns the form with the present connection.
@@ -329,10 +343,10 @@ fn render(
         done,
         domains: setup.domains.iter().map(row).collect(),
         domain: if is_new { &form.domain } else { "" },
-        callback_url: page.owner.callback_url(setup.connection_id),
+        callback_url: Connections::of(&page.owner).callback_url(setup.connection_id),
         sp: connection
             .and_then(Connection::saml)
-            .map(|_| page.owner.service_provider_urls(setup.connection_id)),
+            .map(|_| Saml::of(&page.owner).service_provider_urls(setup.connection_id)),
         connection: connection
             .filter(|known| known.is_complete())
             .map(|known| ConnectionRow::of(page, known)),

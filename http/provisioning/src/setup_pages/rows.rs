@@ -1,9 +1,11 @@
 //! Entries of the lists on the setup page.
 
-use janua_pages::texts::{SetupTexts, fill};
+use janua_pages::texts::fill;
 use janua_pages::time::Time;
 use janua_state::identity::scim::ScimClientRequest;
 use janua_state::identity::single_sign_on::{TestLogin, TestResult};
+
+use super::texts::SetupTexts;
 
 /// A domain, with the record that verifies it.
 pub(super) struct DomainRow {

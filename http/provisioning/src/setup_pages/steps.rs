@@ -2,10 +2,11 @@
 //!
 //! The page contains the forms of all steps and shows one. The script can then change the step without losing input.
 
-use janua_identity::single_sign_on::Setup;
-use janua_pages::texts::SetupTexts;
+use janua_provisioning_actors::setup_links::Setup;
 use janua_state::identity::organizations::Feature;
 use janua_state::identity::single_sign_on::TestResult;
+
+use super::texts::SetupTexts;
 
 /// A step of the setup.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use janua_actors::error::RequestError;
 use janua_actors::runtime::LocalNode;
-use janua_actors::tenant::{LimitKey, TenantRef};
+use janua_actors::tenant::LimitKey;
 use janua_base::ids::{ConnectionId, TenantNumber};
 use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
@@ -18,6 +18,9 @@ use janua_state::identity::single_sign_on::Connection;
 use janua_state::identity::single_sign_on::saml::{
     BeginRefresh, Certificate, IdpMetadata, RecordRefresh, RefreshTimer,
 };
+
+use super::Saml;
+use crate::single_sign_on::Connections;
 
 /// Maximum size of all certificates of a provider in bytes. Many commands read the connections of an organization.
 const MAX_CERTIFICATE_BYTES: usize = 32 * 1024;
@@ -58,106 +61,108 @@ impl MetadataSource {
     }
 }
 
-impl LocalNode {
-    /// Reads and checks metadata. A rejection names the field of the source.
-    pub(crate) async fn read_metadata(
-        &self,
-        party: Party,
-        source: MetadataSource,
-        url_source: UrlSource,
-    ) -> Result<IdpMetadata, RequestError> {
-        let field = source.field();
-        let (xml, url) = match source {
-            MetadataSource::Url(url) => {
-                (self.download_metadata(party, &url, url_source).await?, Some(url))
-            }
-            MetadataSource::Xml(xml) => (xml.into_bytes(), None),
-        };
-        let parsed = self.saml.run(party, move || IdentityProvider::from_metadata(&xml)).await?;
-        let IdentityProvider { entity_id, sso_url, wants_signed_requests, certificates } =
-            parsed.map_err(|problem| RequestError::field(field, problem.to_string()))?;
-        if !self.outbound.allows_in_browser(&sso_url) {
-            return Err(RequestError::field(
-                field,
-                "must have an HTTP-Redirect endpoint with https",
-            ));
+/// Reads and checks metadata. A rejection names the field of the source.
+pub(crate) async fn read_metadata(
+    node: &LocalNode,
+    party: Party,
+    source: MetadataSource,
+    url_source: UrlSource,
+) -> Result<IdpMetadata, RequestError> {
+    let field = source.field();
+    let (xml, url) = match source {
+        MetadataSource::Url(url) => {
+            (download_metadata(node, party, &url, url_source).await?, Some(url))
         }
-        if certificates.iter().map(|one| one.der.len()).sum::<usize>() > MAX_CERTIFICATE_BYTES {
-            let rule = format!("must have at most {MAX_CERTIFICATE_BYTES} bytes of certificates");
-            return Err(RequestError::field(field, rule));
-        }
-        let certificates = certificates.into_iter();
-        let certificates =
-            certificates.map(|one| Certificate { der: one.der, expires: one.expires_at }).collect();
-        Ok(IdpMetadata { url, entity_id, sso_url, wants_signed_requests, certificates })
+        MetadataSource::Xml(xml) => (xml.into_bytes(), None),
+    };
+    let parsed = node.saml.run(party, move || IdentityProvider::from_metadata(&xml)).await?;
+    let IdentityProvider { entity_id, sso_url, wants_signed_requests, certificates } =
+        parsed.map_err(|problem| RequestError::field(field, problem.to_string()))?;
+    if !node.outbound.allows_in_browser(&sso_url) {
+        return Err(RequestError::field(field, "must have an HTTP-Redirect endpoint with https"));
     }
-
-    async fn download_metadata(
-        &self,
-        party: Party,
-        url: &str,
-        source: UrlSource,
-    ) -> Result<Vec<u8>, RequestError> {
-        let invalid = |rule: &str| RequestError::field("metadataUrl", rule);
-        let url = self.outbound.check(url, source).map_err(invalid)?;
-        let mut request = Request::default();
-        *request.uri_mut() = url.as_str().parse().map_err(|_| invalid("must be a URL"))?;
-        let _slot = self.outbound.slot(party).await?;
-        match self.outbound.send(request, source).await {
-            Ok(response) if response.status() == 200 => Ok(response.into_body()),
-            Ok(response) => Err(invalid(&format!("must return 200, not {}", response.status()))),
-            Err(OutboundError::TooLarge(_)) => Err(invalid("must have at most 512 KiB")),
-            Err(error) => {
-                tracing::info!(%error, "SAML metadata is unavailable");
-                Err(invalid("must be a public URL that responds"))
-            }
-        }
+    if certificates.iter().map(|one| one.der.len()).sum::<usize>() > MAX_CERTIFICATE_BYTES {
+        let rule = format!("must have at most {MAX_CERTIFICATE_BYTES} bytes of certificates");
+        return Err(RequestError::field(field, rule));
     }
+    let certificates = certificates.into_iter();
+    let certificates =
+        certificates.map(|one| Certificate { der: one.der, expires: one.expires_at }).collect();
+    Ok(IdpMetadata { url, entity_id, sso_url, wants_signed_requests, certificates })
+}
 
-    /// Reads the metadata of a connection again, if it has a URL, and records the result.
-    async fn refresh_metadata(
-        &self,
-        tenant: TenantNumber,
-        party: Party,
-        connection: &Connection,
-    ) -> Result<(), RequestError> {
-        let Some(url) = connection.metadata().and_then(|idp| idp.url.clone()) else {
-            return Ok(());
-        };
-        let source = MetadataSource::Url(url.clone());
-        let metadata = match self.read_metadata(party, source, connection.url_source).await {
-            Ok(metadata) => Some(metadata),
-            Err(RequestError::Rejected(..)) => None,
-            Err(error) => return Err(error),
-        };
-        self.propose(tenant, &RecordRefresh { connection: connection.id, url, metadata }).await
+async fn download_metadata(
+    node: &LocalNode,
+    party: Party,
+    url: &str,
+    source: UrlSource,
+) -> Result<Vec<u8>, RequestError> {
+    let invalid = |rule: &str| RequestError::field("metadataUrl", rule);
+    let url = node.outbound.check(url, source).map_err(invalid)?;
+    let mut request = Request::default();
+    *request.uri_mut() = url.as_str().parse().map_err(|_| invalid("must be a URL"))?;
+    let _slot = node.outbound.slot(party).await?;
+    match node.outbound.send(request, source).await {
+        Ok(response) if response.status() == 200 => Ok(response.into_body()),
+        Ok(response) => Err(invalid(&format!("must return 200, not {}", response.status()))),
+        Err(OutboundError::TooLarge(_)) => Err(invalid("must have at most 512 KiB")),
+        Err(error) => {
+            tracing::info!(%error, "SAML metadata is unavailable");
+            Err(invalid("must be a public URL that responds"))
+        }
     }
 }
 
-impl TenantRef {
+/// Reads the metadata of a connection again, if it has a URL, and records the result.
+async fn refresh_metadata(
+    node: &LocalNode,
+    tenant: TenantNumber,
+    party: Party,
+    connection: &Connection,
+) -> Result<(), RequestError> {
+    let Some(url) = connection.metadata().and_then(|idp| idp.url.clone()) else {
+        return Ok(());
+    };
+    let source = MetadataSource::Url(url.clone());
+    let metadata = match read_metadata(node, party, source, connection.url_source).await {
+        Ok(metadata) => Some(metadata),
+        Err(RequestError::Rejected(..)) => None,
+        Err(error) => return Err(error),
+    };
+    node.propose(tenant, &RecordRefresh { connection: connection.id, url, metadata }).await
+}
+
+impl Saml<'_> {
     /// Returns the connection with other metadata than `known`, whose keys did not verify a response.
     ///
     /// Invariant: the refreshes of a connection run one at a time. After a roll-over, concurrent logins wait for the
     /// first refresh, and do not exhaust the limit.
     pub(super) async fn with_newer_metadata(
-        &self,
+        self,
         known: &Connection,
     ) -> Result<Option<Connection>, RequestError> {
-        let (node, id) = (&self.0.node, known.id);
+        let (node, id) = (self.tenant.node(), known.id);
         let is_newer = |present: &Connection| present.metadata() != known.metadata();
-        let _permit = self.enter(LimitKey::Resource(id.to_string()), 1).await?;
-        let Some(present) = self.find_connection(id).await? else { return Ok(None) };
+        let _permit = self.tenant.enter(LimitKey::Resource(id.to_string()), 1).await?;
+        let Some(present) = Connections::of(self.tenant).find(id).await? else { return Ok(None) };
         if is_newer(&present) {
             return Ok(Some(present));
         }
         // Beyond the limit, a response causes no log entry here.
         let is_allowed = present.saml().is_some_and(|saml| saml.allows_refresh(node.clock.now()));
-        if !is_allowed || !node.propose(self.number(), &BeginRefresh { connection: id }).await? {
+        if !is_allowed
+            || !node.propose(self.tenant.number(), &BeginRefresh { connection: id }).await?
+        {
             return Ok(None);
         }
-        node.refresh_metadata(self.number(), self.party(Some(known.organization)), &present)
-            .await?;
-        Ok(self.find_connection(id).await?.filter(is_newer))
+        refresh_metadata(
+            node,
+            self.tenant.number(),
+            self.tenant.party(Some(known.organization)),
+            &present,
+        )
+        .await?;
+        Ok(Connections::of(self.tenant).find(id).await?.filter(is_newer))
     }
 }
 
@@ -181,7 +186,7 @@ impl ScheduledRefresh {
             let found = View::new(&node.shards.of(tenant).follow()?, tenant).connection(id)?;
             let Some(connection) = found else { return Ok(()) };
             let party = node.party(tenant, Some(connection.organization)).in_background();
-            node.refresh_metadata(tenant, party, &connection).await
+            refresh_metadata(&node, tenant, party, &connection).await
         };
         if let Err(error) = refresh.await {
             tracing::debug!(connection = %id, %error, "a refresh of SAML metadata is delayed");

@@ -18,7 +18,9 @@ use zeroize::Zeroizing;
 
 pub use self::metadata::MetadataSource;
 pub(crate) use self::metadata::ScheduledRefresh;
+pub(super) use self::metadata::read_metadata;
 pub use self::responses::{NextPage, PostedResponse};
+use crate::single_sign_on::Connections;
 
 /// The values of a service provider that an identity provider needs.
 #[derive(Debug, Clone)]
@@ -44,64 +46,79 @@ impl ServiceProviderUrls {
     }
 }
 
-impl TenantRef {
+/// The service providers of a tenant's SAML connections.
+#[derive(Clone, Copy)]
+pub struct Saml<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> Saml<'a> {
+    /// Returns the handle for a tenant.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Returns the values of the service provider of a connection.
-    pub fn service_provider_urls(&self, id: ConnectionId) -> ServiceProviderUrls {
-        let entity_id = format!("{}/auth/saml/{}/{id}", self.0.node.issuer, self.id());
+    pub fn service_provider_urls(self, id: ConnectionId) -> ServiceProviderUrls {
+        let entity_id =
+            format!("{}/auth/saml/{}/{id}", self.tenant.node().issuer, self.tenant.id());
         let (acs, metadata) = (format!("{entity_id}/acs"), format!("{entity_id}/metadata"));
         ServiceProviderUrls { entity_id, acs, metadata }
     }
 
     /// Returns the metadata of the service provider of a connection, also of a disabled one.
-    pub async fn service_provider_metadata(
-        &self,
-        id: ConnectionId,
-    ) -> Result<String, RequestError> {
-        let connection = self.find_connection(id).await?;
+    pub async fn service_provider_metadata(self, id: ConnectionId) -> Result<String, RequestError> {
+        let connection = Connections::of(self.tenant).find(id).await?;
         let saml = connection.as_ref().and_then(Connection::saml).ok_or(Rejection::NotFound)?;
         Ok(self.service_provider_urls(id).service_provider().metadata(&saml.certificate))
     }
 
     /// Returns the present warnings of a connection.
-    pub fn connection_warnings(&self, connection: &Connection) -> Vec<Warning> {
-        connection.saml().map(|saml| saml.warnings(self.0.node.clock.now())).unwrap_or_default()
+    pub fn warnings(self, connection: &Connection) -> Vec<Warning> {
+        connection
+            .saml()
+            .map(|saml| saml.warnings(self.tenant.node().clock.now()))
+            .unwrap_or_default()
     }
 
     /// Creates the service provider of a new connection, with a key of its own.
     pub(super) async fn new_service_provider(
-        &self,
+        self,
         organization: OrganizationId,
         id: ConnectionId,
     ) -> Result<SamlSettings, RequestError> {
-        let node = &self.0.node;
-        let (party, now) = (self.party(Some(organization)).in_background(), node.clock.now());
-        let pair = node.saml.run(party, move || KeyPair::generate(now)).await??;
-        let (cached, nonce) = (self.cached().await?, node.clock.random());
+        let node = self.tenant.node();
+        let (party, now) =
+            (self.tenant.party(Some(organization)).in_background(), node.clock.now());
+        let pair =
+            node.saml.run(party, move || KeyPair::generate(now)).await?.map_err(unavailable)?;
+        let (cached, nonce) = (self.tenant.cached().await?, node.clock.random());
         let private_key = cached.key.encrypt(nonce, &key_context(id), &pair.private_key)?;
         Ok(SamlSettings::new(private_key, pair.certificate))
     }
 
     /// Returns the URL that sends the request of a flow to the identity provider.
-    pub(crate) async fn saml_login_url(
-        &self,
+    pub(crate) async fn login_url(
+        self,
         connection: &Connection,
         state: &Secret,
         forces_login: bool,
     ) -> Result<String, RequestError> {
         let (peers, state) = (self.peers(connection).await?, state.clone());
-        let now = self.0.node.clock.now();
+        let now = self.tenant.node().clock.now();
         let build = move || {
             let (id, relay_state) = (&request_id(&state), state.expose());
             let request = AuthnRequest { id, relay_state, forces_login, now };
             peers.urls.service_provider().login_url(&peers.private_key, &peers.idp, &request)
         };
-        Ok(self.0.node.saml.run(self.party(Some(connection.organization)), build).await??)
+        let party = self.tenant.party(Some(connection.organization));
+        self.tenant.node().saml.run(party, build).await?.map_err(unavailable)
     }
 
-    async fn peers(&self, connection: &Connection) -> Result<Peers, RequestError> {
+    async fn peers(self, connection: &Connection) -> Result<Peers, RequestError> {
         let (saml, idp) =
             connection.saml().zip(connection.metadata()).ok_or(Rejection::NotFound)?;
-        let key = &self.cached().await?.key;
+        let key = &self.tenant.cached().await?.key;
         Ok(Peers {
             urls: self.service_provider_urls(connection.id),
             private_key: key.decrypt(&key_context(connection.id), &saml.private_key)?.into(),
@@ -133,8 +150,6 @@ fn identity_provider(stored: IdpMetadata) -> IdentityProvider {
     }
 }
 
-impl From<janua_saml::Error> for RequestError {
-    fn from(error: janua_saml::Error) -> Self {
-        Self::unavailable(error.to_string())
-    }
+fn unavailable(error: janua_saml::Error) -> RequestError {
+    RequestError::unavailable(error.to_string())
 }

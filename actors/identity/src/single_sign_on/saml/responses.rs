@@ -11,7 +11,7 @@ use janua_actors::error::RequestError;
 use janua_actors::party;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::redirect::ReturnUrl;
-use janua_actors::tenant::{LimitKey, TenantRef};
+use janua_actors::tenant::LimitKey;
 use janua_base::ids::ConnectionId;
 use janua_base::secret::{Purpose, Secret};
 use janua_base::upstream_account::Account;
@@ -24,7 +24,8 @@ use janua_state::identity::single_sign_on::saml::{
 };
 use url::form_urlencoded::Serializer;
 
-use super::request_id;
+use super::{Saml, request_id};
+use crate::single_sign_on::Connections;
 use crate::upstream::{CallbackRedirect, Outcome};
 
 /// The form that a browser posts for an identity provider (SAML Bindings §3.5).
@@ -50,27 +51,29 @@ enum Verdict {
     Invalid(janua_saml::Failure),
 }
 
-impl TenantRef {
+impl Saml<'_> {
     /// Receives a response. Without an open flow, every invalid response is `InvalidToken`.
     ///
     /// Invariant: one flow has one validation. Further responses wait at the leader until the first one has ended the
     /// flow, in a task that outlives its client.
-    pub async fn receive_saml_response(
-        &self,
+    pub async fn receive_response(
+        self,
         context: &Context,
         id: ConnectionId,
         posted: &PostedResponse,
     ) -> Result<NextPage, RequestError> {
-        let connection = self.find_connection(id).await?.filter(|one| one.metadata().is_some());
+        let connection =
+            Connections::of(self.tenant).find(id).await?.filter(|one| one.metadata().is_some());
         let connection = connection.ok_or(Rejection::InvalidToken)?;
         let state = &posted.relay_state;
         if self.open_flow(&connection, state).await?.is_some() {
-            let permit = self.enter(LimitKey::Flow(state.hash()), 1).await?;
+            let permit = self.tenant.enter(LimitKey::Flow(state.hash()), 1).await?;
             if self.open_flow(&connection, state).await?.is_some() {
-                let (tenant, context, posted) = (self.clone(), context.clone(), posted.clone());
+                let (tenant, context, posted) =
+                    (self.tenant.clone(), context.clone(), posted.clone());
                 let task = party::spawn(async move {
                     let _permit = permit;
-                    tenant.process_response(&context, connection, &posted).await
+                    Saml::of(&tenant).process_response(&context, connection, &posted).await
                 });
                 return task.await.map_err(|error| RequestError::unavailable(error.to_string()))?;
             }
@@ -79,17 +82,17 @@ impl TenantRef {
     }
 
     async fn process_response(
-        &self,
+        self,
         context: &Context,
         connection: Connection,
         posted: &PostedResponse,
     ) -> Result<NextPage, RequestError> {
         // The tenant may have removed the page from its list.
-        let settings = self.settings().await?;
+        let settings = self.tenant.settings().await?;
         let listed = settings.redirect_urls.iter().map(String::as_str);
         let page = connection.unsolicited_page().and_then(|page| ReturnUrl::find(listed, page));
         let prepare = self.prepare_response(&connection, posted, page.as_ref());
-        let received = self.propose_with(context, prepare).await;
+        let received = self.tenant.propose_with(context, prepare).await;
         match (received, page) {
             (Ok(accepted), _) => Ok(NextPage::Url(accepted.with_secrets()?.1)),
             (Err(RequestError::Rejected(Rejection::InvalidToken | Rejection::TokenUsed, _)), _) => {
@@ -110,7 +113,7 @@ impl TenantRef {
 
     /// Validates a response and prepares its command, whose secret is the next URL. `page` receives IdP-initiated logins.
     async fn prepare_response(
-        &self,
+        self,
         connection: &Connection,
         posted: &PostedResponse,
         page: Option<&ReturnUrl>,
@@ -132,7 +135,7 @@ impl TenantRef {
         }
         if let (Verdict::Valid(assertion), Some(flow)) = (&verdict, &flow)
             && !assertion.is_unsolicited
-            && let Some(demand) = self.login_demand(&posted.relay_state, flow).await?
+            && let Some(demand) = self.tenant.login_demand(&posted.relay_state, flow).await?
             && demand.is_ignored(assertion.authenticated_at)
         {
             let message =
@@ -143,13 +146,14 @@ impl TenantRef {
                 suggests_new_key: false,
             });
         }
-        let code = Secret::new(Purpose::Code, self.number(), &self.0.node.clock.random());
+        let code =
+            Secret::new(Purpose::Code, self.tenant.number(), &self.tenant.node().clock.random());
         let login = match (verdict, page) {
             (Verdict::Valid(assertion), Some(page)) if assertion.is_unsolicited => {
                 let url = Secret::given(&page.with_parameters([("code", code.expose())]));
                 let VerifiedLogin { assertion, account, .. } = verified(connection, assertion);
                 let next = NextStep::IssueCode { code: code.hash(), challenge: None };
-                let login = self.complete_provider_login(account, next).await?;
+                let login = self.tenant.complete_provider_login(account, next).await?;
                 return Ok(
                     PreparedCommand::new(&LogInUnsolicited { assertion, login })?.with_secrets(url)
                 );
@@ -159,12 +163,15 @@ impl TenantRef {
             (Verdict::Invalid(janua_saml::Failure { reason, message, .. }), _) => Err(Failure {
                 reason: reason.as_str().into(),
                 message,
-                at: self.0.node.clock.now(),
+                at: self.tenant.node().clock.now(),
             }),
         };
         let parameters = [("state", posted.relay_state.expose()), ("code", code.expose())];
         let query = Serializer::new(String::new()).extend_pairs(parameters).finish();
-        let url = Secret::given(&format!("{}?{query}", self.callback_url(connection.id)));
+        let url = Secret::given(&format!(
+            "{}?{query}",
+            Connections::of(self.tenant).callback_url(connection.id)
+        ));
         let response = ReceivedResponse { code: code.hash(), login };
         let accept = AcceptResponse {
             connection: connection.id,
@@ -175,11 +182,11 @@ impl TenantRef {
     }
 
     async fn open_flow(
-        &self,
+        self,
         connection: &Connection,
         state: &Secret,
     ) -> Result<Option<Flow>, RequestError> {
-        match self.unused_token::<Flow>(&state.hash()).await {
+        match self.tenant.unused_token::<Flow>(&state.hash()).await {
             Ok(flow) => Ok(flow.awaits_response(connection).then_some(flow)),
             Err(RequestError::Rejected(..)) => Ok(None),
             Err(error) => Err(error),
@@ -187,13 +194,13 @@ impl TenantRef {
     }
 
     async fn validate(
-        &self,
+        self,
         connection: Connection,
         posted: &PostedResponse,
         request_id: Option<String>,
         allows_unsolicited: bool,
     ) -> Result<Verdict, RequestError> {
-        let (node, peers) = (&self.0.node, self.peers(&connection).await?);
+        let (node, peers) = (self.tenant.node(), self.peers(&connection).await?);
         let names =
             connection.saml().map(|saml| saml.attribute_mapping.clone()).unwrap_or_default();
         let (response, clock) = (posted.response.clone(), node.clock.clone());
@@ -214,7 +221,7 @@ impl TenantRef {
             };
             validation.validate(&response).map_or_else(Verdict::Invalid, Verdict::Valid)
         };
-        node.saml.run(self.party(Some(connection.organization)), validate).await
+        node.saml.run(self.tenant.party(Some(connection.organization)), validate).await
     }
 }
 

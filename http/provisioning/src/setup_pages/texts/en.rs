@@ -1,6 +1,6 @@
 //! English texts of the setup page.
 
-use janua_pages::texts::SetupTexts;
+use super::SetupTexts;
 
 pub(super) static TEXTS: SetupTexts = SetupTexts {
     title: "Set up single sign-on",
@@ -131,4 +131,6 @@ pub(super) static TEXTS: SetupTexts = SetupTexts {
     finish: "Finish setup",
     finish_lead: "Finishing turns on single sign-on for your organization. This link then stops working.",
     finish_untested: "Without a successful test, the connection stays off. This link stops working when you finish.",
+    ended_title: "This link has ended",
+    ended_lead: "The setup was finished, or the link was revoked or has expired. Ask the sender for a new one.",
 };

@@ -1,6 +1,6 @@
 //! Spanish texts of the setup page.
 
-use janua_pages::texts::SetupTexts;
+use super::SetupTexts;
 
 pub(super) static TEXTS: SetupTexts = SetupTexts {
     title: "Configurar el inicio de sesión único",
@@ -131,4 +131,6 @@ pub(super) static TEXTS: SetupTexts = SetupTexts {
     finish: "Terminar",
     finish_lead: "Al terminar se activa el inicio de sesión único de tu organización y este enlace deja de servir.",
     finish_untested: "Sin una prueba correcta la conexión queda desactivada. Este enlace deja de servir cuando terminas.",
+    ended_title: "Este enlace ya no sirve",
+    ended_lead: "La configuración ha terminado, o el enlace se ha revocado o ha caducado. Pide uno nuevo a quien te lo envió.",
 };
