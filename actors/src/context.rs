@@ -60,7 +60,7 @@ impl Operation {
     /// Returns the key of the recorded outcome.
     ///
     /// Decision: the key is no hash, so that the outcomes of consecutive requests are stored together.
-    pub(crate) fn key(self) -> [u8; 32] {
+    pub fn key(self) -> [u8; 32] {
         let mut key = [0; 32];
         key[8..].copy_from_slice(
             [self.node, self.incarnation, self.number].map(u64::to_be_bytes).as_flattened(),
@@ -139,12 +139,12 @@ impl Context {
     }
 
     /// Returns the same request as an action of the caller.
-    pub(crate) fn by(&self, caller: &SessionCaller) -> Self {
+    pub fn by(&self, caller: &SessionCaller) -> Self {
         self.in_session(caller.user(), caller.session())
     }
 
     /// Returns the same request as an action in an organization.
-    pub(crate) fn in_organization(&self, organization: OrganizationId) -> Self {
+    pub fn in_organization(&self, organization: OrganizationId) -> Self {
         let mut context = self.clone();
         context.authorization.organization = Some(organization);
         context

@@ -7,6 +7,8 @@ use std::any::Any;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
+use janua_base::records::Records;
+use janua_base::timestamp::Timestamp;
 use janua_state::frame::effect::Effect;
 use janua_state::frame::view::View;
 use ractor::{ActorCell, SpawnErr};
@@ -21,15 +23,31 @@ pub trait Extension: Any + Send + Sync {
     fn name(&self) -> &'static str;
 
     /// Starts the root actor as a child of `supervisor`, which starts it again after a failure. An offline node never
-    /// starts it.
+    /// starts it. Returns `None` if the extension has no actors.
     fn start(
         self: Arc<Self>,
-        node: Arc<LocalNode>,
-        supervisor: ActorCell,
-    ) -> BoxFuture<'static, Result<ActorCell, SpawnErr>>;
+        _node: Arc<LocalNode>,
+        _supervisor: ActorCell,
+    ) -> Option<BoxFuture<'static, Result<ActorCell, SpawnErr>>> {
+        None
+    }
 
     /// Receives the effects of each batch that a replica on this node has applied. It must not block.
-    fn notify(&self, effects: &[Effect]);
+    fn notify(&self, _effects: &[Effect]) {}
+
+    /// Returns the job of the record with this key, if the record is a timer of the extension that is due.
+    ///
+    /// A timer is a record that expires. The shard's leader starts the job after it has committed the expiry.
+    /// The job is lost if the node stops. A timer that must not be lost sets itself again when it expires.
+    fn timer_job(
+        &self,
+        _node: &Arc<LocalNode>,
+        _records: &dyn Records,
+        _key: &[u8],
+        _now: Timestamp,
+    ) -> Result<Option<BoxFuture<'static, ()>>, RequestError> {
+        Ok(None)
+    }
 
     /// Rejects new settings of a tenant that conflict with the extension's records. The error names the setting.
     fn check_settings(&self, _view: &View<'_>, _settings: &Settings) -> Result<(), RequestError> {
@@ -37,7 +55,9 @@ pub trait Extension: Any + Send + Sync {
     }
 
     /// Writes buffered state before the node stops.
-    fn flush<'a>(&'a self, node: &'a LocalNode) -> BoxFuture<'a, ()>;
+    fn flush<'a>(&'a self, _node: &'a LocalNode) -> BoxFuture<'a, ()> {
+        Box::pin(async {})
+    }
 }
 
 /// Creates the state of an extension for a node that starts.

@@ -42,9 +42,7 @@ impl Sender {
 }
 
 /// Starts a task that outlives its request, and still counts for the sender.
-pub(crate) fn spawn<T: Send + 'static>(
-    work: impl Future<Output = T> + Send + 'static,
-) -> JoinHandle<T> {
+pub fn spawn<T: Send + 'static>(work: impl Future<Output = T> + Send + 'static) -> JoinHandle<T> {
     ractor::concurrency::spawn(trace::scope(TraceContext::current(), Sender::current().scope(work)))
 }
 

@@ -79,7 +79,7 @@ impl<R: Reply> PreparedCommand<R> {
     }
 
     /// Attaches a permit, which is released after the proposal.
-    pub(crate) fn with_permit(self, permit: Option<Permit>) -> Self {
+    pub fn with_permit(self, permit: Option<Permit>) -> Self {
         Self { permit, ..self }
     }
 
@@ -111,7 +111,7 @@ impl<R> AcceptedCommand<R> {
 }
 
 /// An attempt of a request.
-pub(crate) enum IdempotencyCheck<R> {
+pub enum IdempotencyCheck<R> {
     /// The request was accepted before.
     Replay(AcceptedCommand<R>),
     /// No outcome is recorded.
@@ -119,7 +119,7 @@ pub(crate) enum IdempotencyCheck<R> {
 }
 
 /// The first attempt of a request. Others with the same idempotency key wait until it is dropped.
-pub(crate) struct FirstAttempt {
+pub struct FirstAttempt {
     idempotency_keys: Vec<IdempotencyKey>,
     _permit: Option<Permit>,
 }
@@ -158,11 +158,7 @@ impl TenantRef {
     /// rejection that the client receives.
     ///
     /// Invariant: a full queue delays the command and never rejects it. A client could otherwise guess without a count.
-    pub(crate) async fn record_failure<C: Command>(
-        &self,
-        context: &Context,
-        command: &C,
-    ) -> RequestError {
+    pub async fn record_failure<C: Command>(&self, context: &Context, command: &C) -> RequestError {
         let submit = async {
             let first = FirstAttempt {
                 idempotency_keys: self.idempotency_keys(context).await?,
@@ -180,7 +176,7 @@ impl TenantRef {
 
     /// Starts an attempt: waits for concurrent requests with the same idempotency key, then looks
     /// up the recorded outcome.
-    pub(crate) async fn attempt<R: Reply>(
+    pub async fn attempt<R: Reply>(
         &self,
         context: &Context,
     ) -> Result<IdempotencyCheck<R>, RequestError> {
@@ -211,7 +207,7 @@ impl TenantRef {
     }
 
     /// Proposes the command of a first attempt.
-    pub(crate) async fn submit<R: Reply>(
+    pub async fn submit<R: Reply>(
         &self,
         context: &Context,
         first: &FirstAttempt,

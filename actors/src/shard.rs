@@ -45,17 +45,17 @@ impl ShardHandle {
 
     /// The current term and leader, as long as this node's replica receives updates from the
     /// leader.
-    pub(crate) fn known_leader(&self) -> Option<(u64, u64)> {
+    pub fn known_leader(&self) -> Option<(u64, u64)> {
         self.0.known_leader()
     }
 
     /// True if this node has a replica that receives new entries and stays here.
-    pub(crate) fn has_current_replica(&self) -> bool {
+    pub fn has_current_replica(&self) -> bool {
         self.0.has_current_replica()
     }
 
     /// Returns once this node neither leads the shard nor keeps a replica of it.
-    pub(crate) async fn replica_leaves(self) {
+    pub async fn replica_leaves(self) {
         self.0.replica_leaves().await;
     }
 
@@ -121,7 +121,7 @@ impl ShardHandle {
     }
 
     /// True if the disk has no room left for logins and failed attempts.
-    pub(crate) fn is_out_of_space(&self, now: Timestamp) -> bool {
+    pub fn is_out_of_space(&self, now: Timestamp) -> bool {
         self.0.space_level(now) > SpaceLevel::Low
     }
 
@@ -155,7 +155,7 @@ impl ShardHandle {
     }
 
     /// The error that redirects a request to the leader of this shard.
-    pub(crate) fn not_leader(&self) -> RequestError {
+    pub fn not_leader(&self) -> RequestError {
         RequestError::NotLeader(NotLeader::to(self.id()))
     }
 

@@ -197,12 +197,12 @@ impl Extension for Shared {
         self: Arc<Self>,
         node: Arc<LocalNode>,
         supervisor: ActorCell,
-    ) -> BoxFuture<'static, Result<ActorCell, SpawnErr>> {
-        Box::pin(async move {
+    ) -> Option<BoxFuture<'static, Result<ActorCell, SpawnErr>>> {
+        Some(Box::pin(async move {
             let (sender, _) =
                 Actor::spawn_linked(None, LogoutSender, (node, self), supervisor).await?;
             Ok(sender.get_cell())
-        })
+        }))
     }
 
     fn notify(&self, effects: &[Effect]) {
@@ -222,9 +222,5 @@ impl Extension for Shared {
             return Err(RequestError::field("settings.tokens.audience", rule));
         }
         Ok(())
-    }
-
-    fn flush<'a>(&'a self, _: &'a LocalNode) -> BoxFuture<'a, ()> {
-        Box::pin(async {})
     }
 }

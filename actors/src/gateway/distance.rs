@@ -50,7 +50,7 @@ impl Gateway {
 
 impl LocalNode {
     /// Extends the time limit of work that may involve any other node.
-    pub(crate) fn extend_limit(&self, limit: Duration) -> Duration {
+    pub fn extend_limit(&self, limit: Duration) -> Duration {
         extend(limit, self.gateway.get().map(Gateway::max_round_trip).unwrap_or_default())
     }
 }

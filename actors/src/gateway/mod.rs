@@ -47,7 +47,7 @@ use self::actor::GatewayActor;
 pub(crate) use self::frame::Kind;
 use self::frame::{Frame, Part};
 use self::link::PeerLink;
-pub(crate) use self::receiving_node::ReceivingNode;
+pub use self::receiving_node::ReceivingNode;
 use crate::context::Operation;
 use crate::error::RequestError;
 use crate::runtime::LocalNode;

@@ -23,7 +23,7 @@ tokio::task_local! {
 
 /// The node that received a request, and the deadline of its client.
 #[derive(Clone)]
-pub(crate) struct ReceivingNode {
+pub struct ReceivingNode {
     pub(super) gateway: Gateway,
     pub(super) peer: u64,
     deadline: Instant,
@@ -40,7 +40,7 @@ impl ReceivingNode {
     }
 
     /// Passes the origin of the current request to work that runs in another task.
-    pub(crate) fn inherit<F: Future>(work: F) -> impl Future<Output = F::Output> {
+    pub fn inherit<F: Future>(work: F) -> impl Future<Output = F::Output> {
         let origin = Self::current();
         async move {
             match origin {

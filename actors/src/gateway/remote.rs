@@ -78,7 +78,7 @@ impl LocalNode {
     }
 
     /// Reads a record of a tenant from the leader of its shard, on any node.
-    pub(crate) async fn get_anywhere<R: Record>(
+    pub async fn get_anywhere<R: Record>(
         self: &Arc<Self>,
         tenant: TenantNumber,
         key: R::Key<'_>,

@@ -16,7 +16,7 @@ use crate::tenant::TenantRef;
 /// Purpose of a mail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum MailKind {
+pub enum MailKind {
     /// Verification of an address.
     Verification,
     PasswordReset,
@@ -51,7 +51,7 @@ pub(crate) enum MailKind {
 /// Content of a mail in the outbox. It is rendered when it is sent, in the tenant's
 /// language and branding at that time.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct MailContent {
+pub struct MailContent {
     pub kind: MailKind,
     /// Normalised address of the recipient.
     pub to: String,
@@ -67,7 +67,7 @@ pub(crate) struct MailContent {
 
 /// Texts of an invitation. Members of an organization have written them.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct InvitationText {
+pub struct InvitationText {
     /// Name of the organization.
     pub organization: String,
     /// Name or address of the inviting member; `None` if it is unknown or not safe in a mail.
@@ -120,7 +120,7 @@ impl PostLoginRedirect {
 
 impl TenantRef {
     /// Creates a mail with this content, which expires after `ttl`. Without a mail server, it will be stored.
-    pub(crate) async fn outgoing_mail(
+    pub async fn outgoing_mail(
         &self,
         message: &MailContent,
         ttl: Duration,
@@ -129,7 +129,7 @@ impl TenantRef {
     }
 
     /// Creates a token, and the mail that sends it to `to` in a link.
-    pub(crate) async fn token_mail(
+    pub async fn token_mail(
         &self,
         kind: MailKind,
         to: &str,
@@ -145,7 +145,7 @@ impl TenantRef {
     }
 
     /// Creates a token and the mail that invites an address to an organization.
-    pub(crate) async fn invitation_mail(
+    pub async fn invitation_mail(
         &self,
         to: &str,
         name: Option<String>,
@@ -189,7 +189,7 @@ impl TenantRef {
 
     /// Returns the query parameter of a link that names the tenant, unless it is the default one. The page then has the
     /// tenant's branding even if the token in the link has expired.
-    pub(crate) fn tenant_parameter(&self) -> Option<(&'static str, &str)> {
+    pub fn tenant_parameter(&self) -> Option<(&'static str, &str)> {
         let is_default = self.0.node.mail.default_tenant.as_ref() == Some(self.id());
         (!is_default).then_some(("tenant", self.id().as_str()))
     }
@@ -197,7 +197,7 @@ impl TenantRef {
     /// Creates a link to a page.
     ///
     /// Decision: links start with the configured URL, never with the host name of a request.
-    pub(crate) fn link(&self, page: &str, query: &[(&str, &str)]) -> String {
+    pub fn link(&self, page: &str, query: &[(&str, &str)]) -> String {
         let mut link = format!("{}{page}", self.0.node.mail.link_base_url);
         for (number, (name, value)) in query.iter().enumerate() {
             link.push(if number == 0 { '?' } else { '&' });
@@ -210,10 +210,7 @@ impl TenantRef {
 
     /// Returns the first name of the user with this address. The work is the same if there is no
     /// such user.
-    pub(crate) async fn first_name(
-        &self,
-        email: &EmailAddress,
-    ) -> Result<Option<String>, RequestError> {
+    pub async fn first_name(&self, email: &EmailAddress) -> Result<Option<String>, RequestError> {
         let records = self.0.shard.read().await?;
         let user = self.0.view(&records).user_by_email(email.as_str())?;
         Ok(user.and_then(|user| user.profile.first_name))

@@ -15,7 +15,7 @@ use crate::tenant::TenantRef;
 
 impl TenantRef {
     /// Creates a message with this content, which expires after `ttl`.
-    pub(crate) async fn outgoing_message(
+    pub async fn outgoing_message(
         &self,
         channel: Channel,
         content: &(impl Serialize + Sync),
@@ -35,10 +35,7 @@ impl TenantRef {
 }
 
 /// Decrypts the content of a message.
-pub(crate) fn decrypt<T: DeserializeOwned>(
-    key: &Key,
-    message: &Message,
-) -> Result<T, RequestError> {
+pub fn decrypt<T: DeserializeOwned>(key: &Key, message: &Message) -> Result<T, RequestError> {
     let unreadable = || RequestError::unavailable("a message of the outbox that cannot be read");
     let Content::Encrypted(encrypted) = &message.content else { return Err(unreadable()) };
     let text = Zeroizing::new(key.decrypt(&associated_data(message.id), encrypted)?);
@@ -50,6 +47,7 @@ fn associated_data(id: MessageId) -> Vec<u8> {
     [b"message ".as_slice(), id.as_bytes()].concat()
 }
 
-pub(crate) fn millis(time: Duration) -> u64 {
+/// A duration in milliseconds.
+pub fn millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }

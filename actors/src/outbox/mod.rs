@@ -8,6 +8,6 @@ mod delivery;
 mod queue;
 mod sender;
 
-pub(crate) use content::{decrypt, millis};
-pub(crate) use delivery::DeliveryError;
+pub use content::{decrypt, millis};
+pub use delivery::DeliveryError;
 pub(crate) use sender::{OutboxSender, OutboxSenderMessage};

@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
+use crate::open_streams::OpenStreams;
 use dashmap::DashMap;
 use futures::future::join_all;
 use janua_base::caches;
@@ -14,7 +15,6 @@ use janua_base::ids::{SessionId, ShardId, TenantId, TenantNumber, UserId};
 use janua_base::rate::Rate;
 use janua_base::timestamp::Timestamp;
 use janua_engine::Shards;
-use janua_identity::audit::OpenStreams;
 use janua_services::breaches::BreachClient;
 use janua_services::clock::SharedClock;
 use janua_services::geoip::GeoIp;
@@ -55,38 +55,49 @@ pub struct LocalNode {
     pub shards: ShardHandles,
     pub(crate) gateway: OnceLock<Gateway>,
     pub clock: SharedClock,
-    pub(crate) hashing: HashingPool,
+    /// The pool for password hashes.
+    pub hashing: HashingPool,
     pub(crate) cache_versions: Arc<CacheVersions>,
     pub(crate) key_uses: KeyUses,
     pub(crate) tokens: TokenCache,
     pub(crate) signatures: SignaturePool,
     pub(crate) remote_tenants: RemoteTenants,
     pub(crate) read_batches: ReadBatches,
-    pub(crate) upstream: UpstreamClient,
-    pub(crate) defaults: Settings,
-    pub(crate) console: ConsoleOptions,
+    /// Client for identity providers.
+    pub upstream: UpstreamClient,
+    /// Default settings of tenants.
+    pub defaults: Settings,
+    /// Links and sessions of administrators.
+    pub console: ConsoleOptions,
     pub issuer: String,
-    pub(crate) mail: mail::Options,
-    pub(crate) mail_limits: MailLimits,
+    /// Mail delivery.
+    pub mail: mail::Options,
+    /// Limits for the mails that one email address receives.
+    pub mail_limits: MailLimits,
     pub(crate) mail_health: MailHealth,
     pub(crate) backup_schedule: Option<Schedule>,
     pub(crate) active_backups: ActiveBackups,
     pub(crate) outbox_sender: RwLock<Option<ActorRef<OutboxSenderMessage>>>,
     pub(crate) cluster_key: Key,
-    pub(crate) fresh_for: Duration,
+    /// Maximum age of a login that permits changes of login methods without a password.
+    pub fresh_for: Duration,
     pub sessions_per_user: u32,
     pub(crate) signing_key_ttl: Duration,
     pub outbound: Arc<Outbound>,
-    pub(crate) breaches: BreachClient,
-    pub(crate) phone_rate: Rate,
+    /// Client for the breached password service.
+    pub breaches: BreachClient,
+    /// Limit for the codes that one phone number receives.
+    pub phone_rate: Rate,
     pub(crate) account_changes: Rate,
     pub(crate) geoip: GeoIp,
-    pub(crate) dns: Option<SocketAddr>,
+    /// Name server for the verification of domains; `None` for those of the system.
+    pub dns: Option<SocketAddr>,
     pub(crate) extensions: OnceLock<Vec<Arc<dyn Extension>>>,
     /// Notifications of new events.
     pub event_notifier: EventNotifier,
     pub recent_traces: RecentTraces,
-    pub(crate) open_streams: Arc<OpenStreams>,
+    /// Limits for event streams and session streams.
+    pub open_streams: Arc<OpenStreams>,
     pub(crate) admission: AdmissionOptions,
     pub(crate) mailboxes: Mailboxes,
     pub(crate) session_actors: SessionActors,
@@ -95,7 +106,7 @@ pub struct LocalNode {
     /// The pool that decodes large bodies of requests.
     pub(crate) large_bodies: Scans,
     /// The pool for the XML and the keys of SAML.
-    pub(crate) saml: Scans,
+    pub saml: Scans,
 }
 
 /// Time for which a stopping node still answers other nodes.
@@ -103,7 +114,7 @@ const FINISH: Duration = Duration::from_secs(3);
 
 impl LocalNode {
     /// The handle of this node's actors, unless it was dropped.
-    pub(crate) fn runtime(&self) -> Option<Runtime> {
+    pub fn runtime(&self) -> Option<Runtime> {
         self.runtime.get()?.upgrade().map(Runtime)
     }
 
@@ -143,7 +154,7 @@ pub struct SessionCaller {
     /// The session and its user.
     pub active: Arc<ActiveSession>,
     /// Expiry of the presented access token; `None` for a cookie.
-    pub(crate) token_expires: Option<Timestamp>,
+    pub token_expires: Option<Timestamp>,
 }
 
 impl SessionCaller {
@@ -267,7 +278,8 @@ impl Runtime {
         drop(self.0.supervisor.wait(None).await);
     }
 
-    pub(crate) fn node(&self) -> &Arc<LocalNode> {
+    /// The state that the actors of this node share.
+    pub fn node(&self) -> &Arc<LocalNode> {
         &self.0.node
     }
 
@@ -285,7 +297,8 @@ impl Runtime {
         }
     }
 
-    pub(crate) async fn tenant_or_console(
+    /// Finds the tenant with this number, which may be that of the console.
+    pub async fn tenant_or_console(
         &self,
         number: TenantNumber,
     ) -> Result<Option<TenantRef>, RequestError> {

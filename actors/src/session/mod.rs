@@ -56,7 +56,7 @@ impl TenantRef {
     ///
     /// Invariant: each request reads the current records. It therefore never accepts a session that was revoked by an
     /// earlier, answered request.
-    pub(crate) async fn check(
+    pub async fn check(
         &self,
         user: UserId,
         session: SessionId,

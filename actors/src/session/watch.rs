@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::open_streams::StreamPermit;
 use bytes::Bytes;
 use futures::{StreamExt, stream};
 use janua_base::codec;
 use janua_base::ids::{SessionId, TenantNumber, UserId};
-use janua_identity::audit::StreamPermit;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::organizations::Timeouts;

@@ -124,8 +124,9 @@ impl Actor for Supervisor {
         if !is_offline {
             start_outbox_sender(&node, &myself).await?;
             for extension in node.extensions() {
-                let root = extension.clone().start(node.clone(), myself.get_cell()).await?;
-                extensions.insert(root.get_id(), extension.clone());
+                if let Some(root) = extension.clone().start(node.clone(), myself.get_cell()) {
+                    extensions.insert(root.await?.get_id(), extension.clone());
+                }
             }
             myself.send_interval(HOUSEKEEPING, || SupervisorMessage::RunBackgroundJobs);
         }
@@ -165,8 +166,9 @@ impl Actor for Supervisor {
                 start_outbox_sender(&state.node, &myself).await?;
             }
             SupervisorMessage::RestartExtension(extension) => {
-                let root = extension.clone().start(state.node.clone(), myself.get_cell()).await?;
-                state.extensions.insert(root.get_id(), extension);
+                if let Some(root) = extension.clone().start(state.node.clone(), myself.get_cell()) {
+                    state.extensions.insert(root.await?.get_id(), extension);
+                }
             }
             SupervisorMessage::RunBackgroundJobs => {
                 let (sweeper, node) = (state.sweeper.clone(), state.node.clone());

@@ -1,13 +1,12 @@
 //! Removes expired records. The index of each shard lists them in the order of their expiry.
 //! Records that do not expire cost nothing. `apply` decides if a record has expired.
-//! The expiry of a timer also starts a refresh of SAML metadata.
+//! The expiry of a timer also starts the job of its extension.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use janua_base::timestamp::Timestamp;
-use janua_identity::single_sign_on::ScheduledRefresh;
 use janua_state::frame::expiry::RemoveExpired;
 use janua_state::frame::idempotency::RecordedOutcome;
 use janua_state::frame::record::Record;
@@ -75,12 +74,18 @@ impl Sweeper {
             if entries.is_empty() {
                 break;
             }
-            let refreshes = entries.iter().map(|(_, key)| ScheduledRefresh::of(&records, key, now));
-            let refreshes = refreshes.collect::<Result<Vec<_>, _>>()?;
+            let mut jobs = Vec::new();
+            for (index, (_, key)) in entries.iter().enumerate() {
+                for extension in self.node.extensions() {
+                    let job = extension.timer_job(&self.node, &records, key, now)?;
+                    jobs.extend(job.map(|job| (index, job)));
+                }
+            }
             let remove = RemoveExpired { entries };
             let removed = self.node.propose_to_shard(shard, &remove).await?;
-            for refresh in refreshes.into_iter().take(removed.len()).flatten() {
-                ractor::concurrency::spawn(refresh.run(self.node.clone()));
+            // The command may end early. The remaining timers stay due.
+            for (_, job) in jobs.into_iter().filter(|(index, _)| *index < removed.len()) {
+                ractor::concurrency::spawn(job);
             }
             let removed = remove.entries.iter().zip(removed).filter(|(_, is_removed)| *is_removed);
             let kinds = removed.filter_map(|((_, key), _)| record::type_of(key));

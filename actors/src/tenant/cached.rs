@@ -27,7 +27,8 @@ pub struct CachedTenant {
     pub keys: Keys,
     /// The current signing key, as it is stored.
     pub(crate) signing: SigningKey,
-    pub(crate) key: Key,
+    /// The key that encrypts the tenant's readable secrets.
+    pub key: Key,
     pub(crate) idempotency: Key,
 }
 

@@ -28,7 +28,7 @@ const MAX_WAITING_PER_KEY: usize = 256;
 
 /// Key of a concurrency limit.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(crate) enum LimitKey {
+pub enum LimitKey {
     /// Requests with the same idempotency key.
     Duplicates([u8; 32]),
     /// Attempts that share one lockout counter.
@@ -44,7 +44,7 @@ pub(crate) enum LimitKey {
 }
 
 /// Permit of a request to run. Dropping it admits the next request.
-pub(crate) struct Permit {
+pub struct Permit {
     key: LimitKey,
     actor: ActorRef<TenantMessage>,
 }
@@ -142,11 +142,7 @@ impl ConcurrencyLimits {
 
 impl TenantRef {
     /// Waits for a permit of `key`, which admits `max` requests at the same time.
-    pub(crate) fn enter(
-        &self,
-        key: LimitKey,
-        max: usize,
-    ) -> BoxFuture<'_, Result<Permit, RequestError>> {
+    pub fn enter(&self, key: LimitKey, max: usize) -> BoxFuture<'_, Result<Permit, RequestError>> {
         Box::pin(async move {
             let sender = Sender::current();
             let permit = self

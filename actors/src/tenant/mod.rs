@@ -13,7 +13,7 @@ use std::sync::atomic::AtomicBool;
 pub(crate) use actor::{TenantActor, TenantMessage};
 pub use cached::CachedTenant;
 pub(crate) use cached::{TENANT_KEY, decrypt_tenant_key};
-pub(crate) use concurrency::{LimitKey, Permit};
+pub use concurrency::{LimitKey, Permit};
 use janua_base::encryption::Key;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::secret::SecretHash;
@@ -23,7 +23,7 @@ use janua_state::frame::one_time_token::{OneTimeToken, TokenPayload};
 use janua_state::frame::view::View;
 pub(crate) use mailbox::{Mailbox, Mailboxes};
 use parking_lot::RwLock;
-pub(crate) use reading::Scans;
+pub use reading::Scans;
 
 use crate::error::RequestError;
 use crate::runtime::LocalNode;

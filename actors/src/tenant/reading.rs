@@ -20,7 +20,7 @@ const MAX_WAITING: usize = 256;
 const MAX_WAIT: Duration = Duration::from_secs(5);
 
 /// A pool for scans.
-pub(crate) struct Scans {
+pub struct Scans {
     pool: Arc<Pool>,
     threads: Arc<Threads>,
 }

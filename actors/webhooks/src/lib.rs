@@ -134,12 +134,12 @@ impl Extension for Deliveries {
         self: Arc<Self>,
         node: Arc<LocalNode>,
         supervisor: ActorCell,
-    ) -> BoxFuture<'static, Result<ActorCell, SpawnErr>> {
-        Box::pin(async move {
+    ) -> Option<BoxFuture<'static, Result<ActorCell, SpawnErr>>> {
+        Some(Box::pin(async move {
             let (dispatcher, _) =
                 Actor::spawn_linked(None, Dispatcher, (node, self), supervisor).await?;
             Ok(dispatcher.get_cell())
-        })
+        }))
     }
 
     fn notify(&self, effects: &[Effect]) {

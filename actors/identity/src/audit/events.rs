@@ -10,6 +10,7 @@ use futures::future::BoxFuture;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::event_notifier::Subscription;
+use janua_actors::open_streams::StreamPermit;
 use janua_actors::runtime::{LocalNode, Runtime};
 use janua_actors::shard::ShardHandle;
 use janua_actors::tenant::TenantRef;
@@ -24,8 +25,6 @@ use janua_state::identity::audit::{EventBatch, EventFilter};
 use janua_state::identity::tenants::SigningKey;
 use serde::{Deserialize, Serialize};
 use tokio::time::{sleep, timeout};
-
-use super::open_streams::StreamPermit;
 
 /// Maximum number of events that a stream reads at once.
 const AT_ONCE: usize = 100;

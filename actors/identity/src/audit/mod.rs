@@ -2,7 +2,6 @@
 
 mod events;
 mod names;
-mod open_streams;
 
 use std::sync::Arc;
 
@@ -18,7 +17,6 @@ use janua_state::identity::audit::{
 };
 
 pub use self::events::{EventStream, StreamRequest};
-pub(crate) use self::open_streams::{OpenStreams, StreamPermit};
 
 /// Number of events in one chunk of an export.
 const EVENTS_PER_CHUNK: usize = 200;

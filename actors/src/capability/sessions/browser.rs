@@ -87,7 +87,7 @@ impl TenantRef {
     }
 
     /// Creates the replacement for the cookie of the caller's browser. Returns the cookie only to that browser.
-    pub(crate) async fn new_cookie(
+    pub async fn new_cookie(
         &self,
         caller: &SessionCaller,
     ) -> Result<(NewCookie, Option<SessionCookie>), RequestError> {
@@ -136,7 +136,7 @@ impl TenantRef {
 }
 
 /// Parses the cookie of a session in a tenant. It verifies nothing.
-pub(crate) fn parse_cookie(tenant: TenantNumber, cookie: &Secret) -> Option<PresentedCookie> {
+pub fn parse_cookie(tenant: TenantNumber, cookie: &Secret) -> Option<PresentedCookie> {
     let text = cookie.expose().strip_prefix(&cookie_prefix(tenant))?;
     let bytes = Zeroizing::new(URL_SAFE_NO_PAD.decode(text).ok()?);
     let (user, rest) = bytes.split_first_chunk()?;

@@ -19,7 +19,7 @@ use janua_state::identity::sessions::{
 use janua_state::identity::users::Profile;
 use sha2::{Digest, Sha256};
 
-pub(crate) use self::browser::parse_cookie;
+pub use self::browser::parse_cookie;
 pub use self::browser::{MAX_COOKIE_LIFETIME, SessionCookie};
 use crate::context::{Context, DeviceInfo};
 use crate::error::RequestError;
@@ -122,7 +122,7 @@ impl TenantRef {
     }
 
     /// Creates a session for `apply`, and the seed of its first refresh token.
-    pub(crate) async fn new_session(
+    pub async fn new_session(
         &self,
         context: &Context,
         device: &DeviceInfo,
@@ -154,7 +154,7 @@ impl TenantRef {
     }
 
     /// Creates the response to a login. `seed` is that of `new_session`.
-    pub(crate) async fn login_response(
+    pub async fn login_response(
         &self,
         context: &Context,
         started: StartedSession,
@@ -192,7 +192,7 @@ impl TenantRef {
 
     /// Signs an access token. It describes the organization in which the session acts, if there is one. `repeatable` is
     /// true if a repeated request must receive the same token. This node need not verify the signature later.
-    pub(crate) async fn access_token(
+    pub async fn access_token(
         &self,
         claims: &Claims,
         repeatable: bool,
@@ -206,7 +206,8 @@ impl TenantRef {
         Ok(token)
     }
 
-    pub(crate) fn access_grant(&self, ttl_seconds: u64) -> AccessGrant {
+    /// The id and the lifetime of a new access token.
+    pub fn access_grant(&self, ttl_seconds: u64) -> AccessGrant {
         AccessGrant { token_id: self.0.node.clock.random(), ttl_ms: ttl_seconds * 1000 }
     }
 }

@@ -322,10 +322,7 @@ impl TenantRef {
 }
 
 /// Decrypts a secret in the settings.
-pub(super) fn decrypt_setting(
-    cached: &CachedTenant,
-    encrypted: &str,
-) -> Result<Secret, RequestError> {
+pub fn decrypt_setting(cached: &CachedTenant, encrypted: &str) -> Result<Secret, RequestError> {
     let damaged = |_| RequestError::unavailable("a secret in the settings is damaged");
     let bytes = URL_SAFE_NO_PAD.decode(encrypted).map_err(damaged)?;
     text(cached.key.decrypt(SETTING, &codec::decode(&bytes)?)?)

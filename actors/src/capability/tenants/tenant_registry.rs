@@ -247,7 +247,7 @@ impl Runtime {
     }
 
     /// Changes the records of the cluster, on any leader. Every such step can be repeated.
-    pub(crate) async fn cluster<C: Command>(
+    pub async fn cluster<C: Command>(
         &self,
         context: &Context,
         command: &C,

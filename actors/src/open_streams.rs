@@ -7,12 +7,13 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use janua_actors::error::{Detail, RequestError};
 use janua_base::ids::{ApiKeyId, SessionId, TenantNumber, UserId};
 use janua_state::features::administrators::AdministratorId;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::Rejection;
 use parking_lot::Mutex;
+
+use crate::error::{Detail, RequestError};
 
 /// Time after which a rejected client should try again.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
@@ -37,14 +38,14 @@ enum Group {
 }
 
 /// Number of open streams by group.
-pub(crate) struct OpenStreams {
+pub struct OpenStreams {
     max: u32,
     max_per_session: u32,
     open: Mutex<HashMap<Group, u32>>,
 }
 
 /// Permit for one stream, released on drop.
-pub(crate) struct StreamPermit {
+pub struct StreamPermit {
     streams: Arc<OpenStreams>,
     groups: Vec<Group>,
 }
@@ -56,7 +57,7 @@ impl OpenStreams {
     }
 
     /// Counts a new stream, or rejects it.
-    pub(crate) fn admit(
+    pub fn admit(
         self: &Arc<Self>,
         tenant: TenantNumber,
         principal: Principal,
