@@ -80,8 +80,10 @@ mod tests {
 
     #[test]
     fn every_attribute_with_an_address_is_known() {
-        let directory = concat!(env!("CARGO_MANIFEST_DIR"), "/templates");
-        for file in std::fs::read_dir(directory).unwrap() {
+        let files = ["templates", "../provisioning/templates"].into_iter().flat_map(|directory| {
+            std::fs::read_dir(format!("{}/{directory}", env!("CARGO_MANIFEST_DIR"))).unwrap()
+        });
+        for file in files {
             let template = std::fs::read_to_string(file.unwrap().path()).unwrap();
             for value in ["=\"/", "=\"{{ page.flow."] {
                 for (at, _) in template.match_indices(value) {

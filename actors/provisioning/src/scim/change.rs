@@ -144,10 +144,8 @@ fn change_group(
             let group = reader.view.get::<ScimGroup>((reader.scope, id))?;
             let group = group.ok_or(Rejection::NotFound)?;
             let stored = resource::parse(&group.attributes)?;
-            reader
-                .budget
-                .spend_on_operations(PASSES * budget::weight(&stored))
-                .map_err(request_error)?;
+            let cost = PASSES * budget::weight(&stored);
+            reader.budget.spend_on_operations(cost).map_err(request_error)?;
             require_version(operation, || resource::group_version(&group))?;
             (Some(group), stored)
         }
@@ -182,18 +180,13 @@ fn patch_group(
 ) -> Result<(Attributes, WantedMembers), RequestError> {
     let budget = reader.budget;
     if let Some((wanted, others)) = WantedMembers::split(operations, budget)? {
-        return Ok((
-            patch::apply(ResourceType::Group, stored, &others, budget).map_err(request_error)?,
-            wanted,
-        ));
+        let attributes = patch::apply(ResourceType::Group, stored, &others, budget);
+        return Ok((attributes.map_err(request_error)?, wanted));
     }
     let mut items = Vec::new();
     reader.visit_members(id, |member| {
-        budget
-            .spend_on_operations(
-                MEMBER_WEIGHT + member.display.as_ref().map_or(0, String::len) / 16,
-            )
-            .map_err(request_error)?;
+        let cost = MEMBER_WEIGHT + member.display.as_ref().map_or(0, String::len) / 16;
+        budget.spend_on_operations(cost).map_err(request_error)?;
         items.push(match member.display {
             Some(name) => json!({ "value": member.user.to_string(), "display": name }),
             None => json!({ "value": member.user.to_string() }),

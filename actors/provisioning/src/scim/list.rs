@@ -149,20 +149,16 @@ impl List<'_> {
     fn select(&self, ids: Vec<ResourceId>) -> Result<Vec<ResourceId>, RequestError> {
         let ListQuery { filter, sort_by, is_descending, .. } = self.query;
         let terms = filter.as_ref().map_or(0, filter::terms);
-        self.reader
-            .budget
-            .spend_on_filter(terms.saturating_mul(ids.len()))
-            .map_err(request_error)?;
+        let cost = terms.saturating_mul(ids.len());
+        self.reader.budget.spend_on_filter(cost).map_err(request_error)?;
         let members = filter.as_ref().map_or(Members::None, compared_members);
         let with_groups =
             sort_by.as_ref().is_some_and(is_groups) || filter.as_ref().is_some_and(names_groups);
         let mut selected = Vec::new();
         for id in ids {
             let Some(resource) = self.reader.resource(id, &members, with_groups)? else { continue };
-            self.reader
-                .budget
-                .spend_on_filter(further_comparisons(&resource, terms))
-                .map_err(request_error)?;
+            let cost = further_comparisons(&resource, terms);
+            self.reader.budget.spend_on_filter(cost).map_err(request_error)?;
             let resource_type = id.resource_type();
             let is_match = filter
                 .as_ref()

@@ -310,9 +310,8 @@ impl ScimService {
         batch: &Batch,
     ) -> Result<Computed, RequestError> {
         let Batch { operations, hashes, authorization, may_register } = batch;
-        budget
-            .count(operations.iter().map(|one| DRY_RUN_WEIGHT + one.action.weight()).sum())
-            .map_err(request_error)?;
+        let cost = operations.iter().map(|one| DRY_RUN_WEIGHT + one.action.weight()).sum();
+        budget.count(cost).map_err(request_error)?;
         let clock = &self.tenant.node().clock;
         let new_ids = operations.iter().map(|operation| {
             let (ms, random) = clock.id_bits();
