@@ -2,6 +2,7 @@
 //! bounded queues, and use time and randomness only through `janua_services::clock`.
 
 pub mod admission;
+pub mod api_keys;
 pub mod backup;
 mod cache_versions;
 pub mod capability;
@@ -10,6 +11,7 @@ pub mod context;
 mod deliveries;
 pub mod error;
 pub mod event_notifier;
+pub mod event_stream;
 pub mod extension;
 #[cfg(test)]
 mod fixture;

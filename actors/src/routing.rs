@@ -21,7 +21,7 @@ use quick_cache::sync::Cache;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
-use crate::capability::api_keys::tenant_number_of;
+use crate::api_keys::tenant_number_of;
 use crate::error::RequestError;
 use crate::replica_reads::scope;
 use crate::runtime::{LocalNode, Runtime};

@@ -1,5 +1,6 @@
 //! Use cases of users, login methods, organizations, roles, single sign-on and audit.
 
+pub mod api_keys;
 pub mod audit;
 pub mod email_verification;
 pub mod magic_links;
@@ -12,5 +13,6 @@ pub mod phones;
 pub mod roles;
 pub mod single_sign_on;
 pub mod statistics;
+pub mod tenants;
 pub mod upstream;
 pub mod users;

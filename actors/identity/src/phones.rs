@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use janua_actors::capability::tenants::decrypt_setting;
 use janua_actors::context::Context;
 use janua_actors::error::{Detail, RequestError};
 use janua_actors::outbox::{self, DeliveryError};
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::runtime::SessionCaller;
+use janua_actors::settings::decrypt_setting;
 use janua_actors::tenant::{CachedTenant, TenantRef};
 use janua_base::url_source::UrlSource;
 use janua_services::trace;

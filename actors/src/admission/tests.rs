@@ -14,7 +14,7 @@ use janua_state::identity::users::{Import, RecordActivity};
 
 use super::budget::Window;
 use super::{Grant, Ticket};
-use crate::capability::tenants::Bootstrap;
+use crate::bootstrap::Bootstrap;
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::fixture::start_runtime;

@@ -6,7 +6,6 @@ use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
-use crate::open_streams::OpenStreams;
 use dashmap::DashMap;
 use futures::future::join_all;
 use janua_base::caches;
@@ -29,15 +28,16 @@ use ractor::ActorRef;
 
 pub use self::options::Options;
 use crate::admission::AdmissionOptions;
+use crate::api_keys::KeyUses;
 use crate::backup::{ActiveBackups, Schedule};
 use crate::cache_versions::CacheVersions;
 use crate::capability::administrators::ConsoleOptions;
-use crate::capability::api_keys::KeyUses;
 use crate::error::RequestError;
 use crate::event_notifier::EventNotifier;
 use crate::extension::Extension;
 use crate::gateway::{Gateway, Links};
 use crate::mail::{self, MailHealth, MailLimits};
+use crate::open_streams::OpenStreams;
 use crate::outbox::OutboxSenderMessage;
 use crate::recent_traces::RecentTraces;
 use crate::replica_reads::ReadBatches;

@@ -17,8 +17,8 @@ use tokio::time::Instant;
 
 use super::rotation::{LastResponse, RefreshRequest};
 use super::watch::Lifetime;
-use crate::capability::sessions::Tokens;
 use crate::error::RequestError;
+use crate::session::Tokens;
 use crate::tenant::TenantRef;
 
 /// Time without work after which an actor stops. An actor with watchers reads the timeouts again at this interval.

@@ -2,10 +2,12 @@
 //! rotation, timers, unwritten activity and watchers.
 
 mod actor;
+mod browser;
 mod registry;
 mod rotation;
 #[cfg(test)]
 mod tests;
+pub mod tokens;
 mod watch;
 
 use std::sync::Arc;

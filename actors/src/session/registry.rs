@@ -15,8 +15,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 
 use super::actor::{Arguments, SessionActor, SessionMessage};
 use super::rotation::RefreshRequest;
-use crate::capability::sessions::Tokens;
 use crate::error::RequestError;
+use crate::session::Tokens;
 use crate::tenant::{TenantMessage, TenantRef};
 
 /// Maximum number of refreshes that wait for the actor of one session.

@@ -5,10 +5,10 @@ use janua_base::secret::{Secret, SecretHash};
 use janua_state::identity::sessions::{Claims, Refresh};
 
 use super::registry::Demand;
-use crate::capability::sessions::Tokens;
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::proposal::PreparedCommand;
+use crate::session::Tokens;
 use crate::tenant::TenantRef;
 use crate::tokens::key_of;
 

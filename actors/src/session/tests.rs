@@ -13,11 +13,11 @@ use janua_state::identity::users::Activity;
 use tokio::time::{sleep, timeout};
 
 use super::registry::Demand;
-use crate::capability::sessions::Tokens;
-use crate::capability::tenants::Bootstrap;
+use crate::bootstrap::Bootstrap;
 use crate::context::Context;
 use crate::fixture::start_runtime;
 use crate::runtime::{Runtime, SessionCaller};
+use crate::session::Tokens;
 
 const PATIENCE: Duration = Duration::from_secs(10);
 

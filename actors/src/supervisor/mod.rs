@@ -12,13 +12,14 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
+use janua_identity::tenants;
 use ractor::{Actor, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
 use tokio::sync::oneshot;
 
 use self::sweeper::Sweeper;
+use crate::api_keys::KeyUses;
 use crate::backup;
-use crate::capability::api_keys::KeyUses;
-use crate::capability::{administrators, tenants};
+use crate::capability::administrators;
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::extension::Extension;
@@ -300,7 +301,7 @@ impl State {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::capability::tenants::Bootstrap;
+    use crate::bootstrap::Bootstrap;
     use crate::fixture::start_runtime;
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -75,7 +75,7 @@ mod tests {
     use janua_base::ids::UserId;
 
     use super::*;
-    use crate::capability::tenants::Bootstrap;
+    use crate::bootstrap::Bootstrap;
     use crate::fixture::start_runtime;
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

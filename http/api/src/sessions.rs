@@ -2,8 +2,8 @@
 
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::sessions::Tokens;
 use janua_actors::error::RequestError;
+use janua_actors::session::Tokens;
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;

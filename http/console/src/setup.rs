@@ -6,7 +6,7 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use janua_actors::capability::administrators::{Applicant, Console, PendingSetup, SetupTarget};
-use janua_actors::capability::sessions::LoggedIn;
+use janua_actors::session::LoggedIn;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};

@@ -2,14 +2,15 @@
 
 use http::header::REFRESH;
 use http::{HeaderValue, StatusCode};
-use janua_actors::capability::sessions::{MAX_COOKIE_LIFETIME, RevokedSessions, SessionCookie};
 use janua_actors::redirect::ReturnUrl;
 use janua_actors::runtime::SessionCaller;
+use janua_actors::session::{MAX_COOKIE_LIFETIME, SessionCookie};
 use janua_base::ids::{SessionId, UserId};
 use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::output::{Raw, Response};
 use janua_identity::mfa::{LoginResult, MfaChallenge};
+use janua_identity::sessions::RevokedSessions;
 use janua_state::features::mfa::SecondFactor;
 use url::Url;
 

@@ -4,7 +4,6 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::sessions::RevokedSessions;
 use janua_actors::runtime::SessionCaller;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -12,6 +11,7 @@ use janua_http::error::{Code, Error};
 use janua_http::fields::{FieldValue, Password};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
+use janua_identity::sessions::RevokedSessions;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

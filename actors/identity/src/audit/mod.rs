@@ -1,11 +1,11 @@
 //! The audit log: queries, verification, signed heads, proofs, exports and event streams.
 
-mod events;
 mod names;
 
 use std::sync::Arc;
 
 use janua_actors::error::RequestError;
+pub use janua_actors::event_stream::{EventStream, StreamRequest};
 use janua_actors::tenant::{LimitKey, TenantInner, TenantRef};
 use janua_base::ids::EventId;
 use janua_engine::View as ShardView;
@@ -15,8 +15,6 @@ use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::identity::audit::{
     self, AuditKey, EventFilter, Head, HeadLine, Proof, SignedHead, Verification,
 };
-
-pub use self::events::{EventStream, StreamRequest};
 
 /// Number of events in one chunk of an export.
 const EVENTS_PER_CHUNK: usize = 200;

@@ -1,9 +1,9 @@
 //! Completion of a login with a second factor.
 
-use janua_actors::capability::sessions::LoggedIn;
 use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::session::LoggedIn;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::UserId;
 use janua_base::secret::{Secret, SecretHash};

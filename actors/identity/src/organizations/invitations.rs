@@ -3,12 +3,12 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use janua_actors::capability::sessions::LoggedIn;
 use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::mail::{InvitationText, sender_text};
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::runtime::SessionCaller;
+use janua_actors::session::LoggedIn;
 use janua_actors::settings::Registration;
 use janua_actors::tenant::{LimitKey, TenantRef};
 use janua_base::email::EmailAddress;

@@ -3,7 +3,6 @@
 mod attempt;
 mod policy;
 
-use janua_actors::capability::sessions::RevokedSessions;
 use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
@@ -22,6 +21,7 @@ pub(crate) use policy::Rules;
 
 use self::attempt::{PasswordAttempt, VerifiedPassword};
 use super::mfa::LoginResult;
+use crate::sessions::RevokedSessions;
 
 /// Credentials of a login with a password.
 #[derive(Debug, Clone)]

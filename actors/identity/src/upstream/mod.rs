@@ -13,9 +13,8 @@ mod start;
 use std::collections::BTreeSet;
 
 pub use callback::{CallbackParams, CallbackRedirect, FlowOwner, Outcome, ProviderResponse};
-use janua_actors::capability::tenants::decrypt_setting;
 use janua_actors::error::RequestError;
-use janua_actors::settings::{Settings, UpstreamProvider};
+use janua_actors::settings::{Settings, UpstreamProvider, decrypt_setting};
 use janua_actors::tenant::{CachedTenant, TenantRef};
 use janua_base::ids::ConnectionId;
 use janua_services::upstream::{KNOWN, Provider, TenantProvider, TokenPolicy, name_of};

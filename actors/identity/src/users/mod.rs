@@ -8,12 +8,12 @@ mod support;
 
 pub use export::{EventsPage, Export, MAX_EVENTS};
 pub use import::{BATCH, ForeignHash, ImportStart, ImportedUser, RunningImport};
-use janua_actors::capability::sessions::{LoggedIn, SessionCookie, Tokens};
 use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::mail::PostLoginRedirect;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::runtime::SessionCaller;
+use janua_actors::session::{LoggedIn, SessionCookie, Tokens};
 use janua_actors::settings::Registration as Admission;
 use janua_actors::tenant::{LimitKey, TenantRef};
 use janua_base::email::EmailAddress;

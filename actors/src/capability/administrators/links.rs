@@ -23,13 +23,13 @@ use janua_state::frame::outbox::OutgoingMessage;
 use serde::{Deserialize, Serialize};
 
 use super::Console;
-use crate::capability::sessions::LoggedIn;
 use crate::context::{Context, DeviceInfo};
 use crate::error::RequestError;
 use crate::mail::{MailContent, MailKind};
 use crate::outbox::millis;
 use crate::proposal::PreparedCommand;
 use crate::runtime::{LocalNode, Runtime};
+use crate::session::LoggedIn;
 
 /// Lifetime of a link for an account.
 pub(super) const LINK_TTL: Duration = Duration::from_secs(24 * 3600);

@@ -20,11 +20,10 @@ use janua_state::identity::sessions::{PresentedCookie, Session};
 use janua_state::identity::users::{Activity, RecordActivity};
 
 use super::Console;
-use crate::capability::sessions::parse_cookie;
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::runtime::{LocalNode, Runtime, SessionCaller};
-use crate::session::Usage;
+use crate::session::{Usage, parse_cookie};
 
 const CONSOLE: TenantNumber = TenantNumber::CLUSTER;
 

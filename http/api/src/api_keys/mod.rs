@@ -3,7 +3,6 @@
 mod fields;
 
 use garde::Validate;
-use janua_actors::capability::api_keys::{ApiKeyChanges, ApiKeyInfo, CreatedApiKey, NewApiKey};
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
@@ -17,6 +16,7 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::{json, serialize};
+use janua_identity::api_keys::{ApiKeyChanges, ApiKeyInfo, CreatedApiKey, NewApiKey};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::api_keys::ApiKeyKind;
 use serde::{Deserialize, Serialize};

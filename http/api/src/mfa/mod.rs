@@ -4,8 +4,8 @@
 mod enrolment;
 
 use garde::Validate;
-use janua_actors::capability::sessions::LoggedIn;
 use janua_actors::error::RequestError;
+use janua_actors::session::LoggedIn;
 use janua_base::ids::{DeviceId, UserId};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;

@@ -1,7 +1,6 @@
 //! The tenant of the request, for its own servers and administrators: settings, statistics and signing key.
 
 use garde::Validate;
-use janua_actors::capability::tenants::TenantInfo;
 use janua_actors::settings::Settings;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
@@ -11,6 +10,7 @@ use janua_http::input::{Empty, Json};
 use janua_http::openapi::Tag;
 use janua_http::output::{Data, Tagged};
 use janua_http::query::Query;
+use janua_identity::tenants::TenantInfo;
 use janua_identity::upstream::{self, ProviderSetup};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::statistics::{DayCounts, KEPT_DAYS};

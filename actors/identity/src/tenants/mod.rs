@@ -7,6 +7,13 @@ mod tenant_registry;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::proposal::{PreparedCommand, text};
+use janua_actors::runtime::{LocalNode, Runtime};
+use janua_actors::settings::{MAX_ACCESS_TTL, Settings, encrypt_secrets};
+use janua_actors::tenant::{CachedTenant, TENANT_KEY, TenantRef};
+use janua_actors::tokens;
 use janua_base::codec;
 use janua_base::encryption::Key;
 use janua_base::ids::{ApiKeyId, TenantId, TenantNumber};
@@ -29,13 +36,6 @@ pub use self::list::TenantFilter;
 pub use self::reset::ResetReport;
 pub(crate) use self::tenant_registry::remove_incomplete;
 pub use self::tenant_registry::{CreatedTenant, NewTenant};
-use crate::context::Context;
-use crate::error::RequestError;
-use crate::proposal::{PreparedCommand, text};
-use crate::runtime::{LocalNode, Runtime};
-use crate::settings::{MAX_ACCESS_TTL, Settings, encrypt_secrets};
-use crate::tenant::{CachedTenant, TENANT_KEY, TenantRef};
-use crate::tokens;
 
 /// Context under which secrets in the settings are encrypted.
 const SETTING: &[u8] = b"setting";

@@ -5,6 +5,9 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use futures::future::try_join_all;
+use janua_actors::error::RequestError;
+use janua_actors::runtime::Runtime;
+use janua_actors::settings::Settings;
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_state::frame::pagination::{Page, PageRequest};
@@ -14,9 +17,6 @@ use janua_state::identity::statistics::Totals;
 use janua_state::identity::tenants::{Tenant, TenantRegistryEntry};
 
 use super::TenantInfo;
-use crate::error::RequestError;
-use crate::runtime::Runtime;
-use crate::settings::Settings;
 
 /// The number of tenants that are read at the same time.
 const READ_AT_ONCE: usize = 16;

@@ -4,6 +4,10 @@
 //! one-time tokens and signing keys may have ended since, so none remains valid. Every session
 //! ends, every one-time token is revoked, and no earlier key signs or verifies.
 
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::runtime::Runtime;
+use janua_actors::tenant::TenantRef;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
 use janua_state::frame::command::Rejection;
@@ -14,11 +18,6 @@ use janua_state::identity::tenants::{
     Cause, IncompleteTenant, RemoveIncomplete, ResetClusterId, ResetOperator, ResetTenantKeys,
     Unpublish,
 };
-
-use crate::context::Context;
-use crate::error::RequestError;
-use crate::runtime::Runtime;
-use crate::tenant::TenantRef;
 
 /// Maximum number of sessions that one command ends.
 const AT_ONCE: u32 = 500;

@@ -3,6 +3,11 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::settings::{Settings, encrypt_settings, merge};
+use janua_actors::tenant::TenantRef;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_provisioning_actors::scim::write::is_same_version;
 use janua_state::frame::command::Rejection;
@@ -10,12 +15,7 @@ use janua_state::identity::growth::TenantStorage;
 use janua_state::identity::tenants::{Algorithm, Configure, Rename, Tenant, TenantRegistryEntry};
 use serde_json::{Map, Value};
 
-use super::{MAX_ATTEMPTS, encrypt_settings};
-use crate::context::Context;
-use crate::error::RequestError;
-use crate::proposal::PreparedCommand;
-use crate::settings::{Settings, merge};
-use crate::tenant::TenantRef;
+use super::MAX_ATTEMPTS;
 
 /// A tenant, as its administrators see it.
 #[derive(Debug, Clone)]

@@ -6,6 +6,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_actors::bootstrap::api_key_record;
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::proposal::idempotency_keys;
+use janua_actors::runtime::{LocalNode, Runtime};
+use janua_actors::settings::{Settings, encrypt_settings, merge};
+use janua_actors::tenant::{TENANT_KEY, TenantRef};
+use janua_actors::tokens;
 use janua_base::encryption::Key;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
@@ -17,15 +25,6 @@ use janua_state::identity::tenants::{
 };
 use serde_json::Value;
 use zeroize::Zeroizing;
-
-use super::{api_key_record, encrypt_settings};
-use crate::context::Context;
-use crate::error::RequestError;
-use crate::proposal::idempotency_keys;
-use crate::runtime::{LocalNode, Runtime};
-use crate::settings::{Settings, merge};
-use crate::tenant::{TENANT_KEY, TenantRef};
-use crate::tokens;
 
 /// Maximum number of records that one command erases, so that no other command waits long.
 const AT_ONCE: u32 = 500;

@@ -2,6 +2,10 @@
 
 use std::time::Duration;
 
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::tenant::TenantRef;
 use janua_base::ids::ApiKeyId;
 use janua_base::rate::Rate;
 use janua_base::secret::{Purpose, Secret};
@@ -10,11 +14,6 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::permission::{Permission, Permissions};
 use janua_state::identity::api_keys::{ApiKey, ApiKeyKind, Create, Revoke, Rotate, Update, Usage};
-
-use crate::context::Context;
-use crate::error::RequestError;
-use crate::proposal::PreparedCommand;
-use crate::tenant::TenantRef;
 
 /// Number of characters of a key that are stored, so that people can recognise it. The other
 /// characters still cannot be guessed.

@@ -1,7 +1,5 @@
 //! API keys: authentication of applications, and management of a tenant's keys.
 
-mod manage;
-
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,12 +7,12 @@ use std::time::Duration;
 use janua_base::ids::{ApiKeyId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
+pub use janua_identity::api_keys::{ApiKeyChanges, ApiKeyInfo, CreatedApiKey, NewApiKey};
 use janua_state::frame::view::View;
 use janua_state::identity::api_keys::{ApiKey, ApiKeyKind, RecordUse};
 use janua_state::identity::tenants::Cluster;
 use parking_lot::Mutex;
 
-pub use self::manage::{ApiKeyChanges, ApiKeyInfo, CreatedApiKey, NewApiKey};
 use crate::error::RequestError;
 use crate::runtime::{LocalNode, Runtime};
 use crate::tenant::TenantRef;

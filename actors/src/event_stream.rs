@@ -7,13 +7,6 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use janua_actors::context::Context;
-use janua_actors::error::RequestError;
-use janua_actors::event_notifier::Subscription;
-use janua_actors::open_streams::StreamPermit;
-use janua_actors::runtime::{LocalNode, Runtime};
-use janua_actors::shard::ShardHandle;
-use janua_actors::tenant::TenantRef;
 use janua_base::codec;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_engine::View as ShardView;
@@ -25,6 +18,14 @@ use janua_state::identity::audit::{EventBatch, EventFilter};
 use janua_state::identity::tenants::SigningKey;
 use serde::{Deserialize, Serialize};
 use tokio::time::{sleep, timeout};
+
+use crate::context::Context;
+use crate::error::RequestError;
+use crate::event_notifier::Subscription;
+use crate::open_streams::StreamPermit;
+use crate::runtime::{LocalNode, Runtime};
+use crate::shard::ShardHandle;
+use crate::tenant::TenantRef;
 
 /// Maximum number of events that a stream reads at once.
 const AT_ONCE: usize = 100;

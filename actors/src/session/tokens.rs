@@ -1,7 +1,5 @@
 //! Sessions: tokens, lists and logout.
 
-mod browser;
-
 use std::ops::ControlFlow;
 
 use janua_base::encryption;
@@ -19,12 +17,11 @@ use janua_state::identity::sessions::{
 use janua_state::identity::users::Profile;
 use sha2::{Digest, Sha256};
 
-pub use self::browser::parse_cookie;
-pub use self::browser::{MAX_COOKIE_LIFETIME, SessionCookie};
 use crate::context::{Context, DeviceInfo};
 use crate::error::RequestError;
 use crate::proposal::PreparedCommand;
 use crate::runtime::{Runtime, SessionCaller};
+pub use crate::session::browser::{MAX_COOKIE_LIFETIME, SessionCookie, parse_cookie};
 use crate::tenant::TenantRef;
 use crate::tokens::{OrganizationClaims, TokenDigest};
 
