@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use janua_base::ids::{ApiKeyId, SessionId, TenantNumber, UserId};
-use janua_state::features::administrators::AdministratorId;
+use janua_state::frame::administrator::AdministratorId;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::Rejection;
 use parking_lot::Mutex;

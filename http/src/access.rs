@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use http::{HeaderMap, HeaderName};
 use janua_actors::capability::administrators::AdministratorCaller;
 use janua_base::ids::OrganizationId;
-use janua_state::features::administrators::Role;
+use janua_state::frame::administrator::Role;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::permission::Permission;
 

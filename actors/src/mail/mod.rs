@@ -14,13 +14,12 @@ mod texts;
 
 use janua_base::ids::TenantId;
 use janua_services::smtp::{Relay, is_sender, sender_domain};
-use janua_state::features::administrators::Role;
+use janua_state::frame::administrator::Role;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::outbox::Channel;
 pub use limits::MailLimits;
-pub use message::PostLoginRedirect;
-pub use message::{InvitationText, MailContent, MailKind};
+pub use message::{InvitationText, MailContent, MailKind, PostLoginRedirect};
 pub(crate) use render::Rendered;
 pub use render::sender_text;
 pub(crate) use status::MailHealth;

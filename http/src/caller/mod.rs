@@ -25,7 +25,7 @@ use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::secret::Secret;
-use janua_state::features::administrators::Role;
+use janua_state::frame::administrator::Role;
 use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::permission::Permission;
 

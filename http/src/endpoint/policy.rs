@@ -1,6 +1,6 @@
 //! Access level and rate limit of an endpoint.
 
-use janua_state::features::administrators::Role;
+use janua_state::frame::administrator::Role;
 use janua_state::frame::permission::Permission;
 
 use crate::limits::Bucket;

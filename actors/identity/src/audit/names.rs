@@ -8,7 +8,7 @@ use janua_actors::error::RequestError;
 use janua_actors::tenant::TenantRef;
 use janua_base::error::StorageError;
 use janua_base::ids::{ApiKeyId, OrganizationId, TenantNumber, UserId};
-use janua_state::features::administrators::AdministratorId;
+use janua_state::frame::administrator::AdministratorId;
 use janua_state::frame::event::{ACTOR, Event};
 use janua_state::frame::view::View;
 use janua_state::identity::organizations::{Member, Organization};

@@ -8,8 +8,9 @@ use futures::future::join_all;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_state::features::administrators::{
-    AdministratorId, CompleteRoleLoss, EndAuthorship, RemainingAccess, Role, RoleLoss,
+    CompleteRoleLoss, EndAuthorship, RemainingAccess, RoleLoss,
 };
+use janua_state::frame::administrator::{AdministratorId, Role};
 use janua_state::frame::view::View;
 
 use super::Console;

@@ -15,9 +15,10 @@ use janua_identity::passkeys::{self, AttestationResponse, RegistrationOptions};
 use janua_identity::passwords::Rules;
 use janua_services::hashing::Plaintext;
 use janua_state::features::administrators::{
-    AdministratorId, IssueFirstLink, IssueLink, Link, LoginMethod, NewLink, Operators, Redeem,
+    IssueFirstLink, IssueLink, Link, LoginMethod, NewLink, Operators, Redeem,
 };
 use janua_state::features::passkeys::CeremonyPurpose;
+use janua_state::frame::administrator::AdministratorId;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::outbox::OutgoingMessage;
 use serde::{Deserialize, Serialize};

@@ -12,9 +12,10 @@ use janua_base::email::EmailAddress;
 use janua_base::ids::TenantNumber;
 use janua_base::rate::Rate;
 use janua_state::features::administrators::{
-    Account, Administrator, AdministratorId, Invite, InvitedAccount, Manager, RemainingAccess,
-    Remove, RequestedGrant, Update,
+    Account, Administrator, Invite, InvitedAccount, Manager, RemainingAccess, Remove,
+    RequestedGrant, Update,
 };
+use janua_state::frame::administrator::AdministratorId;
 use janua_state::frame::pagination::{Page, PageRequest};
 
 pub(crate) use self::authorship::complete_role_losses;

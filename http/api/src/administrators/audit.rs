@@ -6,7 +6,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::Error;
 use janua_http::input::OptionalJson;
 use janua_http::output::Data;
-use janua_state::features::administrators::AdministratorId;
+use janua_state::frame::administrator::AdministratorId;
 
 use crate::audit::{AuditEvents, AuditQuery, find_in};
 

@@ -13,7 +13,8 @@ use janua_http::fields::FieldValue;
 use janua_http::input::{Empty, Json};
 use janua_http::output::{Created, Data, DoneWith};
 use janua_http::pagination::{Filtered, ListId};
-use janua_state::features::administrators::{Role, Update};
+use janua_state::features::administrators::Update;
+use janua_state::frame::administrator::Role;
 
 use self::types::{
     Administrator, AdministratorFilter, AdministratorLink, Administrators,

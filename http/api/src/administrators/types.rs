@@ -11,9 +11,9 @@ use janua_http::error::{Detail, Error};
 use janua_http::fields::{Email, FieldValue, RequiredName, TenantId, string};
 use janua_http::pagination::PageInfo;
 use janua_http::serialize;
-use janua_state::features::administrators::{
-    self, Account, Grant, MAX_GRANTS, RequestedGrant, Role,
-};
+use janua_state::features::administrators;
+use janua_state::features::administrators::{Account, Grant, MAX_GRANTS, RequestedGrant};
+use janua_state::frame::administrator::Role;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa::openapi::{Array, ArrayBuilder, Object};

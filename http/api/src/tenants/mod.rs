@@ -24,7 +24,7 @@ use janua_http::output::{self, Created, Data, Done, Raw, Tagged};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::{cors, json, serialize};
 use janua_identity::tenants::{NewTenant, TenantChanges, TenantFilter, TenantInfo};
-use janua_state::features::administrators::Role;
+use janua_state::frame::administrator::Role;
 use janua_state::identity::organizations::quota::MAX_QUOTA;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};

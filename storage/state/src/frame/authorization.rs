@@ -14,7 +14,7 @@ use janua_base::transaction::Transaction;
 use janua_base::url_source::UrlSource;
 use serde::{Deserialize, Serialize};
 
-use crate::features::administrators::{AdministratorId, Role};
+use crate::frame::administrator::{AdministratorId, Role};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::permission::{Permission, Permissions};

@@ -11,7 +11,7 @@ use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 
-use crate::features::administrators::AdministratorId;
+use crate::frame::administrator::AdministratorId;
 use crate::frame::authorization::{Authorization, Principal};
 use crate::frame::command::{ApplyError, Charge, Rejection};
 use crate::frame::effect::{Effect, Topic};

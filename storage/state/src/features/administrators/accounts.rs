@@ -5,9 +5,9 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Account, Administrator, AdministratorId, CREATED, DELETED, Manager, NewLink, RequestedGrant,
-    RoleLoss, UPDATED,
+    Account, Administrator, CREATED, DELETED, Manager, NewLink, RequestedGrant, RoleLoss, UPDATED,
 };
+use crate::frame::administrator::AdministratorId;
 use crate::frame::command::{ApplyError, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::outbox::OutgoingMessage;

@@ -10,7 +10,8 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{Administrator, AdministratorId, Role};
+use super::Administrator;
+use crate::frame::administrator::{AdministratorId, Role};
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Command, Reply};
 use crate::frame::context::ApplyContext;

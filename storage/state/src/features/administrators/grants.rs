@@ -8,53 +8,14 @@ use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
 use serde::{Deserialize, Serialize};
 
-use super::{Account, Administrator, AdministratorId};
+use super::{Account, Administrator};
+use crate::frame::administrator::{AdministratorId, Role};
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Rejection};
-use crate::frame::permission::{Permission, Permissions, SUPPORT_USERS};
 use crate::frame::view::View;
 
 /// Maximum number of grants of one administrator.
 pub const MAX_GRANTS: usize = 1000;
-
-/// A role of administrators. Each role includes those before it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Role {
-    /// Reads a tenant.
-    Viewer,
-    /// Also helps its users to sign in.
-    Support,
-    /// Has all permissions in a tenant.
-    Admin,
-    /// Has the authority of the operator token.
-    Operator,
-}
-
-impl Role {
-    /// All roles, from the highest to the lowest.
-    pub const ALL: [Self; 4] = [Self::Operator, Self::Admin, Self::Support, Self::Viewer];
-
-    /// Name of the role in the API.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Viewer => "viewer",
-            Self::Support => "support",
-            Self::Admin => "admin",
-            Self::Operator => "operator",
-        }
-    }
-
-    /// The permissions of the role in a tenant.
-    pub fn permissions(self) -> Permissions {
-        let reading = Permission::scopes().filter(|one| one.as_str().ends_with(":read"));
-        match self {
-            Self::Viewer => reading.collect(),
-            Self::Support => reading.chain([SUPPORT_USERS]).collect(),
-            Self::Admin | Self::Operator => Permissions::all(),
-        }
-    }
-}
 
 /// A role in a tenant, or the role `operator`.
 ///

@@ -6,11 +6,10 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::accounts::rename;
-use super::{
-    Administrator, AdministratorId, Grant, LINK_CREATED, LINK_REDEEMED, Manager, Operators,
-};
+use super::{Administrator, Grant, LINK_CREATED, LINK_REDEEMED, Manager, Operators};
 use crate::features::mfa;
 use crate::features::passkeys::{CeremonyPurpose, Passkey};
+use crate::frame::administrator::AdministratorId;
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;

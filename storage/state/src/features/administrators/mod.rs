@@ -8,6 +8,7 @@ mod authorship;
 mod grants;
 mod links;
 
+use crate::frame::administrator::AdministratorId;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -21,7 +22,7 @@ pub use self::accounts::{Invite, InvitedAccount, Remove, Update};
 pub use self::authorship::{
     Authorship, AuthorshipStep, CompleteRoleLoss, EndAuthorship, Ending, RemainingAccess, RoleLoss,
 };
-pub use self::grants::{Grant, MAX_GRANTS, Manager, RequestedGrant, Role};
+pub use self::grants::{Grant, MAX_GRANTS, Manager, RequestedGrant};
 pub use self::links::{IssueFirstLink, IssueLink, Link, LoginMethod, NewLink, Redeem};
 use super::passkeys::Passkey;
 use crate::frame::capability::{Capability, CommandType, RecordType, TokenType};
@@ -59,11 +60,6 @@ pub const CAPABILITY: Capability = Capability {
     ..Capability::EMPTY
 };
 
-janua_base::declare_ids! {
-    /// An administrator. Its user in the tenant `console` has the same bytes.
-    AdministratorId = "adm_";
-}
-
 const ID: DetailType = DetailType::text(
     "administratorId",
     "Id of the administrator",
@@ -90,19 +86,6 @@ const LINK_REDEEMED: EventType = EventType::new(
 )
 .about(ID.name)
 .with(&[ID]);
-
-impl AdministratorId {
-    /// The user of the administrator in the tenant `console`.
-    pub const fn user(self) -> UserId {
-        UserId::from_bytes(self.0)
-    }
-}
-
-impl From<UserId> for AdministratorId {
-    fn from(user: UserId) -> Self {
-        Self(*user.as_bytes())
-    }
-}
 
 /// The authority of an administrator. Name, address and login methods belong to its user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -20,7 +20,7 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 pub use self::reserve::take_visitor_share;
-use crate::features::administrators::Role;
+use crate::frame::administrator::Role;
 use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, RecordType};
 use crate::frame::command::{ApplyError, Charge, EncodedCommand, Rejection};

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::members::OWNER;
 use super::withdrawal::{Withdrawal, notify_owners};
 use super::{Invitation, InvitationId, Member, Organization};
-use crate::features::administrators::AdministratorId;
+use crate::frame::administrator::AdministratorId;
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;

@@ -12,7 +12,8 @@ use super::{
     CONNECTION_UPDATED, Connection, SETUP_COMPLETED, SETUP_LINK_CREATED, SETUP_LINK_REVOKED,
     TestLogin, TestResult,
 };
-use crate::features::administrators::{AdministratorId, Ending};
+use crate::features::administrators::Ending;
+use crate::frame::administrator::AdministratorId;
 use crate::frame::authorization::{Authorization, Principal};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Tenant;
-use crate::features::administrators::Role;
+use crate::frame::administrator::Role;
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;

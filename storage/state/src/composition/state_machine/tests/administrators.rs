@@ -2,10 +2,10 @@
 
 use super::*;
 use crate::features::administrators::{
-    AdministratorId, CompleteRoleLoss, EndAuthorship, Ending, ExpireSession, Invite,
-    IssueFirstLink, IssueLink, LoginMethod, NewLink, Redeem, Remove, RequestedGrant, Role,
-    RoleLoss, Update,
+    CompleteRoleLoss, EndAuthorship, Ending, ExpireSession, Invite, IssueFirstLink, IssueLink,
+    LoginMethod, NewLink, Redeem, Remove, RequestedGrant, RoleLoss, Update,
 };
+use crate::frame::administrator::{AdministratorId, Role};
 use crate::identity::tenants::Tenant;
 
 const CONSOLE: TenantNumber = TenantNumber::CLUSTER;

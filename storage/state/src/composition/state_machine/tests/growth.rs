@@ -3,7 +3,7 @@
 use super::mails::register;
 use super::*;
 use crate::composition::state_machine::is_urgent;
-use crate::features::administrators::Role;
+use crate::frame::administrator::Role;
 use crate::frame::capability::registry;
 use crate::identity::growth::TenantStorage;
 use crate::identity::{growth, sessions, users};
