@@ -1,4 +1,4 @@
-//! API keys: authentication of applications, and management of a tenant's keys.
+//! API keys: authentication of applications, and the last use of each key.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -7,7 +7,6 @@ use std::time::Duration;
 use janua_base::ids::{ApiKeyId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
-pub use janua_identity::api_keys::{ApiKeyChanges, ApiKeyInfo, CreatedApiKey, NewApiKey};
 use janua_state::frame::view::View;
 use janua_state::identity::api_keys::{ApiKey, ApiKeyKind, RecordUse};
 use janua_state::identity::tenants::Cluster;

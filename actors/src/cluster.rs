@@ -1,12 +1,42 @@
 //! Changes of the cluster by an operator. Each is proposed with its principal, for the audit log.
 
+use janua_base::encryption::Key;
+use janua_base::ids::TenantNumber;
+use janua_base::secret::Secret;
+use janua_state::frame::command::Command;
 use janua_state::identity::cluster::{Drain, Maintenance, RecordMaintenance, SetPlacement};
+use janua_state::identity::tenants::Cluster;
 
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::runtime::Runtime;
 
 impl Runtime {
+    /// True if this is the operator token.
+    pub async fn is_operator(&self, token: &Secret) -> Result<bool, RequestError> {
+        let hash = token.hash();
+        let is_operators = self.find_in_cluster(|records| {
+            use subtle::ConstantTimeEq;
+            let same = |cluster: &Cluster| bool::from(cluster.operator_token.0.ct_eq(&hash.0));
+            Ok(records.get::<Cluster>(())?.filter(same).map(drop))
+        });
+        Ok(is_operators.await?.is_some())
+    }
+
+    /// Changes the records of the cluster, on any leader. Every such step can be repeated.
+    pub async fn cluster<C: Command>(
+        &self,
+        context: &Context,
+        command: &C,
+    ) -> Result<C::Reply, RequestError> {
+        self.node().propose_anywhere(TenantNumber::CLUSTER, context, command).await
+    }
+
+    /// The key for the idempotency records of the cluster.
+    pub fn cluster_idempotency_key(&self) -> Key {
+        self.node().cluster_key.derive("idempotency")
+    }
+
     /// Starts to move all replicas away from a node, which is then removed.
     pub async fn drain_node(&self, context: &Context, node: u64) -> Result<(), RequestError> {
         self.cluster(context, &Drain { node }).await

@@ -48,7 +48,7 @@ impl EventNotifier {
 
     /// Subscribes like `subscribe`, and also to the changes that end the credential of a stream. `user` is the one whose
     /// session has opened it.
-    pub fn subscribe_stream(
+    pub(crate) fn subscribe_stream(
         &self,
         tenant: TenantNumber,
         organization: Option<OrganizationId>,
@@ -93,7 +93,7 @@ impl EventNotifier {
     }
 
     /// Ends all subscriptions.
-    pub fn close(&self) {
+    pub(crate) fn close(&self) {
         self.is_closed.store(true, Ordering::SeqCst);
         self.senders.clear();
     }

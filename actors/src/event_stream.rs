@@ -9,7 +9,6 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use janua_base::codec;
 use janua_base::ids::{ShardId, TenantNumber};
-use janua_engine::View as ShardView;
 use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::event::{Event, EventType};
@@ -19,13 +18,11 @@ use janua_state::identity::tenants::SigningKey;
 use serde::{Deserialize, Serialize};
 use tokio::time::{sleep, timeout};
 
-use crate::context::Context;
 use crate::error::RequestError;
 use crate::event_notifier::Subscription;
 use crate::open_streams::StreamPermit;
 use crate::runtime::{LocalNode, Runtime};
 use crate::shard::ShardHandle;
-use crate::tenant::TenantRef;
 
 /// Maximum number of events that a stream reads at once.
 const AT_ONCE: usize = 100;
@@ -39,16 +36,17 @@ const CATCH_UP_POLL: Duration = Duration::from_millis(10);
 /// An accepted request for an event stream. The leader accepts it, and any node with a replica can serve it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StreamRequest {
-    tenant: TenantNumber,
-    authorization: Authorization,
-    address: Option<IpAddr>,
+    pub tenant: TenantNumber,
+    pub authorization: Authorization,
+    pub address: Option<IpAddr>,
     /// Audit names of the types.
-    types: Vec<String>,
-    after: u64,
+    pub types: Vec<String>,
+    /// Sequence number of the last event that the client has.
+    pub after: u64,
     /// Number of the key that has signed the access token, if the request has one.
-    signing_key: Option<u32>,
+    pub signing_key: Option<u32>,
     /// Index of the leader's next log entry when it accepted the request.
-    next_index: u64,
+    pub next_index: u64,
 }
 
 /// An open event stream.
@@ -70,61 +68,6 @@ impl StreamRequest {
     /// Decodes the request of another node.
     pub fn decode(bytes: &[u8]) -> Result<Self, RequestError> {
         Ok(codec::decode(bytes)?)
-    }
-}
-
-impl TenantRef {
-    /// Reads the next events of the tenant, or of the organization in which the caller acts.
-    pub async fn next_events(
-        &self,
-        authorization: &Authorization,
-        types: Vec<EventType>,
-        after: u64,
-        max: usize,
-    ) -> Result<EventBatch, RequestError> {
-        let organization = authorization.organization;
-        let filter = EventFilter { types, organization, ..EventFilter::default() };
-        let (tenant, records) = (self.0.clone(), self.0.shard.read().await?);
-        self.check_position(&records, after)?;
-        self.scan(self.party(organization), move || {
-            Ok(tenant.view(&records).next_events(&filter, after, max)?)
-        })
-        .await
-    }
-
-    /// Accepts a request for an event stream. It starts behind a sequence, or with the next event.
-    pub async fn accept_stream(
-        &self,
-        context: &Context,
-        types: Vec<EventType>,
-        after: Option<u64>,
-        signing_key: Option<u32>,
-    ) -> Result<StreamRequest, RequestError> {
-        let records = self.0.shard.read().await?;
-        let after = match after {
-            Some(after) => self.check_position(&records, after)?,
-            None => self.0.view(&records).audit_head()?.sequence,
-        };
-        Ok(StreamRequest {
-            tenant: self.number(),
-            authorization: context.authorization.clone(),
-            address: context.ip,
-            types: types.iter().map(|one| one.audit_name.to_owned()).collect(),
-            after,
-            signing_key,
-            next_index: records.next_index(),
-        })
-    }
-
-    /// Rejects a position behind the last event. A client has one after the restore of an earlier state. It would miss
-    /// all new events up to this position.
-    fn check_position(&self, records: &ShardView, after: u64) -> Result<u64, RequestError> {
-        let last = self.0.view(records).audit_head()?.sequence;
-        if after <= last {
-            return Ok(after);
-        }
-        let message = format!("must be at most {last}, the sequence number of the last event");
-        Err(RequestError::field("after", message))
     }
 }
 

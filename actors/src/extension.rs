@@ -75,7 +75,8 @@ impl LocalNode {
         Ok(())
     }
 
-    pub(crate) fn extensions(&self) -> &[Arc<dyn Extension>] {
+    /// The registered extensions.
+    pub fn extensions(&self) -> &[Arc<dyn Extension>] {
         self.extensions.get().map_or(&[], Vec::as_slice)
     }
 

@@ -4,6 +4,7 @@
 pub mod admission;
 pub mod api_keys;
 pub mod backup;
+pub mod bootstrap;
 mod cache_versions;
 pub mod capability;
 mod cluster;

@@ -38,14 +38,14 @@ enum Group {
 }
 
 /// Number of open streams by group.
-pub struct OpenStreams {
+pub(crate) struct OpenStreams {
     max: u32,
     max_per_session: u32,
     open: Mutex<HashMap<Group, u32>>,
 }
 
 /// Permit for one stream, released on drop.
-pub struct StreamPermit {
+pub(crate) struct StreamPermit {
     streams: Arc<OpenStreams>,
     groups: Vec<Group>,
 }

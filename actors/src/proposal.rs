@@ -315,7 +315,7 @@ impl LocalNode {
     }
 
     /// A command with the time and randomness that `apply` needs.
-    pub(crate) fn proposal(
+    pub fn proposal(
         &self,
         tenant: TenantNumber,
         context: &Context,
@@ -357,7 +357,7 @@ fn accepted<R: Reply>(
 }
 
 /// The idempotency keys of a request: for its client, which may repeat it for a day, and for the node that has received it.
-pub(crate) fn idempotency_keys(context: &Context, key: &Key) -> Vec<IdempotencyKey> {
+pub fn idempotency_keys(context: &Context, key: &Key) -> Vec<IdempotencyKey> {
     let client = context.idempotency.as_ref().map(|request| IdempotencyKey {
         digest: request.digest(),
         request: key.mac(&request.request),

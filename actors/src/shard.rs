@@ -45,17 +45,17 @@ impl ShardHandle {
 
     /// The current term and leader, as long as this node's replica receives updates from the
     /// leader.
-    pub fn known_leader(&self) -> Option<(u64, u64)> {
+    pub(crate) fn known_leader(&self) -> Option<(u64, u64)> {
         self.0.known_leader()
     }
 
     /// True if this node has a replica that receives new entries and stays here.
-    pub fn has_current_replica(&self) -> bool {
+    pub(crate) fn has_current_replica(&self) -> bool {
         self.0.has_current_replica()
     }
 
     /// Returns once this node neither leads the shard nor keeps a replica of it.
-    pub async fn replica_leaves(self) {
+    pub(crate) async fn replica_leaves(self) {
         self.0.replica_leaves().await;
     }
 

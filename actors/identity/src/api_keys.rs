@@ -65,15 +65,26 @@ pub struct CreatedApiKey {
     pub secret: Secret,
 }
 
-impl TenantRef {
+/// The API keys of a tenant.
+#[derive(Clone, Copy)]
+pub struct ApiKeys<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> ApiKeys<'a> {
+    /// Creates the handle.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Creates an API key. Its permissions cannot exceed those of its creator.
-    pub async fn create_api_key(
-        &self,
+    pub async fn create(
+        self,
         context: &Context,
         new: NewApiKey,
     ) -> Result<CreatedApiKey, RequestError> {
-        let created = self.propose_with(context, async {
-            let node = &self.0.node;
+        let created = self.tenant.propose_with(context, async {
+            let node = self.tenant.node();
             if new.expires.is_some_and(|expires| expires <= node.clock.now()) {
                 return Err(RequestError::field("expiresAt", "must be in the future"));
             }
@@ -97,28 +108,28 @@ impl TenantRef {
 
     /// Updates an API key. The caller must have all permissions of the key, before and after the
     /// update.
-    pub async fn update_api_key(
-        &self,
+    pub async fn update(
+        self,
         context: &Context,
         id: ApiKeyId,
         changes: ApiKeyChanges,
     ) -> Result<ApiKeyInfo, RequestError> {
-        let ApiKeyInfo { key, usage } = self.api_key_by_id(id).await?;
+        let ApiKeyInfo { key, usage } = self.get(id).await?;
         let ApiKeyChanges { name, scopes, expires, rate_limit } = changes;
         let scopes = scopes.map(|scopes| scopes_of(key.kind, &scopes)).transpose()?;
         let update = Update { id, name, scopes, expires, rate_limit };
-        Ok(ApiKeyInfo { key: self.propose(context, update).await?, usage })
+        Ok(ApiKeyInfo { key: self.tenant.propose(context, update).await?, usage })
     }
 
     /// Replaces the secret of an API key. The old one remains valid for 24 hours. The caller must
     /// have all permissions of the key.
-    pub async fn rotate_api_key(
-        &self,
+    pub async fn rotate(
+        self,
         context: &Context,
         id: ApiKeyId,
     ) -> Result<CreatedApiKey, RequestError> {
-        let rotated = self.propose_with(context, async {
-            let secret = self.generate(self.api_key_by_id(id).await?.key.kind);
+        let rotated = self.tenant.propose_with(context, async {
+            let secret = self.generate(self.get(id).await?.key.kind);
             let (hash, prefix) = (secret.hash(), shown(&secret));
             let rotate = Rotate { id, hash, prefix, grace_ms: GRACE.as_millis() as u64 };
             Ok(PreparedCommand::new(&rotate)?.with_secrets(secret))
@@ -127,35 +138,31 @@ impl TenantRef {
     }
 
     /// Revokes an API key with all its secrets. The caller must have all permissions of the key.
-    pub async fn revoke_api_key(
-        &self,
-        context: &Context,
-        id: ApiKeyId,
-    ) -> Result<(), RequestError> {
-        self.propose(context, Revoke { id }).await
+    pub async fn revoke(self, context: &Context, id: ApiKeyId) -> Result<(), RequestError> {
+        self.tenant.propose(context, Revoke { id }).await
     }
 
     /// Finds an API key by its id.
-    pub async fn api_key_by_id(&self, id: ApiKeyId) -> Result<ApiKeyInfo, RequestError> {
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+    pub async fn get(self, id: ApiKeyId) -> Result<ApiKeyInfo, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let key = view.api_key_by_id(id)?.ok_or(Rejection::NotFound)?;
         let usage = view.get::<Usage>(id)?.unwrap_or_else(|| unknown(&key));
         Ok(ApiKeyInfo { key, usage })
     }
 
     /// Lists the API keys, oldest first.
-    pub async fn api_keys(&self, request: &PageRequest) -> Result<Page<ApiKeyInfo>, RequestError> {
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+    pub async fn list(self, request: &PageRequest) -> Result<Page<ApiKeyInfo>, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         view.api_keys(request)?.try_filter_map(|key| {
             let usage = view.get::<Usage>(key.id)?.unwrap_or_else(|| unknown(&key));
             Ok(Some(ApiKeyInfo { key, usage }))
         })
     }
 
-    fn generate(&self, kind: ApiKeyKind) -> Secret {
-        Secret::new(purpose(kind), self.number(), &self.0.node.clock.random())
+    fn generate(self, kind: ApiKeyKind) -> Secret {
+        Secret::new(purpose(kind), self.tenant.number(), &self.tenant.node().clock.random())
     }
 }
 

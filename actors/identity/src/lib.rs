@@ -11,6 +11,7 @@ pub mod password_reset;
 pub mod passwords;
 pub mod phones;
 pub mod roles;
+pub mod sessions;
 pub mod single_sign_on;
 pub mod statistics;
 pub mod tenants;

@@ -4,11 +4,22 @@ use janua_actors::error::RequestError;
 use janua_actors::tenant::TenantRef;
 use janua_state::identity::statistics::{DayCounts, Totals};
 
-impl TenantRef {
+/// The statistics of a tenant.
+#[derive(Clone, Copy)]
+pub struct Statistics<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> Statistics<'a> {
+    /// Creates the handle.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Returns the totals, and the counts of the last days up to today.
-    pub async fn statistics(&self, days: u64) -> Result<(Totals, Vec<DayCounts>), RequestError> {
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
-        Ok((view.totals()?, view.last_days(self.0.node.clock.now(), days)?))
+    pub async fn read(self, days: u64) -> Result<(Totals, Vec<DayCounts>), RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
+        Ok((view.totals()?, view.last_days(self.tenant.node().clock.now(), days)?))
     }
 }

@@ -47,7 +47,7 @@ impl LocalNode {
     /// outcome is unknown, the command is proposed again; it must therefore be idempotent.
     ///
     /// Such calls are rare. The future is boxed, which keeps the futures of all other writes small.
-    pub(crate) fn write_anywhere(
+    pub fn write_anywhere(
         self: &Arc<Self>,
         proposal: Proposal,
     ) -> BoxFuture<'_, Result<Outcome, RequestError>> {

@@ -83,11 +83,7 @@ impl LocalNode {
     /// Checks that a principal may choose a sender for a tenant.
     ///
     /// Invariant: all tenants share the mail server, so only an operator chooses another domain than the deployment's.
-    pub(crate) fn authorize_sender(
-        &self,
-        principal: Principal,
-        from: &str,
-    ) -> Result<(), RequestError> {
+    pub fn authorize_sender(&self, principal: Principal, from: &str) -> Result<(), RequestError> {
         let is_operator = matches!(
             principal,
             Principal::Operator | Principal::Administrator { role: Role::Operator, .. }

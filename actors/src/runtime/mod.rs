@@ -97,7 +97,7 @@ pub struct LocalNode {
     pub event_notifier: EventNotifier,
     pub recent_traces: RecentTraces,
     /// Limits for event streams and session streams.
-    pub open_streams: Arc<OpenStreams>,
+    pub(crate) open_streams: Arc<OpenStreams>,
     pub(crate) admission: AdmissionOptions,
     pub(crate) mailboxes: Mailboxes,
     pub(crate) session_actors: SessionActors,
@@ -326,7 +326,7 @@ impl Runtime {
     }
 
     /// Removes an erased tenant from memory and stops its actor.
-    pub(crate) fn forget_tenant(&self, number: TenantNumber) {
+    pub fn forget_tenant(&self, number: TenantNumber) {
         self.0.numbers.retain(|_, known| *known != number);
         if let Some((_, tenant)) = self.0.tenants.remove(&number) {
             tenant.0.mailbox.stop();

@@ -6,11 +6,10 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_base::encryption;
 use janua_base::ids::{SessionId, TenantNumber, UserId};
-use janua_base::pkce::Challenge;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::identity::sessions::{
-    BrowserLogin, NewCookie, PresentedCookie, RecordVisit, Session, Transfer,
+    BrowserLogin, NewCookie, PresentedCookie, RecordVisit, Session,
 };
 use zeroize::Zeroizing;
 
@@ -69,21 +68,6 @@ impl TenantRef {
             self.propose(&Context::system().in_session(user, session), visit).await?;
         }
         Ok(SessionCaller { tenant: self.clone(), active, token_expires: None })
-    }
-
-    /// Issues a code with which an application obtains a session that belongs to the browser's. With a challenge, only
-    /// the client with the verifier can redeem the code.
-    pub async fn issue_transfer_code(
-        &self,
-        context: &Context,
-        user: UserId,
-        session: SessionId,
-        challenge: Option<Challenge>,
-    ) -> Result<Secret, RequestError> {
-        let code = Secret::new(Purpose::Code, self.number(), &self.0.node.clock.random());
-        let context = context.for_step().in_session(user, session);
-        self.propose(&context, Transfer { code: code.hash(), challenge }).await?;
-        Ok(code)
     }
 
     /// Creates the replacement for the cookie of the caller's browser. Returns the cookie only to that browser.

@@ -7,7 +7,7 @@ mod registry;
 mod rotation;
 #[cfg(test)]
 mod tests;
-pub mod tokens;
+mod tokens;
 mod watch;
 
 use std::sync::Arc;
@@ -20,7 +20,9 @@ use janua_state::identity::organizations::{Timeouts, access};
 use janua_state::identity::sessions::{Expire, Session};
 use janua_state::identity::users::{Activity, RecordActivity, Status, User};
 
+pub use self::browser::{MAX_COOKIE_LIFETIME, SessionCookie, parse_cookie};
 pub(crate) use self::registry::SessionActors;
+pub use self::tokens::{LoggedIn, Tokens};
 pub(crate) use self::watch::serve_watcher;
 pub use self::watch::{SessionKey, SessionWatch};
 use crate::context::Context;

@@ -1,27 +1,21 @@
-//! Sessions: tokens, lists and logout.
-
-use std::ops::ControlFlow;
+//! Tokens of a session, and the response to a login.
 
 use janua_base::encryption;
-use janua_base::ids::{DeviceId, SessionId, UserId};
+use janua_base::ids::{DeviceId, SessionId};
 use janua_base::refresh_token::{RefreshToken, TokenSecrets};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_services::geoip::GeoLocation;
-use janua_state::frame::command::{ApplyError, Rejection};
-use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::frame::command::Rejection;
 use janua_state::identity::device_tokens::DeviceTokenHashes;
-use janua_state::identity::sessions::{
-    AccessGrant, Claims, LogOut, NewSession, Revoke, RevokeOthers, Session, StartedSession,
-};
+use janua_state::identity::sessions::{AccessGrant, Claims, NewSession, StartedSession};
 use janua_state::identity::users::Profile;
 use sha2::{Digest, Sha256};
 
+use super::SessionCookie;
 use crate::context::{Context, DeviceInfo};
 use crate::error::RequestError;
-use crate::proposal::PreparedCommand;
-use crate::runtime::{Runtime, SessionCaller};
-pub use crate::session::browser::{MAX_COOKIE_LIFETIME, SessionCookie, parse_cookie};
+use crate::runtime::Runtime;
 use crate::tenant::TenantRef;
 use crate::tokens::{OrganizationClaims, TokenDigest};
 
@@ -53,71 +47,7 @@ pub struct LoggedIn {
     pub password_removed: bool,
 }
 
-/// Result of a request that ends the other sessions of its user.
-#[derive(Debug, Clone)]
-pub struct RevokedSessions {
-    pub count: u32,
-    /// The new cookie, if the request has come with the former one.
-    pub cookie: Option<SessionCookie>,
-}
-
 impl TenantRef {
-    /// Ends the session of a refresh token.
-    pub async fn log_out(&self, context: &Context, token: &Secret) -> Result<(), RequestError> {
-        let token = self.refresh_token(token)?.presented();
-        let logged_out = self.propose_with(context, async {
-            // A forged token causes no log entry: beside a secret key, each one has its own rate limit.
-            let found = self.view(&self.0.shard.read().await?).session_of_token(&token);
-            if let Err(ApplyError::Rejected(Rejection::InvalidToken)) = found {
-                return Err(Rejection::InvalidToken.into());
-            }
-            Ok(PreparedCommand::new(&LogOut { token: Some(token) })?.sent_by(token.user))
-        });
-        logged_out.await.map(drop)
-    }
-
-    /// Ends the session of the caller.
-    pub async fn log_out_caller(
-        &self,
-        context: &Context,
-        caller: &SessionCaller,
-    ) -> Result<(), RequestError> {
-        self.propose(&context.by(caller), LogOut { token: None }).await
-    }
-
-    /// Lists the active sessions of a user, oldest first.
-    pub async fn sessions(
-        &self,
-        user: UserId,
-        request: &PageRequest,
-    ) -> Result<Page<Session>, RequestError> {
-        let records = self.0.shard.read().await?;
-        let now = self.0.node.clock.now();
-        let is_active = |session: &Session| ControlFlow::Continue(session.expires > now);
-        Ok(self.0.view(&records).page(user, request, is_active)?)
-    }
-
-    /// Ends one of the caller's sessions.
-    pub async fn revoke_session(
-        &self,
-        context: &Context,
-        caller: &SessionCaller,
-        session: SessionId,
-    ) -> Result<(), RequestError> {
-        self.propose(&context.by(caller), Revoke { session }).await
-    }
-
-    /// Ends all the caller's sessions but this one, and replaces the cookie of its browser.
-    pub async fn revoke_other_sessions(
-        &self,
-        context: &Context,
-        caller: &SessionCaller,
-    ) -> Result<RevokedSessions, RequestError> {
-        let (new, cookie) = self.new_cookie(caller).await?;
-        let count = self.propose(&context.by(caller), RevokeOthers { cookie: new }).await?;
-        Ok(RevokedSessions { count, cookie })
-    }
-
     /// Creates a session for `apply`, and the seed of its first refresh token.
     pub async fn new_session(
         &self,
@@ -182,7 +112,7 @@ impl TenantRef {
     }
 
     /// Parses a refresh token of this tenant.
-    pub(crate) fn refresh_token(&self, text: &Secret) -> Result<RefreshToken, Rejection> {
+    pub fn refresh_token(&self, text: &Secret) -> Result<RefreshToken, Rejection> {
         let token = RefreshToken::parse(text).filter(|token| token.tenant == self.number());
         token.ok_or(Rejection::InvalidToken)
     }

@@ -14,6 +14,7 @@ use serde_json::{Map, Value};
 
 pub use self::branding::Branding;
 pub use self::openid_provider::OpenidProvider;
+pub use self::secrets::{decrypt_setting, encrypt_settings};
 use crate::error::{Detail, RequestError};
 
 /// Maximum size of a tenant's settings as JSON. Requests search their lists, and each change copies them.
@@ -318,34 +319,6 @@ fn not_of_type(error: serde_path_to_error::Error<serde_json::Error>) -> RequestE
     RequestError::field(&format!("settings.{field}"), message)
 }
 
-/// Replaces the secrets in a patch by the result of `encrypt`.
-pub fn encrypt_secrets(
-    patch: &mut Value,
-    encrypt: impl Fn(&str) -> Result<String, RequestError>,
-) -> Result<(), RequestError> {
-    let mut secrets = Vec::new();
-    if let Some(Value::Object(providers)) = patch.get_mut("oauth") {
-        secrets.extend(providers.values_mut().filter_map(|one| one.get_mut("clientSecret")));
-    }
-    for secret in secrets {
-        encrypt_text(secret, &encrypt)?;
-    }
-    match patch.get_mut("sms").and_then(|sms| sms.get_mut("secret")) {
-        Some(secret) => encrypt_text(secret, &encrypt),
-        None => Ok(()),
-    }
-}
-
-fn encrypt_text(
-    secret: &mut Value,
-    encrypt: &impl Fn(&str) -> Result<String, RequestError>,
-) -> Result<(), RequestError> {
-    if let Value::String(text) = secret {
-        *text = encrypt(text)?;
-    }
-    Ok(())
-}
-
 impl From<AlgorithmName> for Algorithm {
     fn from(name: AlgorithmName) -> Self {
         match name {
@@ -381,5 +354,6 @@ pub fn merge(target: &mut Value, patch: &Value) {
 mod branding;
 mod checks;
 mod openid_provider;
+mod secrets;
 #[cfg(test)]
 mod tests;

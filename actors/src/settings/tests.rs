@@ -3,6 +3,7 @@
 use janua_state::frame::command::Rejection;
 use serde_json::json;
 
+use super::secrets::encrypt_secrets;
 use super::*;
 
 #[test]

@@ -12,7 +12,6 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
-use janua_identity::tenants;
 use ractor::{Actor, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
 use tokio::sync::oneshot;
 
@@ -25,7 +24,7 @@ use crate::error::RequestError;
 use crate::extension::Extension;
 use crate::outbox::OutboxSender;
 use crate::runtime::LocalNode;
-use crate::tenant::{Mailbox, TenantActor, TenantInner, TenantRef};
+use crate::tenant::{Mailbox, TenantActor, TenantInner, TenantRef, erasure};
 
 /// Interval of the housekeeping, such as the removal of expired records.
 const HOUSEKEEPING: Duration = Duration::from_secs(1);
@@ -247,7 +246,7 @@ async fn maintain_tenants(node: Arc<LocalNode>, tenants: Vec<Weak<TenantInner>>)
     let tenants: Vec<_> = tenants.iter().filter_map(Weak::upgrade).collect();
     tenants.iter().for_each(|tenant| tenant.is_used.store(false, Ordering::Relaxed));
     if node.shards.of(TenantNumber::CLUSTER).is_leader()
-        && let Err(error) = tenants::remove_incomplete(&node).await
+        && let Err(error) = erasure::remove_incomplete(&node).await
     {
         tracing::warn!(%error, "the creation or deletion of a tenant is incomplete");
     }

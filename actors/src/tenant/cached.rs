@@ -10,11 +10,12 @@ use janua_state::identity::tenants::{SigningKey, Tenant};
 
 use super::TenantInner;
 use crate::error::RequestError;
+use crate::runtime::LocalNode;
 use crate::settings::Settings;
 use crate::tokens::Keys;
 
 /// Context under which the cluster key encrypts a tenant's key.
-pub(crate) const TENANT_KEY: &[u8] = b"tenant key";
+const TENANT_KEY: &[u8] = b"tenant key";
 
 /// A tenant's record, settings and keys.
 pub struct CachedTenant {
@@ -60,4 +61,11 @@ pub(crate) fn decrypt_tenant_key(cluster: &Key, key: &Encrypted) -> Result<Key, 
     let bytes =
         bytes.try_into().map_err(|_| RequestError::unavailable("a tenant key of wrong length"))?;
     Ok(Key::new(bytes))
+}
+
+impl LocalNode {
+    /// Encrypts the key of a new tenant with the cluster key.
+    pub fn encrypt_tenant_key(&self, key: &Key) -> Result<Encrypted, RequestError> {
+        Ok(self.cluster_key.encrypt(self.clock.random(), TENANT_KEY, key.expose())?)
+    }
 }

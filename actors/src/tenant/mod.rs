@@ -4,15 +4,17 @@ mod activity;
 mod actor;
 mod cached;
 mod concurrency;
+pub mod erasure;
 mod mailbox;
 mod reading;
+mod signing_keys;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 pub(crate) use actor::{TenantActor, TenantMessage};
 pub use cached::CachedTenant;
-pub(crate) use cached::{TENANT_KEY, decrypt_tenant_key};
+pub(crate) use cached::decrypt_tenant_key;
 pub use concurrency::{LimitKey, Permit};
 use janua_base::encryption::Key;
 use janua_base::ids::{TenantId, TenantNumber};
@@ -21,6 +23,7 @@ use janua_engine::View as ShardView;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::one_time_token::{OneTimeToken, TokenPayload};
 use janua_state::frame::view::View;
+use janua_state::identity::tenants::Tenant;
 pub(crate) use mailbox::{Mailbox, Mailboxes};
 use parking_lot::RwLock;
 pub use reading::Scans;
@@ -80,6 +83,17 @@ impl TenantRef {
     /// Internal number of the tenant.
     pub fn number(&self) -> TenantNumber {
         self.0.number
+    }
+
+    /// Returns the tenant's record.
+    pub async fn record(&self) -> Result<Tenant, RequestError> {
+        Ok(self.cached().await?.tenant.clone())
+    }
+
+    /// True if the name is the id or the slug of the tenant.
+    pub async fn has_name(&self, name: &TenantId) -> Result<bool, RequestError> {
+        // Boxed to keep the future small, because most requests name the id.
+        Ok(self.id() == name || Box::pin(self.cached()).await?.tenant.slug == name.as_str())
     }
 
     /// The tenant's settings, merged with the deployment's defaults.

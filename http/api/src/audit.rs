@@ -23,6 +23,7 @@ use janua_http::pagination::{ListId, PageInfo};
 use janua_http::query::Query;
 use janua_http::stream::{Body, Broken};
 use janua_http::validation;
+use janua_identity::audit::Audit;
 use janua_state::frame::event::Event;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::permission::Permission;
@@ -97,17 +98,17 @@ pub async fn find_in(
         limit: query.limit.unwrap_or(50) as usize,
     };
     let found = match query.filter(call.authorization.organization)? {
-        Some(filter) => tenant.find_events(filter, request).await?,
+        Some(filter) => Audit::of(tenant).find_events(filter, request).await?,
         None => Page { items: Vec::new(), total: 0, next: None },
     };
     let reader = call.authorization.organization;
-    let names = tenant.names_in(&found.items, reader).await?;
+    let names = Audit::of(tenant).names_in(&found.items, reader).await?;
     let (events, page) = list.split(found);
     Ok(AuditEvents { events, names, page })
 }
 
 async fn verify(call: Call, _: Empty) -> Result<Data<AuditVerification>, Error> {
-    let (verification, head) = call.tenant()?.verify_audit_log().await?;
+    let (verification, head) = Audit::of(call.tenant()?).verify().await?;
     Ok(Data(AuditVerification {
         valid: verification.first_invalid.is_none(),
         checked: verification.checked,
@@ -117,11 +118,11 @@ async fn verify(call: Call, _: Empty) -> Result<Data<AuditVerification>, Error> 
 }
 
 async fn head(call: Call, _: Empty) -> Result<Data<AuditHead>, Error> {
-    Ok(Data(call.tenant()?.audit_head().await?.into()))
+    Ok(Data(Audit::of(call.tenant()?).head().await?.into()))
 }
 
 async fn export(call: Call, _: Empty) -> Result<Raw, Error> {
-    let export = call.tenant()?.export_audit_log().await?;
+    let export = Audit::of(call.tenant()?).export().await?;
     let chunks = stream::try_unfold(export, |mut export| async move {
         let chunk = export.next().await.map_err(|error| Broken::from(error.to_string()))?;
         Ok::<_, Broken>(chunk.map(|chunk| (Bytes::from(chunk), export)))
@@ -136,7 +137,7 @@ async fn prove_event(
     Query(query): Query<ProofQuery>,
 ) -> Result<Data<EventProof>, Error> {
     let id: EventId = query.event.parse().map_err(|_| Error::not_found())?;
-    let proof = call.tenant()?.prove_event(id).await?;
+    let proof = Audit::of(call.tenant()?).prove_event(id).await?;
     if !proof.event.is_visible_to(call.authorization.organization) {
         return Err(Error::not_found());
     }
@@ -154,7 +155,8 @@ async fn prove_consistency(
     call: Call,
     Query(query): Query<ConsistencyQuery>,
 ) -> Result<Data<ConsistencyProof>, Error> {
-    let (from_root, proof) = call.tenant()?.prove_consistency(query.from, query.to).await?;
+    let (from_root, proof) =
+        Audit::of(call.tenant()?).prove_consistency(query.from, query.to).await?;
     Ok(Data(ConsistencyProof {
         from: query.from,
         to: proof.size,
@@ -165,7 +167,7 @@ async fn prove_consistency(
 }
 
 async fn keys(call: Call, _: Empty) -> Result<Raw, Error> {
-    let key = call.tenant()?.audit_public_key().await?;
+    let key = Audit::of(call.tenant()?).public_key().await?;
     let key = json!({ "kty": "OKP", "crv": "Ed25519", "alg": "EdDSA", "use": "sig", "kid": "audit", "x": key });
     output::json(&json!({ "keys": [key] })).map(Raw)
 }

@@ -16,6 +16,7 @@ use janua_http::openapi::Tag;
 use janua_http::output::{Data, Raw};
 use janua_http::query::Query;
 use janua_http::{caller, event_stream};
+use janua_identity::audit::Audit;
 use janua_state::frame::event_type::{EventType, matches};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::audit;
@@ -52,7 +53,8 @@ fn endpoints() -> Vec<Endpoint> {
 async fn list(call: Call, Query(query): Query<EventsQuery>) -> Result<Data<Events>, Error> {
     let types = parse_types("types", query.types.as_deref(), |one| one.name)?;
     let (after, max) = (query.after.unwrap_or_default(), query.limit.unwrap_or(100) as usize);
-    let batch = call.tenant()?.next_events(&call.authorization, types, after, max).await?;
+    let batch =
+        Audit::of(call.tenant()?).next_events(&call.authorization, types, after, max).await?;
     Ok(Data(Events {
         events: batch.events.iter().map(audit::to_payload).collect(),
         next: batch.last,
@@ -74,7 +76,8 @@ async fn stream(call: Call, Query(query): Query<StreamQuery>) -> Result<Raw, Err
         None => ("after", query.after),
     };
     let key = caller::access_token(&call.headers).and_then(key_of).map(|key| key.number);
-    let accepted = call.tenant()?.accept_stream(&call.context(), types, position, key).await;
+    let accepted =
+        Audit::of(call.tenant()?).accept_stream(&call.context(), types, position, key).await;
     let accepted = accepted.map_err(|error| Error::from(error).rename_field("after", field))?;
     event_stream::accept(&accepted).map(Raw)
 }

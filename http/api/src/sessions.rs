@@ -18,6 +18,7 @@ use janua_http::output::{Data, Done, Raw};
 use janua_http::pagination::{ListId, PageInfo};
 use janua_http::resources::Session;
 use janua_http::{event_stream, serialize, session_stream};
+use janua_identity::sessions::Sessions;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::identity::sessions;
@@ -118,7 +119,7 @@ async fn log_out(
         Some(token) => {
             let token = Secret::given(&token);
             let tenant = call.tenant_of(&token, Purpose::RefreshToken).await?;
-            tenant.log_out(&call.context(), &token).await?;
+            Sessions::of(&tenant).log_out(&call.context(), &token).await?;
         }
         None => {
             let caller = call.authenticate().await;
@@ -129,7 +130,7 @@ async fn log_out(
             }
             let caller =
                 caller?.ok_or_else(|| Error::invalid(vec![Detail::missing("refreshToken")]))?;
-            caller.tenant.log_out_caller(&call.context(), &caller).await?;
+            Sessions::of(&caller.tenant).log_out_caller(&call.context(), &caller).await?;
         }
     }
     Ok(LOGGED_OUT)
@@ -137,7 +138,7 @@ async fn log_out(
 
 async fn list(call: Call, _: Empty) -> Result<Data<OwnSessions>, Error> {
     let caller = call.session()?;
-    let page = caller.tenant.sessions(caller.user(), &PageRequest::all()).await?;
+    let page = Sessions::of(&caller.tenant).list(caller.user(), &PageRequest::all()).await?;
     let current = Some(caller.session());
     let page = page.try_filter_map(|session| Session::of(&call, session, current).map(Some))?;
     Ok(Data(OwnSessions { sessions: page.items }))
@@ -155,14 +156,15 @@ fn messages(_: &mut Schemas) -> RefOr<Schema> {
 
 async fn revoke_others(call: Call, _: Empty) -> Result<Data<Revoked>, Error> {
     let caller = call.session()?;
-    let revoked_count = caller.tenant.revoke_other_sessions(&call.context(), caller).await?.count;
+    let revoked_count =
+        Sessions::of(&caller.tenant).revoke_others(&call.context(), caller).await?.count;
     Ok(Data(Revoked { revoked_count }))
 }
 
 async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
     let caller = call.session()?;
     let session = call.parameter("sessionId")?;
-    caller.tenant.revoke_session(&call.context(), caller, session).await?;
+    Sessions::of(&caller.tenant).revoke(&call.context(), caller, session).await?;
     Ok(Done("Session revoked successfully"))
 }
 

@@ -10,7 +10,7 @@ use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::output::{Raw, Response};
 use janua_identity::mfa::{LoginResult, MfaChallenge};
-use janua_identity::sessions::RevokedSessions;
+use janua_identity::sessions::{RevokedSessions, Sessions};
 use janua_state::features::mfa::SecondFactor;
 use url::Url;
 
@@ -121,8 +121,9 @@ impl Page {
         session: SessionId,
     ) -> Result<Raw, Error> {
         let challenge = self.frame.flow.challenge;
-        let code =
-            self.owner.issue_transfer_code(&call.context(), user, session, challenge).await?;
+        let code = Sessions::of(&self.owner)
+            .issue_transfer_code(&call.context(), user, session, challenge)
+            .await?;
         let end = self.frame.flow.end(&code).ok_or_else(Error::internal)?;
         let t = self.frame.t;
         self.redirect_to_site(t.leaving_title, t.leaving_lead, redirect.as_str(), end)

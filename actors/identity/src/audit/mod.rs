@@ -1,19 +1,18 @@
 //! The audit log: queries, verification, signed heads, proofs, exports and event streams.
 
+mod events;
 mod names;
 
-use std::sync::Arc;
-
 use janua_actors::error::RequestError;
-pub use janua_actors::event_stream::{EventStream, StreamRequest};
-use janua_actors::tenant::{LimitKey, TenantInner, TenantRef};
+use janua_actors::tenant::{LimitKey, TenantRef};
 use janua_base::ids::EventId;
 use janua_engine::View as ShardView;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::event::Event;
 use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::identity::audit;
 use janua_state::identity::audit::{
-    self, AuditKey, EventFilter, Head, HeadLine, Proof, SignedHead, Verification,
+    AuditKey, EventFilter, Head, HeadLine, Proof, SignedHead, Verification,
 };
 
 /// Number of events in one chunk of an export.
@@ -30,7 +29,7 @@ pub struct EventProof {
 
 /// A running export: a signed head, the events, and a second signed head.
 pub struct AuditExport {
-    tenant: Arc<TenantInner>,
+    tenant: TenantRef,
     records: ShardView,
     /// Sequence of the last exported event.
     reached: u64,
@@ -42,49 +41,62 @@ pub struct AuditExport {
     end: Option<String>,
 }
 
-impl TenantRef {
+/// The audit log of a tenant.
+#[derive(Clone, Copy)]
+pub struct Audit<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> Audit<'a> {
+    /// Creates the handle.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Finds events, newest first. Returns each with the result of its verification.
     pub async fn find_events(
-        &self,
+        self,
         filter: EventFilter,
         request: PageRequest,
     ) -> Result<Page<(Event, bool)>, RequestError> {
-        let (tenant, records) = (self.0.clone(), self.0.shard.read().await?);
-        self.scan(self.party(filter.organization), move || {
-            Ok(tenant.view(&records).find_events(&filter, &request)?)
-        })
-        .await
+        let (tenant, records) = (self.tenant.clone(), self.tenant.shard().read().await?);
+        self.tenant
+            .scan(self.tenant.party(filter.organization), move || {
+                Ok(tenant.view(&records).find_events(&filter, &request)?)
+            })
+            .await
     }
 
     /// Verifies the stored chain. Returns the signed head up to which it was verified.
-    pub async fn verify_audit_log(&self) -> Result<(Verification, SignedHead), RequestError> {
-        let (tenant, records) = (self.0.clone(), self.0.shard.read().await?);
-        let permit = self.enter(LimitKey::AuditVerifications, 1).await?;
+    pub async fn verify(self) -> Result<(Verification, SignedHead), RequestError> {
+        let (tenant, records) = (self.tenant.clone(), self.tenant.shard().read().await?);
+        let permit = self.tenant.enter(LimitKey::AuditVerifications, 1).await?;
         let verify = move || {
             let _permit = permit;
-            Ok(audit::verify(&records, tenant.number)?)
+            Ok(audit::verify(&records, tenant.number())?)
         };
-        let verification = self.scan(self.party(None), verify).await?;
-        let head = self.sign_head(&self.0.shard.read().await?, verification.head.clone()).await?;
+        let verification = self.tenant.scan(self.tenant.party(None), verify).await?;
+        let head =
+            self.sign_head(&self.tenant.shard().read().await?, verification.head.clone()).await?;
         Ok((verification, head))
     }
 
     /// Returns the signed end of the audit log.
-    pub async fn audit_head(&self) -> Result<SignedHead, RequestError> {
-        let records = self.0.shard.read().await?;
-        let head = self.0.view(&records).audit_head()?;
+    pub async fn head(self) -> Result<SignedHead, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let head = self.tenant.view(&records).audit_head()?;
         self.sign_head(&records, head).await
     }
 
     /// Returns the public key of signed heads, base64url.
-    pub async fn audit_public_key(&self) -> Result<String, RequestError> {
-        Ok(self.audit_key().await?.public_key())
+    pub async fn public_key(self) -> Result<String, RequestError> {
+        Ok(self.key().await?.public_key())
     }
 
     /// Proves that an event is in the audit log.
-    pub async fn prove_event(&self, id: EventId) -> Result<EventProof, RequestError> {
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+    pub async fn prove_event(self, id: EventId) -> Result<EventProof, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let event = view.event_by_id(id)?.ok_or(Rejection::NotFound)?;
         let head = view.audit_head()?;
         let proof =
@@ -95,12 +107,12 @@ impl TenantRef {
     /// Proves that the log of the first `from` events was only appended to. `to` is the number of events of the later
     /// log, by default the current one. Returns the root of the earlier tree as well.
     pub async fn prove_consistency(
-        &self,
+        self,
         from: u64,
         to: Option<u64>,
     ) -> Result<([u8; 32], Proof), RequestError> {
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let to = to.map_or_else(|| view.audit_head().map(|head| head.sequence), Ok)?;
         let proof = view.consistency_proof(from, to)?;
         let proof = proof.ok_or_else(|| {
@@ -113,13 +125,13 @@ impl TenantRef {
     }
 
     /// Starts an export of all events.
-    pub async fn export_audit_log(&self) -> Result<AuditExport, RequestError> {
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+    pub async fn export(self) -> Result<AuditExport, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let (head, removed) = (view.audit_head()?, view.audit_checkpoint()?);
         let (last, reached) = (head.sequence, removed.sequence);
         let removed = Head { sequence: removed.sequence, hash: removed.hash };
-        let public_key = self.audit_public_key().await?;
+        let public_key = self.public_key().await?;
         let mut lines = Vec::new();
         for head in [removed, head] {
             let head = self.sign_head(&records, head).await?;
@@ -127,16 +139,16 @@ impl TenantRef {
             lines.push(line.map_err(|error| RequestError::unavailable(error.to_string()))?);
         }
         let (end, start) = (lines.pop(), lines.pop());
-        Ok(AuditExport { tenant: self.0.clone(), records, reached, last, start, end })
+        Ok(AuditExport { tenant: self.tenant.clone(), records, reached, last, start, end })
     }
 
-    async fn audit_key(&self) -> Result<AuditKey, RequestError> {
-        Ok(AuditKey::derive(&self.cached().await?.key)?)
+    async fn key(self) -> Result<AuditKey, RequestError> {
+        Ok(AuditKey::derive(&self.tenant.cached().await?.key)?)
     }
 
-    async fn sign_head(&self, records: &ShardView, head: Head) -> Result<SignedHead, RequestError> {
-        let (key, now) = (self.audit_key().await?, self.0.node.clock.now());
-        Ok(key.sign(&self.0.view(records), self.id(), head, now)?)
+    async fn sign_head(self, records: &ShardView, head: Head) -> Result<SignedHead, RequestError> {
+        let (key, now) = (self.key().await?, self.tenant.node().clock.now());
+        Ok(key.sign(&self.tenant.view(records), self.tenant.id(), head, now)?)
     }
 }
 

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use janua_actors::error::RequestError;
-use janua_actors::tenant::TenantRef;
 use janua_base::error::StorageError;
 use janua_base::ids::{ApiKeyId, OrganizationId, TenantNumber, UserId};
 use janua_state::frame::administrator::AdministratorId;
@@ -15,15 +14,17 @@ use janua_state::identity::organizations::{Member, Organization};
 use janua_state::identity::users::{Profile, User};
 use tokio::time::timeout;
 
+use super::Audit;
+
 /// Maximum time to read the names of administrators from shard 0.
 const ADMINISTRATORS_TIMEOUT: Duration = Duration::from_secs(2);
 
-impl TenantRef {
+impl Audit<'_> {
     /// Returns the present names for the ids in some events. Deleted users, keys and organizations have none.
     ///
     /// Invariant: a `reader` that is an organization learns only the names in its list of members, and its own.
     pub async fn names_in(
-        &self,
+        self,
         events: &[(Event, bool)],
         reader: Option<OrganizationId>,
     ) -> Result<BTreeMap<String, String>, RequestError> {
@@ -33,15 +34,15 @@ impl TenantRef {
             ids.extend(event.organization.map(|id| id.to_string()));
             ids.extend(event.text(ACTOR).map(str::to_owned));
         }
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let mut names = BTreeMap::new();
         for id in &ids {
             names.extend(name_of(&view, id, reader)?.map(|name| (id.clone(), name)));
         }
         if reader.is_none() {
             // The log of a tenant stays readable while shard 0 is unavailable.
-            let within = self.0.node.extend_limit(ADMINISTRATORS_TIMEOUT);
+            let within = self.tenant.node().extend_limit(ADMINISTRATORS_TIMEOUT);
             let found = timeout(within, self.administrator_names(ids)).await;
             names.extend(found.ok().and_then(Result::ok).unwrap_or_default());
         }
@@ -49,15 +50,18 @@ impl TenantRef {
     }
 
     async fn administrator_names(
-        &self,
+        self,
         ids: BTreeSet<String>,
     ) -> Result<Vec<(String, String)>, RequestError> {
         let mut reads = Vec::new();
         for text in ids {
             let Ok(id) = text.parse::<AdministratorId>() else { continue };
             reads.push(async move {
-                let user =
-                    self.0.node.get_anywhere::<User>(TenantNumber::CLUSTER, id.user()).await?;
+                let user = self
+                    .tenant
+                    .node()
+                    .get_anywhere::<User>(TenantNumber::CLUSTER, id.user())
+                    .await?;
                 Ok::<_, RequestError>(user.map(|user| (text, person(&user.profile))))
             });
         }

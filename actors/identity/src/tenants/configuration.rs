@@ -1,4 +1,4 @@
-//! Name and settings of a tenant, and their changes.
+//! Name, settings and signing keys of a tenant, and their changes.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -9,13 +9,19 @@ use janua_actors::proposal::PreparedCommand;
 use janua_actors::settings::{Settings, encrypt_settings, merge};
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::secret::Secret;
 use janua_provisioning_actors::scim::write::is_same_version;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::growth::TenantStorage;
-use janua_state::identity::tenants::{Algorithm, Configure, Rename, Tenant, TenantRegistryEntry};
+use janua_state::identity::tenants::{
+    Algorithm, Configure, Rename, RevokeSigningKeys, Tenant, TenantRegistryEntry,
+};
 use serde_json::{Map, Value};
 
-use super::MAX_ATTEMPTS;
+use super::merge_settings;
+
+/// Maximum number of attempts of a change that conflicts with concurrent ones.
+const MAX_ATTEMPTS: usize = 8;
 
 /// A tenant, as its administrators see it.
 #[derive(Debug, Clone)]
@@ -59,35 +65,46 @@ pub struct TenantChanges {
     pub expected: Option<Vec<String>>,
 }
 
-impl TenantRef {
+/// Name, settings and signing keys of one tenant.
+#[derive(Clone, Copy)]
+pub struct TenantConfiguration<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> TenantConfiguration<'a> {
+    /// Creates the handle.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Reads the tenant with its settings and its size.
-    pub async fn info(&self) -> Result<TenantInfo, RequestError> {
-        let cached = self.cached().await?;
-        let records = self.0.shard.read().await?;
-        let users = self.0.view(&records).totals()?.users;
-        let storage = self.0.view(&records).get::<TenantStorage>(())?.unwrap_or_default();
+    pub async fn info(self) -> Result<TenantInfo, RequestError> {
+        let cached = self.tenant.cached().await?;
+        let records = self.tenant.shard().read().await?;
+        let users = self.tenant.view(&records).totals()?.users;
+        let storage = self.tenant.view(&records).get::<TenantStorage>(())?.unwrap_or_default();
         let (tenant, settings) = (cached.tenant.clone(), cached.settings.clone());
-        Ok(TenantInfo { tenant, settings, users, storage, shard: self.0.shard.id() })
+        Ok(TenantInfo { tenant, settings, users, storage, shard: self.tenant.shard().id() })
     }
 
     /// The settings of the deployment, which apply where the tenant has none.
-    pub fn default_settings(&self) -> &Settings {
-        &self.0.node.defaults
+    pub fn default_settings(self) -> &'a Settings {
+        &self.tenant.node().defaults
     }
 
     /// Changes name and settings together.
-    pub async fn configure(
-        &self,
+    pub async fn change(
+        self,
         context: &Context,
         changes: &TenantChanges,
     ) -> Result<TenantInfo, RequestError> {
         // Another request may change the settings meanwhile. Then the patch is applied to the result.
         for _ in 0..MAX_ATTEMPTS {
-            match self.propose_with(context, self.prepare_changes(context, changes)).await {
+            match self.tenant.propose_with(context, self.prepare_changes(context, changes)).await {
                 Err(RequestError::Rejected(Rejection::Stale, _)) => continue,
                 configured => configured?,
             };
-            self.renew_signing_key(context).await?;
+            self.tenant.renew_signing_key(context).await?;
             let info = self.info().await?;
             if changes.name.is_some() {
                 self.copy_name_to_registry(info.tenant.clone()).await?;
@@ -97,12 +114,45 @@ impl TenantRef {
         Err(RequestError::unavailable("the settings change faster than they can be read"))
     }
 
+    /// Replaces the signing key, and returns the id of the new one. The old key remains published
+    /// until its last token has expired.
+    pub async fn rotate_signing_key(self, context: &Context) -> Result<String, RequestError> {
+        let rotated = self.tenant.propose_with(context, async {
+            let cached = self.tenant.cached().await?;
+            self.tenant.require_room_for_key(&cached, "signingKey")?;
+            let rotate = self.tenant.next_signing_key(&cached).await?;
+            Ok(PreparedCommand::new(&rotate)?.with_secrets(Secret::given(&rotate.key.kid)))
+        });
+        let ((), kid) = rotated.await?.with_secrets()?;
+        Ok(kid.expose().to_owned())
+    }
+
+    /// Replaces all signing keys at once, and returns the id of the new one.
+    pub async fn revoke_signing_keys(self, context: &Context) -> Result<String, RequestError> {
+        for _ in 0..MAX_ATTEMPTS {
+            let revoked = self.tenant.propose_with(context, async {
+                let cached = self.tenant.cached().await?;
+                let revoke = RevokeSigningKeys { key: self.tenant.new_signing_key(&cached).await? };
+                Ok(PreparedCommand::new(&revoke)?.with_secrets(Secret::given(&revoke.key.kid)))
+            });
+            match revoked.await {
+                // Another request has replaced the key meanwhile.
+                Err(RequestError::Rejected(Rejection::Stale, _)) => {}
+                revoked => {
+                    let ((), kid) = revoked?.with_secrets()?;
+                    return Ok(kid.expose().to_owned());
+                }
+            }
+        }
+        Err(RequestError::unavailable("the signing key changes faster than it can be read"))
+    }
+
     async fn prepare_changes(
-        &self,
+        self,
         context: &Context,
         changes: &TenantChanges,
     ) -> Result<PreparedCommand<()>, RequestError> {
-        let (node, cached) = (&self.0.node, self.cached().await?);
+        let (node, cached) = (self.tenant.node(), self.tenant.cached().await?);
         let tenant = &cached.tenant;
         let is_current = |tag: &String| tag == "*" || is_same_version(tag, &etag(tenant));
         if changes.expected.as_ref().is_some_and(|tags| !tags.iter().any(is_current)) {
@@ -111,17 +161,17 @@ impl TenantRef {
         let before = own_settings(tenant);
         let (mut after, patch) = (before.clone(), Value::Object(changes.settings.clone()));
         merge(&mut after, &encrypt_settings(&cached.key, &*node.clock, &patch)?);
-        let (old, new) = (&cached.settings, node.settled(&after)?);
+        let (old, new) = (&cached.settings, merge_settings(node, &after)?);
         if new.mail.from != old.mail.from {
             node.authorize_sender(context.authorization.principal, &new.mail.from)?;
         }
-        let records = self.0.shard.read().await?;
+        let records = self.tenant.shard().read().await?;
         for extension in node.extensions() {
-            extension.check_settings(&self.0.view(&records), &new)?;
+            extension.check_settings(&self.tenant.view(&records), &new)?;
         }
         let algorithm = Algorithm::from(new.tokens.signing_algorithm);
         if algorithm != Algorithm::from(old.tokens.signing_algorithm) {
-            self.require_room_for_key(&cached, "settings.tokens.signingAlgorithm")?;
+            self.tenant.require_room_for_key(&cached, "settings.tokens.signingAlgorithm")?;
         }
 
         let complete = |own: &Value| {
@@ -139,7 +189,7 @@ impl TenantRef {
             // Only the source of values may have changed: the tenant, or the deployment.
             paths = changed_paths("settings", &before, &after);
         }
-        let quota = self.0.view(&records).get::<TenantStorage>(())?.unwrap_or_default().quota;
+        let quota = self.tenant.view(&records).get::<TenantStorage>(())?.unwrap_or_default().quota;
         let storage_quota = changes.storage_quota.unwrap_or(quota);
         if storage_quota != quota {
             paths.push(Configure::QUOTA_PATH.into());
@@ -156,10 +206,13 @@ impl TenantRef {
     }
 
     /// If this step fails, the client repeats the request, and with it the step.
-    async fn copy_name_to_registry(&self, tenant: Tenant) -> Result<(), RequestError> {
+    async fn copy_name_to_registry(self, tenant: Tenant) -> Result<(), RequestError> {
         let Tenant { id, number, slug, name, revision, .. } = tenant;
         let rename = Rename(TenantRegistryEntry { id, number, slug, name, revision });
-        self.0.node.propose_anywhere(TenantNumber::CLUSTER, &Context::system(), &rename).await
+        self.tenant
+            .node()
+            .propose_anywhere(TenantNumber::CLUSTER, &Context::system(), &rename)
+            .await
     }
 }
 

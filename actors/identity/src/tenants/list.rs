@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use futures::future::try_join_all;
 use janua_actors::error::RequestError;
-use janua_actors::runtime::Runtime;
 use janua_actors::settings::Settings;
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
@@ -16,7 +15,7 @@ use janua_state::identity::growth::TenantStorage;
 use janua_state::identity::statistics::Totals;
 use janua_state::identity::tenants::{Tenant, TenantRegistryEntry};
 
-use super::TenantInfo;
+use super::{TenantInfo, Tenants};
 
 /// The number of tenants that are read at the same time.
 const READ_AT_ONCE: usize = 16;
@@ -60,14 +59,14 @@ impl TenantFilter {
     }
 }
 
-impl Runtime {
+impl Tenants<'_> {
     /// Lists tenants in the order of their ids.
-    pub async fn tenants(
-        &self,
+    pub async fn list(
+        self,
         filter: TenantFilter,
         request: &PageRequest,
     ) -> Result<Page<TenantInfo>, RequestError> {
-        let node = self.node();
+        let node = self.runtime.node();
         let records = node.shards.of(TenantNumber::CLUSTER).read().await?;
         let page = filter.page(&View::new(&records, TenantNumber::CLUSTER), request)?;
         // Many tenants have the same settings, and merging them costs more than reading them.
@@ -91,12 +90,12 @@ impl Runtime {
 
     /// Reads a tenant from the leader of its shard; `None` if it was deleted in the meantime.
     async fn read_tenant(
-        &self,
+        self,
         number: TenantNumber,
     ) -> Result<Option<(Tenant, Totals, TenantStorage)>, RequestError> {
-        let tenant = self.node().get_anywhere::<Tenant>(number, ()).await?;
-        let totals = self.node().get_anywhere::<Totals>(number, ()).await?;
-        let storage = self.node().get_anywhere::<TenantStorage>(number, ()).await?;
+        let tenant = self.runtime.node().get_anywhere::<Tenant>(number, ()).await?;
+        let totals = self.runtime.node().get_anywhere::<Totals>(number, ()).await?;
+        let storage = self.runtime.node().get_anywhere::<TenantStorage>(number, ()).await?;
         Ok(tenant.map(|tenant| (tenant, totals.unwrap_or_default(), storage.unwrap_or_default())))
     }
 }

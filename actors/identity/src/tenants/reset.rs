@@ -6,8 +6,8 @@
 
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_actors::runtime::Runtime;
 use janua_actors::tenant::TenantRef;
+use janua_actors::tenant::erasure::erase;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
 use janua_state::frame::command::Rejection;
@@ -18,6 +18,8 @@ use janua_state::identity::tenants::{
     Cause, IncompleteTenant, RemoveIncomplete, ResetClusterId, ResetOperator, ResetTenantKeys,
     Unpublish,
 };
+
+use super::Tenants;
 
 /// Maximum number of sessions that one command ends.
 const AT_ONCE: u32 = 500;
@@ -35,44 +37,44 @@ pub struct ResetReport {
     pub removed: usize,
 }
 
-impl Runtime {
+impl Tenants<'_> {
     /// Turns restored records into a separate cluster. This must finish before the cluster serves
     /// requests. After an interruption, another call completes the remaining steps.
-    pub async fn reset_cluster(&self, cause: Cause) -> Result<ResetReport, RequestError> {
+    pub async fn reset_cluster(self, cause: Cause) -> Result<ResetReport, RequestError> {
         // A recovered cluster has no original that could still serve.
         if cause == Cause::Restored {
-            self.cluster(&Context::system(), &PauseDeliveries).await?;
+            self.runtime.cluster(&Context::system(), &PauseDeliveries).await?;
         }
-        let cluster = self.node().clock.random();
-        self.cluster(&Context::system(), &ResetClusterId { id: cluster }).await?;
+        let cluster = self.runtime.node().clock.random();
+        self.runtime.cluster(&Context::system(), &ResetClusterId { id: cluster }).await?;
         let removed = self.remove_incomplete_tenants().await?;
-        let records = self.node().shards.of(TenantNumber::CLUSTER).read().await?;
+        let records = self.runtime.node().shards.of(TenantNumber::CLUSTER).read().await?;
         let known = View::new(&records, TenantNumber::CLUSTER).tenant_registry()?;
         let mut report = ResetReport { cluster, removed, ..ResetReport::default() };
         for (_, number) in known {
-            let tenant = self.tenant(number).await?.ok_or(Rejection::NotFound)?;
-            report.ended += tenant.end_all_access(EndReason::Restored).await?;
-            tenant.restart(cause).await?;
+            let tenant = self.runtime.tenant(number).await?.ok_or(Rejection::NotFound)?;
+            report.ended += end_all_access(&tenant).await?;
+            restart(&tenant, cause).await?;
             report.tenants += 1;
         }
-        let console = self.console().await?;
-        report.ended += console.tenant().end_all_access(EndReason::Restored).await?;
-        console.tenant().restart(cause).await?;
+        let console = self.runtime.console().await?;
+        report.ended += end_all_access(console.tenant()).await?;
+        restart(console.tenant(), cause).await?;
         Ok(report)
     }
 
     /// Replaces the operator token. The old one is invalid when this returns.
-    pub async fn reset_operator_token(&self) -> Result<Secret, RequestError> {
-        let random = self.node().clock.random();
+    pub async fn reset_operator_token(self) -> Result<Secret, RequestError> {
+        let random = self.runtime.node().clock.random();
         let token = Secret::new(Purpose::OperatorToken, TenantNumber::CLUSTER, &random);
-        self.cluster(&Context::system(), &ResetOperator { token: token.hash() }).await?;
+        self.runtime.cluster(&Context::system(), &ResetOperator { token: token.hash() }).await?;
         Ok(token)
     }
 
     /// Removes tenants that are only in the tenant registry, or only in their shard. They exist because
     /// the backup did not read all shards at the same moment.
-    async fn remove_incomplete_tenants(&self) -> Result<usize, RequestError> {
-        let records = self.node().shards.of(TenantNumber::CLUSTER).read().await?;
+    async fn remove_incomplete_tenants(self) -> Result<usize, RequestError> {
+        let records = self.runtime.node().shards.of(TenantNumber::CLUSTER).read().await?;
         let view = View::new(&records, TenantNumber::CLUSTER);
         let (known, unsettled) = (view.tenant_registry()?, view.list::<IncompleteTenant>(())?);
         let mut removed = 0;
@@ -84,37 +86,37 @@ impl Runtime {
             }
         }
         for IncompleteTenant { number, .. } in unsettled {
-            self.erase(number).await?;
+            erase(self.runtime.node(), number).await?;
             self.remove_incomplete(number).await?;
             removed += 1;
         }
         for number in self.numbers_in_shards().await? {
             if known.iter().all(|(_, known)| *known != number) {
-                self.erase(number).await?;
+                erase(self.runtime.node(), number).await?;
                 removed += 1;
             }
         }
         Ok(removed)
     }
 
-    async fn is_in_its_shard(&self, number: TenantNumber) -> Result<bool, RequestError> {
-        let records = self.node().shards.of(number).read().await?;
+    async fn is_in_its_shard(self, number: TenantNumber) -> Result<bool, RequestError> {
+        let records = self.runtime.node().shards.of(number).read().await?;
         Ok(View::new(&records, number).tenant()?.is_some())
     }
 
-    async fn unpublish(&self, id: &TenantId) -> Result<(), RequestError> {
+    async fn unpublish(self, id: &TenantId) -> Result<(), RequestError> {
         let unpublish = Unpublish { id: id.clone(), slug: String::new() };
-        self.cluster(&Context::system(), &unpublish).await.map(drop)
+        self.runtime.cluster(&Context::system(), &unpublish).await.map(drop)
     }
 
-    pub(super) async fn remove_incomplete(&self, number: TenantNumber) -> Result<(), RequestError> {
-        self.cluster(&Context::system(), &RemoveIncomplete { number }).await
+    pub(super) async fn remove_incomplete(self, number: TenantNumber) -> Result<(), RequestError> {
+        self.runtime.cluster(&Context::system(), &RemoveIncomplete { number }).await
     }
 
     /// Lists the numbers of all tenants that have a record in any shard.
-    async fn numbers_in_shards(&self) -> Result<Vec<TenantNumber>, RequestError> {
+    async fn numbers_in_shards(self) -> Result<Vec<TenantNumber>, RequestError> {
         let mut numbers = Vec::new();
-        for shard in self.node().shards.iter() {
+        for shard in self.runtime.node().shards.iter() {
             let records = shard.read().await?;
             numbers.extend(View::new(&records, TenantNumber::CLUSTER).tenants_here()?);
         }
@@ -122,22 +124,20 @@ impl Runtime {
     }
 }
 
-impl TenantRef {
-    /// Ends every session and revokes every one-time token. Returns their number.
-    pub(crate) async fn end_all_access(&self, reason: EndReason) -> Result<u64, RequestError> {
-        let mut ended = 0;
-        loop {
-            let all = EndAll { reason, max: AT_ONCE };
-            match self.propose(&Context::system(), all).await? {
-                0 => return Ok(ended),
-                some => ended += u64::from(some),
-            }
+/// Ends every session and revokes every one-time token. Returns their number.
+async fn end_all_access(tenant: &TenantRef) -> Result<u64, RequestError> {
+    let mut ended = 0;
+    loop {
+        let all = EndAll { reason: EndReason::Restored, max: AT_ONCE };
+        match tenant.propose(&Context::system(), all).await? {
+            0 => return Ok(ended),
+            some => ended += u64::from(some),
         }
     }
+}
 
-    async fn restart(&self, cause: Cause) -> Result<(), RequestError> {
-        let cached = self.cached().await?;
-        let key = self.new_signing_key(&cached).await?;
-        self.propose(&Context::system(), ResetTenantKeys { key, cause }).await
-    }
+async fn restart(tenant: &TenantRef, cause: Cause) -> Result<(), RequestError> {
+    let cached = tenant.cached().await?;
+    let key = tenant.new_signing_key(&cached).await?;
+    tenant.propose(&Context::system(), ResetTenantKeys { key, cause }).await
 }

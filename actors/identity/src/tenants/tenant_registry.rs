@@ -4,39 +4,27 @@
 //! left incomplete.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use janua_actors::bootstrap::api_key_record;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::idempotency_keys;
-use janua_actors::runtime::{LocalNode, Runtime};
+use janua_actors::runtime::LocalNode;
 use janua_actors::settings::{Settings, encrypt_settings, merge};
-use janua_actors::tenant::{TENANT_KEY, TenantRef};
+use janua_actors::tenant::TenantRef;
+use janua_actors::tenant::erasure::{erase, erase_part, remove};
 use janua_actors::tokens;
 use janua_base::encryption::Key;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
-use janua_state::frame::command::{Command, EncodedCommand, Rejection};
+use janua_state::frame::command::{EncodedCommand, Rejection};
 use janua_state::frame::view::View;
 use janua_state::identity::api_keys::ApiKeyKind;
-use janua_state::identity::tenants::{
-    Create, Erase, IncompleteTenant, Publish, RemoveIncomplete, Reserve, Tenant, Unpublish,
-};
+use janua_state::identity::tenants::{Create, Publish, Reserve, Tenant, Unpublish};
 use serde_json::Value;
 use zeroize::Zeroizing;
 
-/// Maximum number of records that one command erases, so that no other command waits long.
-const AT_ONCE: u32 = 500;
-
-/// Number of these commands that a request waits for.
-const STEPS_IN_REQUEST: usize = 40;
-
-/// Time after which the sweeper removes a tenant whose creation is incomplete.
-const CREATION_TIMEOUT: Duration = Duration::from_secs(600);
-
-/// Time after which the sweeper continues an incomplete deletion.
-const ERASING: Duration = Duration::from_secs(60);
+use super::{Tenants, merge_settings};
 
 /// Tenant to create.
 #[derive(Debug, Clone)]
@@ -98,18 +86,18 @@ impl GeneratedSecrets {
     }
 }
 
-impl Runtime {
+impl Tenants<'_> {
     /// Creates a tenant. A retry with the same idempotency key continues the first request, and
     /// returns the same response.
-    pub async fn create_tenant(
-        &self,
+    pub async fn create(
+        self,
         context: &Context,
         new: NewTenant,
     ) -> Result<CreatedTenant, RequestError> {
-        let node = self.node();
+        let node = self.runtime.node();
         let mut changes = Value::Object(Default::default());
         merge(&mut changes, &new.settings);
-        let settings = node.settled(&changes)?;
+        let settings = merge_settings(node, &changes)?;
         let generated = GeneratedSecrets::of(node, new.id.clone());
         let (generated, number) = self.reserve(context, generated, &new.slug).await?;
         let publishable_key = Secret::new(Purpose::PublishableKey, number, &generated.publishable);
@@ -118,15 +106,15 @@ impl Runtime {
             self.make(context, new, &generated.id, number, [&publishable_key, &secret_key]);
         let tenant = tenant.await?;
         let publish = Publish { id: generated.id, number, name: tenant.name.clone() };
-        match self.cluster(&context.for_step(), &publish).await {
+        match self.runtime.cluster(&context.for_step(), &publish).await {
             Ok(_) => Ok(CreatedTenant { tenant, settings, publishable_key, secret_key }),
             Err(RequestError::Rejected(Rejection::NotFound, _)) => {
                 // The creation took so long that the sweeper has released the tenant's name.
-                self.erase(number).await?;
+                erase(self.runtime.node(), number).await?;
                 Err(RequestError::unavailable("the creation of the tenant was cancelled"))
             }
             Err(taken @ RequestError::Rejected(Rejection::SlugTaken, _)) => {
-                self.erase(number).await?;
+                erase(self.runtime.node(), number).await?;
                 self.remove_incomplete(number).await?;
                 Err(taken)
             }
@@ -135,13 +123,13 @@ impl Runtime {
     }
 
     async fn reserve(
-        &self,
+        self,
         context: &Context,
         generated: GeneratedSecrets,
         slug: &str,
     ) -> Result<(GeneratedSecrets, TenantNumber), RequestError> {
-        let node = self.node();
-        let key = node.cluster_key.derive("idempotency");
+        let node = self.runtime.node();
+        let key = self.runtime.cluster_idempotency_key();
         let command =
             EncodedCommand::new(&Reserve { id: generated.id.clone(), slug: slug.into() })?;
         let mut proposal = node.proposal(TenantNumber::CLUSTER, context, command);
@@ -167,14 +155,14 @@ impl Runtime {
 
     /// Creates the tenant in its own shard.
     async fn make(
-        &self,
+        self,
         context: &Context,
         new: NewTenant,
         id: &TenantId,
         number: TenantNumber,
         [publishable, secret]: [&Secret; 2],
     ) -> Result<Tenant, RequestError> {
-        let node = self.node();
+        let node = self.runtime.node();
         let key = Key::new(node.clock.random());
         let mut changes = Value::Object(Default::default());
         merge(&mut changes, &encrypt_settings(&key, &*node.clock, &new.settings)?);
@@ -187,7 +175,7 @@ impl Runtime {
             created: node.clock.now(),
             settings: changes.to_string(),
             revision: 0,
-            key: node.cluster_key.encrypt(node.clock.random(), TENANT_KEY, key.expose())?,
+            key: node.encrypt_tenant_key(&key)?,
             signing_key: 1,
         };
         let keys = [(publishable, ApiKeyKind::Publishable), (secret, ApiKeyKind::Secret)];
@@ -210,8 +198,8 @@ impl Runtime {
 
     /// Returns the id of the tenant with this id or slug, also if another node leads its shard. An unknown name is
     /// returned unchanged.
-    pub async fn tenant_id_of(&self, name: TenantId) -> Result<TenantId, RequestError> {
-        let records = self.node().shards.of(TenantNumber::CLUSTER).read().await?;
+    pub async fn id_of(self, name: TenantId) -> Result<TenantId, RequestError> {
+        let records = self.runtime.node().shards.of(TenantNumber::CLUSTER).read().await?;
         let number = {
             let registry = View::new(&records, TenantNumber::CLUSTER);
             if registry.tenant_number(&name)?.is_some() {
@@ -220,81 +208,26 @@ impl Runtime {
             registry.tenant_number_by_name(&name)?
         };
         let Some(number) = number else { return Ok(name) };
-        Ok(recorded(self.node(), number).await?.map_or(name, |tenant| tenant.id))
+        Ok(recorded(self.runtime.node(), number).await?.map_or(name, |tenant| tenant.id))
     }
 
     /// Deletes a tenant with all its data. When this returns, no user can log in. The erasure of a large tenant
     /// continues in the background.
-    pub async fn delete_tenant(
-        &self,
-        context: &Context,
-        tenant: &TenantRef,
-    ) -> Result<(), RequestError> {
+    pub async fn delete(self, context: &Context, tenant: &TenantRef) -> Result<(), RequestError> {
         let Tenant { id, slug, .. } = tenant.record().await?;
-        self.cluster(&context.for_step(), &Unpublish { id, slug }).await?;
+        self.runtime.cluster(&context.for_step(), &Unpublish { id, slug }).await?;
         let number = tenant.number();
-        self.forget_tenant(number);
-        let is_erased = erase_part(self.node(), number).await?;
-        self.forget_tenant(number);
+        self.runtime.forget_tenant(number);
+        let is_erased = erase_part(self.runtime.node(), number).await?;
+        self.runtime.forget_tenant(number);
         if is_erased {
             return self.remove_incomplete(number).await;
         }
-        let node = self.node().clone();
+        let node = self.runtime.node().clone();
         // The sweeper continues after a failure.
         ractor::concurrency::spawn(async move { remove(&node, number).await.ok() });
         Ok(())
     }
-
-    /// Changes the records of the cluster, on any leader. Every such step can be repeated.
-    pub async fn cluster<C: Command>(
-        &self,
-        context: &Context,
-        command: &C,
-    ) -> Result<C::Reply, RequestError> {
-        self.node().propose_anywhere(TenantNumber::CLUSTER, context, command).await
-    }
-
-    /// Erases a tenant's records in its shard.
-    pub(crate) async fn erase(&self, number: TenantNumber) -> Result<(), RequestError> {
-        erase(self.node(), number).await
-    }
-}
-
-/// Removes tenants whose creation or deletion is incomplete, one after the other.
-pub(crate) async fn remove_incomplete(node: &Arc<LocalNode>) -> Result<(), RequestError> {
-    let records = node.shards.of(TenantNumber::CLUSTER).read().await?;
-    let unsettled = View::new(&records, TenantNumber::CLUSTER).list::<IncompleteTenant>(())?;
-    let now = node.clock.now();
-    let is_left = |one: &IncompleteTenant| {
-        now.since(one.since) >= if one.leaving { ERASING } else { CREATION_TIMEOUT }
-    };
-    for IncompleteTenant { number, .. } in unsettled.into_iter().filter(is_left) {
-        remove(node, number).await?;
-    }
-    Ok(())
-}
-
-/// Erases a tenant's records, and releases its id and slug.
-async fn remove(node: &Arc<LocalNode>, number: TenantNumber) -> Result<(), RequestError> {
-    erase(node, number).await?;
-    let (cluster, context) = (TenantNumber::CLUSTER, Context::system());
-    node.propose_anywhere(cluster, &context, &RemoveIncomplete { number }).await
-}
-
-async fn erase(node: &Arc<LocalNode>, number: TenantNumber) -> Result<(), RequestError> {
-    while !erase_part(node, number).await? {}
-    Ok(())
-}
-
-/// Erases the first records of a tenant. Returns true if none remains.
-async fn erase_part(node: &Arc<LocalNode>, number: TenantNumber) -> Result<bool, RequestError> {
-    let erase = Erase { max: AT_ONCE };
-    for _ in 0..STEPS_IN_REQUEST {
-        if node.propose_anywhere(number, &Context::system(), &erase).await? < AT_ONCE {
-            return Ok(true);
-        }
-    }
-    Ok(false)
 }
 
 /// Reads a tenant's record, even if another node leads its shard.

@@ -8,6 +8,7 @@ use janua_http::error::{Code, Error};
 use janua_http::input::Empty;
 use janua_http::output::{Data, Done, WithCookies};
 use janua_http::resources::{Passkey, Session};
+use janua_identity::sessions::Sessions;
 
 use super::types::Administrator;
 use crate::passkeys::Passkeys;
@@ -40,7 +41,7 @@ async fn show(call: Call, _: Empty) -> Result<Data<Administrator>, Error> {
 
 async fn log_out(call: Call, _: Empty) -> Result<WithCookies<Done>, Error> {
     let user = user(&call).await?;
-    user.tenant.log_out_caller(&call.context(), &user).await?;
+    Sessions::of(&user.tenant).log_out_caller(&call.context(), &user).await?;
     let cleared = ConsoleCookie::Session.set(&call.app, "", 0);
     Ok(WithCookies(Done("Logged out successfully"), cleared.into_iter().collect()))
 }
@@ -54,7 +55,7 @@ async fn sessions(call: Call, _: Empty) -> Result<Data<OwnSessions>, Error> {
 
 async fn revoke_session(call: Call, _: Empty) -> Result<Done, Error> {
     let user = user(&call).await?;
-    user.tenant.revoke_session(&call.context(), &user, call.parameter("sessionId")?).await?;
+    Sessions::of(&user.tenant).revoke(&call.context(), &user, call.parameter("sessionId")?).await?;
     Ok(Done("Session revoked successfully"))
 }
 

@@ -11,6 +11,7 @@ use janua_http::error::{Detail, Error};
 use janua_http::fields::{Email, FieldValue, RequiredName, TenantId, string};
 use janua_http::pagination::PageInfo;
 use janua_http::serialize;
+use janua_identity::tenants::Tenants;
 use janua_state::features::administrators;
 use janua_state::features::administrators::{Account, Grant, MAX_GRANTS, RequestedGrant};
 use janua_state::frame::administrator::Role;
@@ -80,7 +81,7 @@ pub async fn parse_grants(
     let (mut grants, mut tenants) = (Vec::new(), HashSet::new());
     for (index, GrantRequest { role, tenant_id }) in sent.iter().enumerate() {
         let tenant = match tenant_id.value()? {
-            Some(name) => Some(runtime.tenant_id_of(name).await?),
+            Some(name) => Some(Tenants::of(runtime).id_of(name).await?),
             None => None,
         };
         let field = format!("grants[{index}].tenantId");

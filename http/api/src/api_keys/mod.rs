@@ -16,7 +16,7 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::{json, serialize};
-use janua_identity::api_keys::{ApiKeyChanges, ApiKeyInfo, CreatedApiKey, NewApiKey};
+use janua_identity::api_keys::{ApiKeyChanges, ApiKeyInfo, ApiKeys, CreatedApiKey, NewApiKey};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::api_keys::ApiKeyKind;
 use serde::{Deserialize, Serialize};
@@ -60,7 +60,8 @@ fn endpoints() -> Vec<Endpoint> {
 
 async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<ApiKeys>, Error> {
     let list = ListId::new(&call, "apiKeys", &());
-    let (api_keys, page) = list.split(call.tenant()?.api_keys(&list.request(page)?).await?);
+    let (api_keys, page) =
+        list.split(ApiKeys::of(call.tenant()?).list(&list.request(page)?).await?);
     Ok(Data(ApiKeys { api_keys, page }))
 }
 
@@ -76,11 +77,11 @@ async fn create(
         rate_limit: body.rate_limit.value()?,
     };
     let tenant = call.tenant()?;
-    Ok(Created(tenant.create_api_key(&call.context(), new).await?.into()))
+    Ok(Created(ApiKeys::of(tenant).create(&call.context(), new).await?.into()))
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<ApiKey>, Error> {
-    let key = call.tenant()?.api_key_by_id(call.parameter("keyId")?).await?;
+    let key = ApiKeys::of(call.tenant()?).get(call.parameter("keyId")?).await?;
     Ok(Data(key.into()))
 }
 
@@ -92,19 +93,19 @@ async fn update(call: Call, Json(body): Json<UpdateApiKeyRequest>) -> Result<Dat
         rate_limit: body.rate_limit.value()?,
     };
     let id = call.parameter("keyId")?;
-    let key = call.tenant()?.update_api_key(&call.context(), id, changes).await?;
+    let key = ApiKeys::of(call.tenant()?).update(&call.context(), id, changes).await?;
     Ok(Data(key.into()))
 }
 
 async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
     let id = call.parameter("keyId")?;
-    call.tenant()?.revoke_api_key(&call.context(), id).await?;
+    ApiKeys::of(call.tenant()?).revoke(&call.context(), id).await?;
     Ok(Done("API key revoked successfully"))
 }
 
 async fn rotate(call: Call, _: Empty) -> Result<Data<NewKey>, Error> {
     let id = call.parameter("keyId")?;
-    Ok(Data(call.tenant()?.rotate_api_key(&call.context(), id).await?.into()))
+    Ok(Data(ApiKeys::of(call.tenant()?).rotate(&call.context(), id).await?.into()))
 }
 
 /// Type of an API key.

@@ -10,7 +10,8 @@ use janua_http::input::{Empty, Json};
 use janua_http::openapi::Tag;
 use janua_http::output::{Data, Tagged};
 use janua_http::query::Query;
-use janua_identity::tenants::TenantInfo;
+use janua_identity::statistics::Statistics;
+use janua_identity::tenants::{TenantConfiguration, TenantInfo};
 use janua_identity::upstream::{self, ProviderSetup};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::statistics::{DayCounts, KEPT_DAYS};
@@ -57,7 +58,7 @@ fn endpoints() -> Vec<Endpoint> {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Tagged<CurrentTenant>, Error> {
-    CurrentTenant::of(&call, call.tenant()?.info().await?).await
+    CurrentTenant::of(&call, TenantConfiguration::of(call.tenant()?).info().await?).await
 }
 
 async fn configure(
@@ -71,13 +72,16 @@ async fn statistics(
     call: Call,
     Query(query): Query<StatsQuery>,
 ) -> Result<Data<TenantStats>, Error> {
-    let (totals, days) = call.tenant()?.statistics(query.days.unwrap_or(USUAL_DAYS)).await?;
+    let (totals, days) =
+        Statistics::of(call.tenant()?).read(query.days.unwrap_or(USUAL_DAYS)).await?;
     let days = days.into_iter().map(DayStats::from).collect();
     Ok(Data(TenantStats { users: totals.users, organizations: totals.organizations, days }))
 }
 
 async fn rotate_signing_key(call: Call, _: Empty) -> Result<Data<SigningKey>, Error> {
-    Ok(Data(SigningKey { kid: call.tenant()?.rotate_signing_key(&call.context()).await? }))
+    Ok(Data(SigningKey {
+        kid: TenantConfiguration::of(call.tenant()?).rotate_signing_key(&call.context()).await?,
+    }))
 }
 
 /// The tenant of the request, with the context of its settings.
@@ -110,7 +114,7 @@ impl CurrentTenant {
         };
         let etag = info.etag();
         let current = Self {
-            defaults: tenant.default_settings().clone(),
+            defaults: TenantConfiguration::of(tenant).default_settings().clone(),
             overrides: info.overrides(),
             providers: providers.into_iter().map(Into::into).collect(),
             public_url: call.app.settings.public_url.clone(),

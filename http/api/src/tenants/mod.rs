@@ -23,7 +23,9 @@ use janua_http::openapi::Tag;
 use janua_http::output::{self, Created, Data, Done, Raw, Tagged};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::{cors, json, serialize};
-use janua_identity::tenants::{NewTenant, TenantChanges, TenantFilter, TenantInfo};
+use janua_identity::tenants::{
+    NewTenant, TenantChanges, TenantConfiguration, TenantFilter, TenantInfo, Tenants,
+};
 use janua_state::frame::administrator::Role;
 use janua_state::identity::organizations::quota::MAX_QUOTA;
 use serde::{Deserialize, Serialize};
@@ -103,7 +105,7 @@ async fn jwks_of(call: Call, _: Empty) -> Result<Raw, Error> {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Tagged<Tenant>, Error> {
-    let info = addressed(&call).await?.info().await?;
+    let info = TenantConfiguration::of(&addressed(&call).await?).info().await?;
     Ok(Tagged(info.etag(), info.into()))
 }
 
@@ -113,7 +115,7 @@ async fn list(
 ) -> Result<Data<Tenants>, Error> {
     let list = ListId::new(&call, "tenants", &query.search);
     let filter = TenantFilter { search: query.search, only: granted(&call) };
-    let found = call.app.runtime()?.tenants(filter, &list.request(page)?).await?;
+    let found = Tenants::of(call.app.runtime()?).list(filter, &list.request(page)?).await?;
     let (tenants, page) = list.split(found);
     Ok(Data(Tenants { tenants, page }))
 }
@@ -138,7 +140,7 @@ async fn create(
         settings: Value::Object(settings),
         storage_quota: body.storage_quota,
     };
-    let made = call.app.runtime()?.create_tenant(&call.context(), new).await?;
+    let made = Tenants::of(call.app.runtime()?).create(&call.context(), new).await?;
     let record = made.tenant;
     Ok(Created(TenantWithKeys {
         id: record.id.to_string(),
@@ -152,7 +154,7 @@ async fn create(
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
-    call.app.runtime()?.delete_tenant(&call.context(), &addressed(&call).await?).await?;
+    Tenants::of(call.app.runtime()?).delete(&call.context(), &addressed(&call).await?).await?;
     Ok(Done("Tenant deleted successfully"))
 }
 
@@ -166,13 +168,13 @@ async fn configure(
 
 async fn rotate_signing_key(call: Call, _: Empty) -> Result<Data<SigningKey>, Error> {
     let tenant = addressed(&call).await?;
-    let kid = tenant.rotate_signing_key(&call.context()).await?;
+    let kid = TenantConfiguration::of(&tenant).rotate_signing_key(&call.context()).await?;
     Ok(Data(SigningKey { kid }))
 }
 
 async fn revoke_signing_keys(call: Call, _: Empty) -> Result<Data<SigningKey>, Error> {
     let tenant = addressed(&call).await?;
-    let kid = tenant.revoke_signing_keys(&call.context()).await?;
+    let kid = TenantConfiguration::of(&tenant).revoke_signing_keys(&call.context()).await?;
     Ok(Data(SigningKey { kid }))
 }
 
@@ -255,7 +257,7 @@ impl ConfigureRequest {
         tenant_settings::check(&settings)?;
         let (name, expected) = (self.name.value()?, call.entity_tags(&IF_MATCH));
         let changes = TenantChanges { name, settings, storage_quota: self.storage_quota, expected };
-        Ok(tenant.configure(&call.context(), &changes).await?)
+        Ok(TenantConfiguration::of(tenant).change(&call.context(), &changes).await?)
     }
 }
 

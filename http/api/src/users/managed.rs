@@ -13,6 +13,7 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::resources::{ManagedUser, UserStatus};
+use janua_identity::sessions::Sessions;
 use janua_identity::users::{NewUser, Search, UserUpdate};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::users::{Action, Changes, Order, Status};
@@ -142,7 +143,7 @@ async fn sessions(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Sess
     // An unknown user is an error.
     tenant.user(user).await?;
     let list = ListId::new(&call, "sessions", &user);
-    let sessions = tenant.sessions(user, &list.request(page)?).await?;
+    let sessions = Sessions::of(tenant).list(user, &list.request(page)?).await?;
     Sessions::of(&call, &list, sessions).map(Data)
 }
 

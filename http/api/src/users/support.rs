@@ -14,6 +14,7 @@ use janua_http::query::Query;
 use janua_http::resources::{ManagedUser, Passkey, SecondFactorStatus, Session};
 use janua_http::serialize;
 use janua_identity::organizations::{OrganizationFilter, OrganizationInfo, Organizations};
+use janua_identity::sessions::Sessions;
 use janua_identity::users::SupportMail;
 use janua_state::frame::event::Event;
 use janua_state::frame::pagination::{Page, PageRequest};
@@ -59,7 +60,7 @@ async fn overview(call: Call, _: Empty) -> Result<Data<UserOverview>, Error> {
     let user = tenant.user(id).await?;
     let methods = tenant.login_methods(id).await?;
     let failures = tenant.login_failures(id).await?;
-    let sessions = tenant.sessions(id, &PageRequest::all()).await?;
+    let sessions = Sessions::of(tenant).list(id, &PageRequest::all()).await?;
     let sessions = sessions.try_filter_map(|one| Session::of(&call, one, None).map(Some))?;
     let organizations = organizations_of(&call, id, PageRequest::all()).await?;
     Ok(Data(UserOverview {

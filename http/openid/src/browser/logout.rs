@@ -9,6 +9,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
+use janua_identity::sessions::Sessions;
 use janua_openid_actors::{Callback, OAuthError, Pending, Provider};
 use janua_openid_state::Client;
 use janua_pages::cookies::Cookie;
@@ -217,7 +218,7 @@ async fn log_out(
     arrival: Arrival,
 ) -> Result<Raw, Error> {
     if let Some(caller) = &caller {
-        caller.tenant.log_out_caller(&call.context(), caller).await?;
+        Sessions::of(&caller.tenant).log_out_caller(&call.context(), caller).await?;
     }
     page.frame.path = None;
     let Raw(mut response) = match request.destination {

@@ -22,6 +22,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, Redirect};
+use janua_identity::sessions::Sessions;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -213,14 +214,14 @@ async fn act(call: Call, Form(form): Form<AccountForm>) -> Result<Raw, Error> {
         }
         "end" => {
             let session = form.session.parse().map_err(|_| Error::not_found())?;
-            ignore_missing(caller.tenant.revoke_session(&context, caller, session).await)?;
+            ignore_missing(Sessions::of(&caller.tenant).revoke(&context, caller, session).await)?;
         }
         "end-others" => {
-            let revoked = caller.tenant.revoke_other_sessions(&context, caller).await?;
+            let revoked = Sessions::of(&caller.tenant).revoke_others(&context, caller).await?;
             return page.after_revocation(&call, revoked, "done=ended-others");
         }
         _ => {
-            caller.tenant.log_out_caller(&context, caller).await?;
+            Sessions::of(&caller.tenant).log_out_caller(&context, caller).await?;
             let mut response = page.go_to("/ui/done/signed-out")?;
             Cookie::Session(page.owner.id()).clear(&call.app, &mut response);
             return Ok(Raw(response));

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use janua_actors::runtime::SessionCaller;
 use janua_http::error::Error;
+use janua_identity::sessions::Sessions;
 use janua_state::frame::pagination::PageRequest;
 use janua_state::identity::sessions::{Holder, Session};
 
@@ -27,7 +28,8 @@ pub(super) struct SessionRow {
 
 /// Reads the sessions: the current one, then the most recently active.
 pub(super) async fn list(caller: &SessionCaller, t: &Texts) -> Result<Vec<SessionRow>, Error> {
-    let sessions = caller.tenant.sessions(caller.user(), &PageRequest::all()).await?.items;
+    let sessions =
+        Sessions::of(&caller.tenant).list(caller.user(), &PageRequest::all()).await?.items;
     let row = |session: &Session| SessionRow::of(session, session.id == caller.session(), t);
     let mut rows: Vec<_> = sessions.iter().map(row).collect();
     rows.sort_by_key(|row| (!row.is_current, Reverse(row.last_active)));

@@ -9,6 +9,7 @@ use janua::serve::wiring;
 use janua_base::ids::TenantNumber;
 use janua_base::secret::{Purpose, Secret};
 use janua_engine::is_in_use;
+use janua_identity::tenants::Tenants;
 use janua_services::clock::{Clock, SystemClock};
 use janua_storage::cluster_key;
 use janua_storage::membership::node_identity::NodeIdentity;
@@ -65,7 +66,7 @@ async fn reset(config: &Config, wrapping: &WrappingKeys) -> Result<Secret, Failu
         }
         _ => {
             let offline = OfflineNode::open(config, directory, wrapping).await?;
-            let token = offline.runtime.reset_operator_token().await;
+            let token = Tenants::of(&offline.runtime).reset_operator_token().await;
             offline.close().await;
             token.map_err(failed)
         }

@@ -18,7 +18,7 @@ use janua_engine::Options;
 use janua_engine::backup::archive::ClusterHead;
 use janua_engine::backup::recovery_key::RecoveryKey;
 use janua_engine::recovery::RecoveredShard;
-use janua_identity::tenants::ResetReport;
+use janua_identity::tenants::{ResetReport, Tenants};
 use janua_services::clock::{Clock, SystemClock};
 use janua_state::identity::tenants::Cause;
 use janua_storage::cluster_key;
@@ -159,7 +159,7 @@ pub async fn reset_cluster(
     cause: Cause,
 ) -> Result<ResetReport, Failure> {
     let offline = OfflineNode::open(config, directory, wrapping).await?;
-    let report = offline.runtime.reset_cluster(cause).await;
+    let report = Tenants::of(&offline.runtime).reset_cluster(cause).await;
     offline.close().await;
     report.map_err(failed)
 }

@@ -1,0 +1,67 @@
+//! Events behind a position, for polling and for streams.
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::event_stream::StreamRequest;
+use janua_engine::View as ShardView;
+use janua_state::frame::authorization::Authorization;
+use janua_state::frame::event::EventType;
+use janua_state::identity::audit::{EventBatch, EventFilter};
+
+use super::Audit;
+
+impl Audit<'_> {
+    /// Reads the next events of the tenant, or of the organization in which the caller acts.
+    pub async fn next_events(
+        self,
+        authorization: &Authorization,
+        types: Vec<EventType>,
+        after: u64,
+        max: usize,
+    ) -> Result<EventBatch, RequestError> {
+        let organization = authorization.organization;
+        let filter = EventFilter { types, organization, ..EventFilter::default() };
+        let (tenant, records) = (self.tenant.clone(), self.tenant.shard().read().await?);
+        self.check_position(&records, after)?;
+        self.tenant
+            .scan(self.tenant.party(organization), move || {
+                Ok(tenant.view(&records).next_events(&filter, after, max)?)
+            })
+            .await
+    }
+
+    /// Accepts a request for an event stream. It starts behind a sequence, or with the next event.
+    pub async fn accept_stream(
+        self,
+        context: &Context,
+        types: Vec<EventType>,
+        after: Option<u64>,
+        signing_key: Option<u32>,
+    ) -> Result<StreamRequest, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let after = match after {
+            Some(after) => self.check_position(&records, after)?,
+            None => self.tenant.view(&records).audit_head()?.sequence,
+        };
+        Ok(StreamRequest {
+            tenant: self.tenant.number(),
+            authorization: context.authorization.clone(),
+            address: context.ip,
+            types: types.iter().map(|one| one.audit_name.to_owned()).collect(),
+            after,
+            signing_key,
+            next_index: records.next_index(),
+        })
+    }
+
+    /// Rejects a position behind the last event. A client has one after the restore of an earlier state. It would miss
+    /// all new events up to this position.
+    fn check_position(self, records: &ShardView, after: u64) -> Result<u64, RequestError> {
+        let last = self.tenant.view(records).audit_head()?.sequence;
+        if after <= last {
+            return Ok(after);
+        }
+        let message = format!("must be at most {last}, the sequence number of the last event");
+        Err(RequestError::field("after", message))
+    }
+}

@@ -1,0 +1,110 @@
+//! Sessions of users: lists, logout, revocation and transfer to an application.
+
+use std::ops::ControlFlow;
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::runtime::SessionCaller;
+use janua_actors::session::SessionCookie;
+use janua_actors::tenant::TenantRef;
+use janua_base::ids::{SessionId, UserId};
+use janua_base::pkce::Challenge;
+use janua_base::secret::{Purpose, Secret};
+use janua_state::frame::command::{ApplyError, Rejection};
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::identity::sessions::{LogOut, Revoke, RevokeOthers, Session, Transfer};
+
+/// Result of a request that ends the other sessions of its user.
+#[derive(Debug, Clone)]
+pub struct RevokedSessions {
+    pub count: u32,
+    /// The new cookie, if the request has come with the former one.
+    pub cookie: Option<SessionCookie>,
+}
+
+/// The sessions of a tenant's users.
+#[derive(Clone, Copy)]
+pub struct Sessions<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> Sessions<'a> {
+    /// Creates the handle.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
+    /// Ends the session of a refresh token.
+    pub async fn log_out(self, context: &Context, token: &Secret) -> Result<(), RequestError> {
+        let token = self.tenant.refresh_token(token)?.presented();
+        let logged_out = self.tenant.propose_with(context, async {
+            // A forged token causes no log entry: beside a secret key, each one has its own rate limit.
+            let found =
+                self.tenant.view(&self.tenant.shard().read().await?).session_of_token(&token);
+            if let Err(ApplyError::Rejected(Rejection::InvalidToken)) = found {
+                return Err(Rejection::InvalidToken.into());
+            }
+            Ok(PreparedCommand::new(&LogOut { token: Some(token) })?.sent_by(token.user))
+        });
+        logged_out.await.map(drop)
+    }
+
+    /// Ends the session of the caller.
+    pub async fn log_out_caller(
+        self,
+        context: &Context,
+        caller: &SessionCaller,
+    ) -> Result<(), RequestError> {
+        self.tenant.propose(&context.by(caller), LogOut { token: None }).await
+    }
+
+    /// Lists the active sessions of a user, oldest first.
+    pub async fn list(
+        self,
+        user: UserId,
+        request: &PageRequest,
+    ) -> Result<Page<Session>, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let now = self.tenant.node().clock.now();
+        let is_active = |session: &Session| ControlFlow::Continue(session.expires > now);
+        Ok(self.tenant.view(&records).page(user, request, is_active)?)
+    }
+
+    /// Ends one of the caller's sessions.
+    pub async fn revoke(
+        self,
+        context: &Context,
+        caller: &SessionCaller,
+        session: SessionId,
+    ) -> Result<(), RequestError> {
+        self.tenant.propose(&context.by(caller), Revoke { session }).await
+    }
+
+    /// Ends all the caller's sessions but this one, and replaces the cookie of its browser.
+    pub async fn revoke_others(
+        self,
+        context: &Context,
+        caller: &SessionCaller,
+    ) -> Result<RevokedSessions, RequestError> {
+        let (new, cookie) = self.tenant.new_cookie(caller).await?;
+        let count = self.tenant.propose(&context.by(caller), RevokeOthers { cookie: new }).await?;
+        Ok(RevokedSessions { count, cookie })
+    }
+
+    /// Issues a code with which an application obtains a session that belongs to the browser's. With a challenge, only
+    /// the client with the verifier can redeem the code.
+    pub async fn issue_transfer_code(
+        self,
+        context: &Context,
+        user: UserId,
+        session: SessionId,
+        challenge: Option<Challenge>,
+    ) -> Result<Secret, RequestError> {
+        let code =
+            Secret::new(Purpose::Code, self.tenant.number(), &self.tenant.node().clock.random());
+        let context = context.for_step().in_session(user, session);
+        self.tenant.propose(&context, Transfer { code: code.hash(), challenge }).await?;
+        Ok(code)
+    }
+}

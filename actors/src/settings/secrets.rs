@@ -1,0 +1,65 @@
+//! Secrets in the settings. They are stored encrypted.
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_base::codec;
+use janua_base::encryption::Key;
+use janua_base::secret::Secret;
+use janua_services::clock::Clock;
+use serde_json::Value;
+
+use crate::error::RequestError;
+use crate::proposal::text;
+use crate::tenant::CachedTenant;
+
+/// Context under which secrets in the settings are encrypted.
+const SETTING: &[u8] = b"setting";
+
+/// Decrypts a secret in the settings.
+pub fn decrypt_setting(cached: &CachedTenant, encrypted: &str) -> Result<Secret, RequestError> {
+    let damaged = |_| RequestError::unavailable("a secret in the settings is damaged");
+    let bytes = URL_SAFE_NO_PAD.decode(encrypted).map_err(damaged)?;
+    text(cached.key.decrypt(SETTING, &codec::decode(&bytes)?)?)
+}
+
+/// Encrypts the secrets in a settings patch with the tenant's key.
+pub fn encrypt_settings(
+    key: &Key,
+    clock: &dyn Clock,
+    patch: &Value,
+) -> Result<Value, RequestError> {
+    let mut patch = patch.clone();
+    encrypt_secrets(&mut patch, |secret| {
+        let encrypted = key.encrypt(clock.random(), SETTING, secret.as_bytes())?;
+        Ok(URL_SAFE_NO_PAD.encode(codec::encode(&encrypted)?))
+    })?;
+    Ok(patch)
+}
+
+/// Replaces the secrets in a patch by the result of `encrypt`.
+pub(super) fn encrypt_secrets(
+    patch: &mut Value,
+    encrypt: impl Fn(&str) -> Result<String, RequestError>,
+) -> Result<(), RequestError> {
+    let mut secrets = Vec::new();
+    if let Some(Value::Object(providers)) = patch.get_mut("oauth") {
+        secrets.extend(providers.values_mut().filter_map(|one| one.get_mut("clientSecret")));
+    }
+    for secret in secrets {
+        encrypt_text(secret, &encrypt)?;
+    }
+    match patch.get_mut("sms").and_then(|sms| sms.get_mut("secret")) {
+        Some(secret) => encrypt_text(secret, &encrypt),
+        None => Ok(()),
+    }
+}
+
+fn encrypt_text(
+    secret: &mut Value,
+    encrypt: &impl Fn(&str) -> Result<String, RequestError>,
+) -> Result<(), RequestError> {
+    if let Value::String(text) = secret {
+        *text = encrypt(text)?;
+    }
+    Ok(())
+}

@@ -1,0 +1,62 @@
+//! Erasure of a tenant, in steps that can be repeated.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use janua_base::ids::TenantNumber;
+use janua_state::frame::view::View;
+use janua_state::identity::tenants::{Erase, IncompleteTenant, RemoveIncomplete};
+
+use crate::context::Context;
+use crate::error::RequestError;
+use crate::runtime::LocalNode;
+
+/// Maximum number of records that one command erases, so that no other command waits long.
+const AT_ONCE: u32 = 500;
+
+/// Number of these commands that a request waits for.
+const STEPS_IN_REQUEST: usize = 40;
+
+/// Time after which the sweeper removes a tenant whose creation is incomplete.
+const CREATION_TIMEOUT: Duration = Duration::from_secs(600);
+
+/// Time after which the sweeper continues an incomplete deletion.
+const ERASING: Duration = Duration::from_secs(60);
+
+/// Removes tenants whose creation or deletion is incomplete, one after the other.
+pub(crate) async fn remove_incomplete(node: &Arc<LocalNode>) -> Result<(), RequestError> {
+    let records = node.shards.of(TenantNumber::CLUSTER).read().await?;
+    let unsettled = View::new(&records, TenantNumber::CLUSTER).list::<IncompleteTenant>(())?;
+    let now = node.clock.now();
+    let is_left = |one: &IncompleteTenant| {
+        now.since(one.since) >= if one.leaving { ERASING } else { CREATION_TIMEOUT }
+    };
+    for IncompleteTenant { number, .. } in unsettled.into_iter().filter(is_left) {
+        remove(node, number).await?;
+    }
+    Ok(())
+}
+
+/// Erases a tenant's records, and releases its id and slug.
+pub async fn remove(node: &Arc<LocalNode>, number: TenantNumber) -> Result<(), RequestError> {
+    erase(node, number).await?;
+    let (cluster, context) = (TenantNumber::CLUSTER, Context::system());
+    node.propose_anywhere(cluster, &context, &RemoveIncomplete { number }).await
+}
+
+/// Erases a tenant's records in its shard.
+pub async fn erase(node: &Arc<LocalNode>, number: TenantNumber) -> Result<(), RequestError> {
+    while !erase_part(node, number).await? {}
+    Ok(())
+}
+
+/// Erases the first records of a tenant. Returns true if none remains.
+pub async fn erase_part(node: &Arc<LocalNode>, number: TenantNumber) -> Result<bool, RequestError> {
+    let erase = Erase { max: AT_ONCE };
+    for _ in 0..STEPS_IN_REQUEST {
+        if node.propose_anywhere(number, &Context::system(), &erase).await? < AT_ONCE {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
