@@ -14,7 +14,7 @@ use janua_http::capability::Capability;
 use janua_http::settings::Settings;
 use janua_services::clock::{SharedClock, SystemClock};
 use janua_services::hashing::Cost;
-use janua_state::identity::organizations::Feature;
+use janua_state::frame::feature_set::Feature;
 use janua_storage::replication::StateMachine;
 use serde_json::{Value, json};
 use tempfile::TempDir;

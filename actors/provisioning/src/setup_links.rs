@@ -16,8 +16,9 @@ use janua_identity::upstream::{FlowParams, SETUP_PAGE, StartedFlow};
 use janua_state::features::upstream::Purpose as FlowPurpose;
 use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::command::Rejection;
+use janua_state::frame::feature_set::{Feature, Features};
 use janua_state::frame::permission::Permission;
-use janua_state::identity::organizations::{Feature, Features, Organization};
+use janua_state::identity::organizations::Organization;
 use janua_state::identity::scim::{ScimClientRequest, ScimClientRequests};
 use janua_state::identity::single_sign_on::{
     CompleteSetup, Connection, CreateSetupLink, Domain, RevokeSetupLinks, SetupToken, TestLogin,

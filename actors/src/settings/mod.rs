@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use janua_state::frame::feature_set::Feature;
 use janua_state::identity::audit::DEFAULT_RETENTION_DAYS;
-use janua_state::identity::organizations::Feature;
 use janua_state::identity::organizations::quota::DEFAULT_QUOTA;
 use janua_state::identity::passwords::LockoutPolicy;
 use janua_state::identity::tenants::Algorithm;

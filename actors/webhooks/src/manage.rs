@@ -12,10 +12,10 @@ use janua_identity::organizations::Organizations;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::event::Event;
 use janua_state::frame::event_type::{EventType, matches};
+use janua_state::frame::feature_set::Feature;
 use janua_state::frame::limits::{Exhausted, Level};
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::identity::audit;
-use janua_state::identity::organizations::Feature;
 use janua_webhooks_state::{
     AttemptResult, Changes, Create, Delete, Delivery, DeliveryId, DeliveryReport, DeliveryState,
     Health, Ordering, Redeliver, ReplayEvents, RotateSecret, Update, Webhook, WebhookId,

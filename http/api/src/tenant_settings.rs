@@ -6,7 +6,7 @@
 use janua_actors::settings::{MAX_ACCESS_TTL, Settings, UpstreamProvider};
 use janua_http::error::{Detail, Error};
 use janua_http::fields;
-use janua_state::identity::organizations::Feature;
+use janua_state::frame::feature_set::Feature;
 use janua_state::identity::organizations::quota::MAX_QUOTA;
 use serde_json::{Map, Value};
 use utoipa::openapi::schema::{AdditionalProperties, SchemaType, Type};

@@ -17,7 +17,7 @@ use std::path::PathBuf;
 use ipnet::IpNet;
 use janua_base::rate::Rate;
 use janua_base::version;
-use janua_state::identity::organizations::Feature;
+use janua_state::frame::feature_set::Feature;
 use serde::Serialize;
 
 pub use self::check::warnings;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use ipnet::IpNet;
 use janua_base::rate::Rate;
-use janua_state::identity::organizations::Feature;
+use janua_state::frame::feature_set::Feature;
 use serde::{Serialize, Serializer};
 use toml::Value;
 

@@ -10,8 +10,8 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::{EventType, PendingEvent};
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::snapshot::Snapshot;
 use janua_state::frame::view::View;
-use janua_state::identity::audit::Snapshot;
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 

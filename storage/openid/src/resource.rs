@@ -7,8 +7,8 @@ use janua_state::frame::command::{ApplyError, Command, Rejection, Reply};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::{EventType, PendingEvent};
 use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::snapshot::Snapshot;
 use janua_state::frame::view::View;
-use janua_state::identity::audit::Snapshot;
 use serde::{Deserialize, Serialize};
 
 use crate::events::{SERVER_CREATED, SERVER_DELETED, SERVER_UPDATED};

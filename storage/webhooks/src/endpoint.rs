@@ -9,10 +9,11 @@ use janua_state::frame::command::{ApplyError, Charge, Command, Rejection, Reply}
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::{Event, PendingEvent};
 use janua_state::frame::event_type::{EventType, matches};
+use janua_state::frame::feature_set::Feature;
 use janua_state::frame::record::{self, Bound, QuotaShare, Record};
-use janua_state::identity::audit::Snapshot;
+use janua_state::frame::snapshot::Snapshot;
 use janua_state::identity::impact::Impact;
-use janua_state::identity::organizations::{self, Feature};
+use janua_state::identity::organizations;
 use serde::{Deserialize, Serialize};
 
 use crate::authors::choose_receiver;

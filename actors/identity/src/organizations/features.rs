@@ -3,7 +3,7 @@
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::runtime::LocalNode;
-use janua_state::identity::organizations::Features;
+use janua_state::frame::feature_set::Features;
 
 use super::Organizations;
 

@@ -7,8 +7,9 @@ use janua_actors::settings::Creation;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::Rejection;
+use janua_state::frame::feature_set::Features;
 use janua_state::identity::organizations::{
-    Changes, Create, Delete, Features, Leave, Organization, Settings, Transfer, Update,
+    Changes, Create, Delete, Leave, Organization, Settings, Transfer, Update,
 };
 use janua_state::identity::roles::{RoleId, SystemRole};
 use unicode_normalization::UnicodeNormalization;

@@ -10,8 +10,8 @@ use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::secret::Secret;
 use janua_services::upstream::{ConnectionOptions, ConnectionSettings, Provider};
 use janua_state::frame::command::Rejection;
+use janua_state::frame::feature_set::Feature;
 use janua_state::frame::pagination::{Page, PageRequest};
-use janua_state::identity::organizations::Feature;
 use janua_state::identity::scim::{ContinueRemapping, Remapping};
 use janua_state::identity::single_sign_on::{
     Connection, CreateConnection, DeleteConnection, Protocol, SetupChange, UpdateConnection,

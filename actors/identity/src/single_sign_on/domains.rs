@@ -12,8 +12,8 @@ use janua_base::email::{EmailDomain, ascii_domain};
 use janua_base::ids::OrganizationId;
 use janua_services::dns;
 use janua_state::frame::command::Rejection;
+use janua_state::frame::feature_set::Features;
 use janua_state::frame::pagination::{Page, PageRequest};
-use janua_state::identity::organizations::Features;
 use janua_state::identity::single_sign_on::{
     AddDomain, Domain, RemoveDomain, SetupChange, VerifyDomain,
 };

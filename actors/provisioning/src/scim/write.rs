@@ -25,8 +25,8 @@ use janua_scim::path::{self, Attributes};
 use janua_scim::schema::ResourceType;
 use janua_state::frame::authorization::Authorization;
 use janua_state::frame::command::Rejection;
+use janua_state::frame::feature_set::Feature;
 use janua_state::frame::priority::Priority;
-use janua_state::identity::organizations::Feature;
 use janua_state::identity::scim::{Change, ContinueGroup, DryRun, GroupId, ResourceIds, Write};
 use serde_json::Value;
 

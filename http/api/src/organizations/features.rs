@@ -1,6 +1,6 @@
 //! Features of an organization in requests and responses.
 
-use janua_state::identity::organizations::{Feature, Features};
+use janua_state::frame::feature_set::{Feature, Features};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -10,9 +10,10 @@ use janua_http::fields::{self, Confirmation, Domains, FieldValue, IpRanges, Requ
 use janua_http::output::{Raw, Response};
 use janua_identity::organizations::Organizations;
 use janua_identity::single_sign_on::Connections;
+use janua_state::frame::feature_set::{Feature, Features};
 use janua_state::frame::pagination::PageRequest;
 use janua_state::frame::permission::Permission;
-use janua_state::identity::organizations::{Changes, Feature, Features, Settings, SettingsChanges};
+use janua_state::identity::organizations::{Changes, Settings, SettingsChanges};
 use serde::Deserialize;
 use utoipa::ToSchema;
 

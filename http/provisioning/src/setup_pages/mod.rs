@@ -37,7 +37,7 @@ use janua_pages::{PageProtocol, form_errors};
 use janua_provisioning_actors::scim::{GRACE, SERVICE_PATH, ScimTokens};
 use janua_provisioning_actors::setup_links::{Setup, SetupLinks};
 use janua_state::frame::command::Rejection;
-use janua_state::identity::organizations::{Feature, Features};
+use janua_state::frame::feature_set::{Feature, Features};
 use janua_state::identity::single_sign_on::{Connection, Domain};
 use serde::Deserialize;
 use utoipa::ToSchema;

@@ -3,7 +3,7 @@
 //! The page contains the forms of all steps and shows one. The script can then change the step without losing input.
 
 use janua_provisioning_actors::setup_links::Setup;
-use janua_state::identity::organizations::Feature;
+use janua_state::frame::feature_set::Feature;
 use janua_state::identity::single_sign_on::TestResult;
 
 use super::texts::SetupTexts;

@@ -1,3 +1,52 @@
 //! The top floor: the list of capabilities, and the state machine that runs their commands.
 
 pub mod state_machine;
+
+use crate::features::{
+    administrators, backups, magic_links, mfa, passkeys, password_reset, phones, upstream,
+};
+use crate::frame::capability::Capability;
+use crate::frame::{expiry, idempotency, limits, one_time_token, outbox, subject_index};
+use crate::identity::{
+    api_keys, audit, budget, cluster, device_tokens, email_verification, growth, organizations,
+    passwords, roles, scim, sessions, single_sign_on, statistics, tenants, users,
+};
+
+/// The capabilities of the core.
+///
+/// Invariant: hooks run in this order, and then in that of the extensions. The order is part of `apply`. After a release,
+/// it never changes.
+pub(crate) static CORE: &[&Capability] = &[
+    &api_keys::CAPABILITY,
+    &audit::CAPABILITY,
+    &backups::CAPABILITY,
+    &budget::CAPABILITY,
+    &cluster::CAPABILITY,
+    &email_verification::CAPABILITY,
+    &expiry::CAPABILITY,
+    &growth::CAPABILITY,
+    &idempotency::CAPABILITY,
+    &limits::CAPABILITY,
+    &magic_links::CAPABILITY,
+    &one_time_token::CAPABILITY,
+    &password_reset::CAPABILITY,
+    &passwords::CAPABILITY,
+    &passkeys::CAPABILITY,
+    &upstream::CAPABILITY,
+    &sessions::CAPABILITY,
+    &device_tokens::CAPABILITY,
+    &mfa::CAPABILITY,
+    &phones::CAPABILITY,
+    &organizations::CAPABILITY,
+    &outbox::CAPABILITY,
+    &roles::CAPABILITY,
+    &scim::CAPABILITY,
+    &single_sign_on::CAPABILITY,
+    &statistics::CAPABILITY,
+    &subject_index::CAPABILITY,
+    &tenants::CAPABILITY,
+    &users::CAPABILITY,
+    &administrators::CAPABILITY,
+    #[cfg(test)]
+    &crate::testing::CAPABILITY,
+];

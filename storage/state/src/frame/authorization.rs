@@ -1,29 +1,13 @@
 //! Authorization of proposals: the principal, and the permission that the request requires.
-//!
-//! Invariant: a credential authorizes a command only while it is valid. `apply` verifies it again.
-//! A request in progress therefore changes nothing after the end of its session or key was
-//! acknowledged.
 
-use std::net::IpAddr;
-
-use janua_base::error::StorageError;
 use janua_base::ids::{ApiKeyId, OrganizationId, SessionId, UserId};
 use janua_base::secret::SecretHash;
-use janua_base::timestamp::Timestamp;
-use janua_base::transaction::Transaction;
 use janua_base::url_source::UrlSource;
 use serde::{Deserialize, Serialize};
 
 use crate::frame::administrator::{AdministratorId, Role};
-use crate::frame::command::{ApplyError, Rejection};
-use crate::frame::context::ApplyContext;
-use crate::frame::permission::{Permission, Permissions};
-use crate::frame::view::View;
+use crate::frame::permission::Permission;
 use crate::identity::api_keys::ApiKey;
-use crate::identity::organizations::access;
-use crate::identity::scim::ScimToken;
-use crate::identity::single_sign_on::{SETUP_PERMISSIONS, require_setup_link};
-use crate::identity::{organizations, sessions};
 
 /// Originator of a proposal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,16 +52,6 @@ impl From<Principal> for Authorization {
 }
 
 impl Principal {
-    /// The organization to which the session of a user is restricted.
-    pub(crate) fn restriction(
-        self,
-        view: &View<'_>,
-    ) -> Result<Option<OrganizationId>, StorageError> {
-        let Self::User { user, session } = self else { return Ok(None) };
-        let session = view.get::<sessions::Session>((user, session))?;
-        access::restriction(view, user, session.and_then(|session| session.connection))
-    }
-
     /// Name of the principal in events that are not about themselves.
     pub fn name(&self) -> Option<String> {
         match self {
@@ -103,94 +77,5 @@ impl Principal {
     /// The source of a URL that the principal sets.
     pub fn url_source(&self) -> UrlSource {
         if self.is_server() { UrlSource::Server } else { UrlSource::Stranger }
-    }
-
-    /// The permissions that the principal holds now.
-    pub fn permissions(&self, context: &ApplyContext<'_, '_>) -> Result<Permissions, StorageError> {
-        Ok(match self {
-            Self::ApiKey { secret, .. } => {
-                let key: Option<ApiKey> = context.get::<ApiKey>(*secret)?;
-                key.map(|key| key.permissions()).unwrap_or_default()
-            }
-            Self::ScimClient { .. } => ScimToken::permissions(),
-            Self::Operator | Self::System => Permissions::all(),
-            Self::Administrator { role, .. } => role.permissions(),
-            Self::SetupLink(_) => SETUP_PERMISSIONS.iter().cloned().collect(),
-            Self::User { .. } | Self::Anonymous => Permissions::default(),
-        })
-    }
-}
-
-impl Authorization {
-    /// Verifies the authorization of a read that continues after its request, such as an event stream.
-    pub fn verify_read(
-        &self,
-        view: &View<'_>,
-        now: Timestamp,
-        address: Option<IpAddr>,
-    ) -> Result<(), ApplyError> {
-        self.check_with(view, now, |context| {
-            context.address = address;
-            self.verify(context)?;
-            self.require_within_restriction(context)
-        })
-    }
-
-    /// Runs a check of `apply` on the present records.
-    pub fn check_with<T, E>(
-        &self,
-        view: &View<'_>,
-        now: Timestamp,
-        check: impl FnOnce(&mut ApplyContext<'_, '_>) -> Result<T, E>,
-    ) -> Result<T, E> {
-        let mut transaction = Transaction::new(view.records);
-        check(&mut ApplyContext::new(&mut transaction, view.tenant, now, self))
-    }
-
-    /// Rejects a restricted session that acts outside its organization.
-    pub(crate) fn require_within_restriction(
-        &self,
-        context: &ApplyContext<'_, '_>,
-    ) -> Result<(), ApplyError> {
-        // In an organization, `verify` has compared it with the restriction.
-        if self.organization.is_none() && matches!(self.principal, Principal::User { .. }) {
-            let session = context.session()?;
-            if access::restriction(&context.view(), session.user, session.connection)?.is_some() {
-                return Err(Rejection::RestrictedSession.into());
-            }
-        }
-        Ok(())
-    }
-
-    /// Rejects a proposal whose credential has ended or has lost the permission, and one that the organization does not
-    /// accept.
-    pub(crate) fn verify(&self, context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        match self.principal {
-            Principal::User { user, session } => sessions::require_live(context, user, session)?,
-            Principal::ApiKey { key, secret } => ApiKey::require_live(context, key, &secret)?,
-            Principal::ScimClient { token } => {
-                ScimToken::require_live(context, self.organization, token)?;
-            }
-            Principal::SetupLink(token) => require_setup_link(context, token, self)?,
-            Principal::Anonymous
-            | Principal::Administrator { .. }
-            | Principal::Operator
-            | Principal::System => {}
-        }
-        if let (Some(organization), Principal::User { .. }) = (self.organization, self.principal) {
-            let session = context.session()?;
-            let request = context.request_of(&session);
-            access::authorize(&context.view(), organization, request, self.permission.as_ref())?;
-            return Ok(());
-        }
-        if let Some(organization) = self.organization {
-            organizations::find(context, organization)?;
-        }
-        match &self.permission {
-            Some(required) if !self.principal.permissions(context)?.covers(required) => {
-                Err(Rejection::InsufficientPermissions.into())
-            }
-            _ => Ok(()),
-        }
     }
 }

@@ -15,12 +15,12 @@ use serde::{Deserialize, Serialize};
 use crate::frame::authorization::Authorization;
 use crate::frame::context::ApplyContext;
 use crate::frame::event::Origin;
+use crate::frame::feature_set::Features;
 use crate::frame::idempotency::IdempotencyKey;
 use crate::frame::limits::Level;
 use crate::frame::outbox::Channel;
 use crate::frame::permission::Permission;
 use crate::frame::priority::Priority;
-use crate::identity::organizations::Features;
 
 /// One operation on the records of a tenant. Its capability registers it.
 pub trait Command: Serialize + DeserializeOwned {

@@ -11,21 +11,16 @@ use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 
-use crate::frame::administrator::AdministratorId;
 use crate::frame::authorization::{Authorization, Principal};
-use crate::frame::command::{ApplyError, Charge, Rejection};
+use crate::frame::command::{Charge, Rejection};
 use crate::frame::effect::{Effect, Topic};
 use crate::frame::event::{EventType, PendingEvent};
+use crate::frame::feature_set::Features;
 use crate::frame::outbox::{Channel, MessageAddress};
 use crate::frame::record::Record;
+use crate::frame::size::Growth;
 use crate::frame::view::View;
 use crate::frame::{expiry, record};
-use crate::identity::audit::{self, Relations};
-use crate::identity::growth::Growth;
-use crate::identity::organizations::access::SessionRequest;
-use crate::identity::organizations::{Features, Organization};
-use crate::identity::sessions::{LOGGED_IN, LOGIN_FAILED, Session};
-use crate::identity::users::User;
 
 /// The records of one tenant, the shard's time, and the principal.
 pub struct ApplyContext<'c, 't> {
@@ -151,31 +146,9 @@ impl<'c, 't> ApplyContext<'c, 't> {
         }
     }
 
-    /// The record of the current user's session.
-    pub fn session(&self) -> Result<Session, ApplyError> {
-        Ok(self.get::<Session>(self.user_session()?)?.ok_or(Rejection::SessionRevoked)?)
-    }
-
-    /// The current request, as one of this session.
-    pub(crate) fn request_of<'s>(&self, session: &'s Session) -> SessionRequest<'s> {
-        SessionRequest { session, address: self.address, now: self.now }
-    }
-
     /// Id of the organization in which the party acts, if there is one.
     pub fn organization_id(&self) -> Option<OrganizationId> {
         self.organization
-    }
-
-    /// The organization in which the party acts. The authorization of the proposal has checked that it may.
-    pub fn organization(&self) -> Result<Organization, ApplyError> {
-        let id = self.organization.ok_or(Rejection::OrganizationNotFound)?;
-        Ok(self.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?)
-    }
-
-    /// The record of the current user.
-    pub fn user(&self) -> Result<User, ApplyError> {
-        let (user, _) = self.user_session()?;
-        Ok(self.get::<User>(user)?.ok_or(Rejection::NotFound)?)
     }
 
     /// Writes a record.
@@ -202,33 +175,8 @@ impl<'c, 't> ApplyContext<'c, 't> {
     }
 
     /// The number of records and events that the command has changed so far.
-    pub(super) fn changes(&self) -> usize {
+    pub(crate) fn changes(&self) -> usize {
         self.transaction.changes() + self.events.len()
-    }
-
-    /// Writes an event together with the changes of the command.
-    ///
-    /// Invariant: an event names the party that has caused it, unless the event is about that party.
-    pub fn record(&mut self, event: PendingEvent) {
-        let event = match self.actor(&event) {
-            Some(actor) => event.with(crate::frame::event::ACTOR, actor.as_str()),
-            None => event,
-        };
-        self.events.push((self.tenant, event));
-    }
-
-    /// Returns the name of the party that has caused an event. The log of the console names an administrator also in
-    /// their own events.
-    fn actor(&self, event: &PendingEvent) -> Option<String> {
-        let user = match self.principal {
-            Principal::User { user, .. } => Some(user),
-            Principal::Anonymous if event.event_type == LOGGED_IN => event.user,
-            principal => return principal.name(),
-        };
-        if self.tenant == TenantNumber::CLUSTER {
-            return user.map(|user| AdministratorId::from(user).to_string());
-        }
-        self.principal.name().filter(|_| event.user != user)
     }
 
     /// Adds a detail to the last event of a type, if the command has caused one.
@@ -253,14 +201,7 @@ impl<'c, 't> ApplyContext<'c, 't> {
         events.filter_map(|(_, event)| event.user).collect()
     }
 
-    /// Sequence of the tenant's last event, with those of this command.
-    pub fn last_sequence(&self) -> Result<u64, StorageError> {
-        let head = self.get::<audit::Head>(())?.unwrap_or_default();
-        let pending = self.events.iter().filter(|(tenant, _)| *tenant == self.tenant);
-        Ok(head.sequence + pending.count() as u64)
-    }
-
-    pub(super) fn take_events(&mut self) -> Vec<(TenantNumber, PendingEvent)> {
+    pub(crate) fn take_events(&mut self) -> Vec<(TenantNumber, PendingEvent)> {
         std::mem::take(&mut self.events)
     }
 
@@ -272,14 +213,6 @@ impl<'c, 't> ApplyContext<'c, 't> {
     /// Notifies the actor of a session.
     pub(crate) fn session_ended(&mut self, session: SessionId) {
         self.transaction.effect(Effect::SessionEnded(session));
-    }
-
-    /// Reports the event of a login to the metrics of the leader.
-    pub(crate) fn report_login(&mut self, event_type: &EventType) {
-        let is_success = event_type.name == LOGGED_IN.name;
-        if is_success || event_type.name == LOGIN_FAILED.name {
-            self.transaction.effect(Effect::Login { is_success });
-        }
     }
 
     /// Notifies the sender of the outbox.
@@ -302,13 +235,22 @@ impl<'c, 't> ApplyContext<'c, 't> {
     }
 
     /// Accepts the changes so far.
-    pub(super) fn accept(&mut self) {
+    pub(crate) fn accept(&mut self) {
         self.transaction.accept();
     }
 
     /// Drops the changes of the command and its events.
-    pub(super) fn discard(&mut self) {
+    pub(crate) fn discard(&mut self) {
         self.transaction.discard();
         self.events.clear();
     }
+}
+
+/// The organizations that learn of changes of an account.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Relations {
+    /// The organization of which the user is a managed member.
+    pub manager: Option<OrganizationId>,
+    /// The organizations of which the user is a guest, without hidden memberships.
+    pub hosts: Vec<OrganizationId>,
 }

@@ -6,7 +6,7 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 pub use crate::frame::event_type::EventType;
-use crate::identity::audit::{Snapshot, Visibility};
+use crate::frame::snapshot::Snapshot;
 
 /// Detail that identifies the party that has caused an event about another user.
 pub const ACTOR: &str = "actor";
@@ -72,6 +72,17 @@ pub struct Origin {
     pub ip_address: Option<String>,
     /// The client's `User-Agent`, or the one in `deviceInfo`.
     pub user_agent: Option<String>,
+}
+
+/// The part of an event that an organization may read. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Visibility {
+    /// Everything.
+    Full,
+    /// Everything but the IP address and the user agent.
+    WithoutOrigin,
+    /// Only the type, the user and the fields that the list of members has.
+    Guest,
 }
 
 /// One event of a tenant.

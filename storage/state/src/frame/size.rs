@@ -62,7 +62,7 @@ impl ApplyContext<'_, '_> {
     /// Rejects a completed command that exceeds the limit.
     ///
     /// Decision: background jobs are exempt. They limit their own steps, and would repeat a rejected one for ever.
-    pub(super) fn require_entry_size(&self, reply: &[u8]) -> Result<(), Rejection> {
+    pub(crate) fn require_entry_size(&self, reply: &[u8]) -> Result<(), Rejection> {
         if reply.len() > MAX_REPLY_BYTES {
             return Err(Rejection::TooManyBytes);
         }
@@ -70,4 +70,18 @@ impl ApplyContext<'_, '_> {
             self.changes() + BOOKKEEPING > MAX_CHANGES && self.principal != Principal::System;
         if is_too_large { Err(Rejection::TooManyChanges) } else { Ok(()) }
     }
+}
+
+/// The way in which a command counts as growth. Its `apply` may replace the default.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Growth {
+    /// Its writes decide.
+    #[default]
+    Measured,
+    /// Its writes decide, and its removals allow nothing. A batch can remove records that it has added for that purpose.
+    Strict,
+    /// It counts with its own size, whatever it writes.
+    Always,
+    /// No limit rejects it.
+    Never,
 }

@@ -15,6 +15,7 @@ use crate::frame::command::{ApplyError, Charge, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::Event;
 use crate::frame::record::{Bound, Record};
+use crate::frame::size::Growth;
 use crate::frame::{capability, record};
 use crate::identity::{sessions, users};
 
@@ -27,20 +28,6 @@ const REMOVALS: [&str; 5] = ["deleted", "disabled", "removed", "revoked", "suspe
 
 /// The bytes that each such event allows, for example for the author of a suspension.
 const REMOVAL_BYTES: u64 = 1024;
-
-/// The way in which a command counts as growth. Its `apply` may replace the default.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Growth {
-    /// Its writes decide.
-    #[default]
-    Measured,
-    /// Its writes decide, and its removals allow nothing. A batch can remove records that it has added for that purpose.
-    Strict,
-    /// It counts with its own size, whatever it writes.
-    Always,
-    /// No limit rejects it.
-    Never,
-}
 
 /// Use and quota of a tenant, in bytes. The record exists from the creation of the tenant to its erasure.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]

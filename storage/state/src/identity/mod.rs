@@ -3,6 +3,7 @@
 
 pub mod api_keys;
 pub mod audit;
+mod authorization;
 pub mod budget;
 pub mod cluster;
 pub mod device_tokens;

@@ -33,13 +33,14 @@ use crate::frame::command::{
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{Event, Origin};
 use crate::frame::expiry::RemoveExpired;
+use crate::frame::feature_set::Features;
 use crate::frame::idempotency::IdempotencyKey;
 use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
 use crate::frame::outbox::Channel;
 use crate::frame::record::Record;
 use crate::frame::view::View;
 use crate::frame::{capability, expiry, record};
-use crate::identity::organizations::{Features, quota};
+use crate::identity::organizations::quota;
 use crate::identity::passwords::{LockoutPolicy, RecordFailedLogin};
 use crate::identity::sessions::{
     AccessGrant, NewSession, Refresh, RefreshedSession, Session, StartedSession,

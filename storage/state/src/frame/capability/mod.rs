@@ -13,47 +13,6 @@ pub use types::{CommandType, EncodedReply, RecordType, TokenType};
 
 use crate::frame::event::EventType;
 use crate::frame::permission::{CatalogueEntry, Permission};
-use crate::frame::{expiry, idempotency, one_time_token, outbox, subject_index};
-use crate::identity::{budget, growth};
-
-/// The capabilities of the core.
-///
-/// Invariant: hooks run in this order, and then in that of the extensions. The order is part of `apply`. After a release,
-/// it never changes.
-static CORE: &[&Capability] = &[
-    &api_keys::CAPABILITY,
-    &audit::CAPABILITY,
-    &backups::CAPABILITY,
-    &budget::CAPABILITY,
-    &cluster::CAPABILITY,
-    &email_verification::CAPABILITY,
-    &expiry::CAPABILITY,
-    &growth::CAPABILITY,
-    &idempotency::CAPABILITY,
-    &limits::CAPABILITY,
-    &magic_links::CAPABILITY,
-    &one_time_token::CAPABILITY,
-    &password_reset::CAPABILITY,
-    &passwords::CAPABILITY,
-    &passkeys::CAPABILITY,
-    &upstream::CAPABILITY,
-    &sessions::CAPABILITY,
-    &device_tokens::CAPABILITY,
-    &mfa::CAPABILITY,
-    &phones::CAPABILITY,
-    &organizations::CAPABILITY,
-    &outbox::CAPABILITY,
-    &roles::CAPABILITY,
-    &scim::CAPABILITY,
-    &single_sign_on::CAPABILITY,
-    &statistics::CAPABILITY,
-    &subject_index::CAPABILITY,
-    &tenants::CAPABILITY,
-    &users::CAPABILITY,
-    &administrators::CAPABILITY,
-    #[cfg(test)]
-    &crate::testing::CAPABILITY,
-];
 
 /// A capability's part of the state machine.
 pub struct Capability {

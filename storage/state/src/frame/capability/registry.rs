@@ -9,7 +9,8 @@ use std::sync::OnceLock;
 
 use janua_base::error::StorageError;
 
-use super::{CORE, Capability, CommandType, RecordType};
+use super::{Capability, CommandType, RecordType};
+use crate::composition::CORE;
 use crate::frame::event::EventType;
 use crate::frame::permission::CatalogueEntry;
 

@@ -5,39 +5,19 @@
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
-use serde::{Deserialize, Serialize};
 
-use super::snapshot::{LISTED_FIELDS, Restriction};
 use crate::frame::authorization::Principal;
-use crate::frame::context::ApplyContext;
-use crate::frame::event::{Detail, Event, PendingEvent};
+use crate::frame::context::{ApplyContext, Relations};
+use crate::frame::event::{Detail, Event, PendingEvent, Visibility};
 use crate::frame::event_type::{EventType, Resource};
+use crate::frame::snapshot::{LISTED_FIELDS, Restriction};
 use crate::identity::organizations::{Admission, Member};
-use crate::identity::users::{self, User};
+use crate::identity::users;
+use crate::identity::users::User;
 
 /// The events about an account that every organization of the user receives.
 const FOR_HOSTS: [EventType; 4] =
     [users::UPDATED, users::SUSPENDED, users::REACTIVATED, users::DELETED];
-
-/// The part of an event that an organization may read. Append-only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Visibility {
-    /// Everything.
-    Full,
-    /// Everything but the IP address and the user agent.
-    WithoutOrigin,
-    /// Only the type, the user and the fields that the list of members has.
-    Guest,
-}
-
-/// The organizations that learn of changes of an account.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Relations {
-    /// The organization of which the user is a managed member.
-    manager: Option<OrganizationId>,
-    /// The organizations of which the user is a guest, without hidden memberships.
-    hosts: Vec<OrganizationId>,
-}
 
 impl Relations {
     /// Reads the relations of a user. The command may be about to end them.

@@ -9,17 +9,15 @@ mod head;
 pub(crate) mod index;
 mod payload;
 mod query;
+mod recording;
 mod resources;
 mod retention;
-mod snapshot;
 #[cfg(test)]
 mod tests;
 mod tree;
 
 use std::ops::ControlFlow;
 
-pub(crate) use audience::Relations;
-pub use audience::Visibility;
 pub use export::{ExportProblem, ExportVerifier, hash_text, to_line};
 pub use head::{AuditKey, HeadLine, SignedHead};
 use janua_base::encryption;
@@ -33,7 +31,6 @@ pub use retention::{Checkpoint, DEFAULT_RETENTION_DAYS};
 pub(crate) use retention::{Retention, configure as configure_retention};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-pub use snapshot::Snapshot;
 pub use tree::Proof;
 
 use self::canonical::Form;

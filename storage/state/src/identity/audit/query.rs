@@ -8,8 +8,8 @@ use janua_base::timestamp::Timestamp;
 
 use super::candidates::Candidates;
 use super::index::first_position;
-use super::{Head, Visibility, chain_hash};
-use crate::frame::event::{ACTOR, Event, EventType};
+use super::{Head, chain_hash};
+use crate::frame::event::{ACTOR, Event, EventType, Visibility};
 use crate::frame::pagination::{MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
 use crate::frame::view::View;
 

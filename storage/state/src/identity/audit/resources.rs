@@ -8,10 +8,10 @@ use std::str::FromStr;
 use janua_base::error::StorageError;
 use janua_base::timestamp::Timestamp;
 
-use super::Snapshot;
 use crate::frame::event::PendingEvent;
 use crate::frame::event_type::Resource;
 use crate::frame::permission::{Permission, Permissions};
+use crate::frame::snapshot::Snapshot;
 use crate::frame::view::View;
 use crate::identity::api_keys::{ApiKeyKind, Usage};
 use crate::identity::organizations::{Invitation, Member, Organization};

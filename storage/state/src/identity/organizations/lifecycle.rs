@@ -5,11 +5,12 @@ use serde::{Deserialize, Serialize};
 
 use super::memberships::TimeoutUpdate;
 use super::{
-    CREATED, DELETED, ExternalIdOwner, Features, Member, MemberCounts, Organization, Removal,
-    Settings, SlugOwner, UPDATED, event, quota, require_owner,
+    CREATED, DELETED, ExternalIdOwner, Member, MemberCounts, Organization, Removal, Settings,
+    SlugOwner, UPDATED, event, quota, require_owner,
 };
 use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
+use crate::frame::feature_set::Features;
 use crate::identity::impact::Impact;
 use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::scim;

@@ -28,7 +28,6 @@ pub(crate) use counts::RoleHolder;
 pub(crate) use departure::require_other_owners;
 pub use earlier_memberships::{Admission, FrozenAccount};
 pub(crate) use earlier_memberships::{mark_earlier_memberships, reveal_membership};
-pub use features::{Feature, Features};
 pub use invitation_limits::InvitationLimits;
 pub use invitations::{
     AcceptInvitation, AcceptedInvitation, Invitation, InvitationToken, Invite,
@@ -58,6 +57,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::details::{EMAIL, FIELDS};
 use crate::frame::event_type::{DetailType, Resource};
+use crate::frame::feature_set::Features;
 use crate::frame::record::{Bound, Record};
 
 /// Registration of the capability.

@@ -10,8 +10,8 @@ use super::{Change, Scope};
 use crate::frame::authorization::Authorization;
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
+use crate::frame::feature_set::Features;
 use crate::frame::view::View;
-use crate::identity::organizations::Features;
 
 /// A copy of the records to which changes are applied one after the other. Nothing is stored.
 ///

@@ -9,7 +9,7 @@ use super::users::{ScimAccount, ScimUser};
 use super::{Change, GroupMember, IndexedAttribute, IndexedValues, ScimGroup, Scope, UserData};
 use crate::frame::command::Charge;
 use crate::frame::context::ApplyContext;
-use crate::identity::growth::Growth;
+use crate::frame::size::Growth;
 use crate::identity::{budget, growth};
 
 /// Estimated ratio of the stored size of a resource, with its indexes, to the size of its attributes.

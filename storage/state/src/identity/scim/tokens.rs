@@ -10,10 +10,11 @@ use super::TOKEN_REVOKED;
 use crate::features::administrators::Ending;
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
+use crate::frame::feature_set::Feature;
 use crate::frame::permission::{Permission, Permissions};
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
-use crate::identity::organizations::{Credential, Feature, Member, withdrawal};
+use crate::identity::organizations::{Credential, Member, withdrawal};
 use crate::identity::roles::Grants;
 use crate::identity::{api_keys, organizations};
 

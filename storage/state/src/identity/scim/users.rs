@@ -10,10 +10,11 @@ use super::status::set_active;
 use super::{DirectoryState, Scope, accounts, authority, group_members, roles};
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
+use crate::frame::feature_set::Feature;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::impact::Impact;
-use crate::identity::organizations::{Feature, Member};
+use crate::identity::organizations::Member;
 use crate::identity::users::{Delete, EndSessions, Profile, Status, UPDATED, User};
 
 /// The resource of a user, as the directory has sent it. Members whom no directory has changed have none.

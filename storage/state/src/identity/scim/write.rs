@@ -8,8 +8,8 @@ use super::group_members::{self, Pace};
 use super::{GroupData, GroupId, GroupMember, Scope, UserData, groups, removals, users};
 use crate::frame::command::{ApplyError, Command, EncodedCommand, Reply};
 use crate::frame::context::ApplyContext;
+use crate::frame::feature_set::Feature;
 use crate::identity::impact::Impact;
-use crate::identity::organizations::Feature;
 
 /// Maximum size of a command that may use the last space of the log. Its entry also contains the dropped values.
 const MAX_URGENT_BYTES: usize = 2048;

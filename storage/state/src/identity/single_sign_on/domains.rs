@@ -12,9 +12,11 @@ use super::{DOMAIN_ADDED, DOMAIN_REMOVED, DOMAIN_VERIFIED};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::EventType;
+use crate::frame::feature_set::Features;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
-use crate::identity::organizations::{self, Features, Organization};
+use crate::identity::organizations;
+use crate::identity::organizations::Organization;
 
 /// Maximum number of domains of an organization.
 const MAX_DOMAINS: usize = 100;

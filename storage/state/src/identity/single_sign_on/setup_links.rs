@@ -17,13 +17,14 @@ use crate::frame::administrator::AdministratorId;
 use crate::frame::authorization::{Authorization, Principal};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
+use crate::frame::feature_set::{Feature, Features};
 use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
 use crate::frame::outbox::{OutgoingMessage, Urgency};
 use crate::frame::permission::{Permission, Permissions};
 use crate::frame::record::{Bound, Record};
 use crate::frame::subject_index::Subject;
 use crate::frame::view::View;
-use crate::identity::organizations::{Credential, Feature, Features, InvitationLimits, withdrawal};
+use crate::identity::organizations::{Credential, InvitationLimits, withdrawal};
 use crate::identity::{api_keys, organizations, roles};
 
 /// Maximum number of links of an organization that can be used at the same time.

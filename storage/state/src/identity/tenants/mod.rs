@@ -27,9 +27,10 @@ use crate::frame::event_type::details::FIELDS;
 use crate::frame::event_type::{DetailType, Resource};
 use crate::frame::priority::Priority;
 use crate::frame::record::{Bound, Record};
+use crate::frame::size::Growth;
 use crate::frame::view::View;
 use crate::identity::api_keys::ApiKey;
-use crate::identity::growth::{self, Growth};
+use crate::identity::growth;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {

@@ -19,8 +19,8 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::priority::Priority;
 use crate::frame::record::{self, Bound, Record};
+use crate::frame::size::Growth;
 use crate::frame::view::View;
-use crate::identity::growth::Growth;
 
 /// A tenant, by its id. Slug and name are copies for the search.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -8,6 +8,7 @@ use super::User;
 use crate::frame::context::ApplyContext;
 use crate::frame::pagination::MAX_RECORDS_READ;
 use crate::frame::record::{Bound, Record};
+use crate::frame::snapshot::Snapshot;
 use crate::frame::view::View;
 use crate::identity::scim::Scope;
 
@@ -68,5 +69,15 @@ impl View<'_> {
     pub fn users_with_external_id(&self, id: &str) -> Result<Vec<UserId>, StorageError> {
         let entries = self.first::<ExternalIdHolder>((id, 0_u8), MAX_RECORDS_READ)?;
         Ok(entries.into_iter().map(|(_, ExternalIdHolder(user))| user).collect())
+    }
+}
+
+impl Snapshot {
+    /// Adds the `externalId` of an account, if it meets a condition.
+    pub(crate) fn with_external_id(self, user: &User, is_kept: fn(&str) -> bool) -> Self {
+        let kept = user.id_in_organization().filter(|(_, id)| is_kept(id));
+        let directory_id = kept.map(|(organization, id)| (organization, id.to_owned()));
+        Self { directory_id, ..self }
+            .with("externalId", user.shown_external_id().filter(|id| is_kept(id)))
     }
 }

@@ -2,9 +2,9 @@
 
 use super::setup_links::create_link;
 use super::*;
+use crate::frame::feature_set::{Feature, Features};
 use crate::frame::notice::NoticeKind;
 use crate::frame::permission::Permissions;
-use crate::identity::organizations::{Feature, Features};
 use crate::identity::scim::{IssueToken, ScimToken};
 use crate::identity::single_sign_on::RevokeSetupLinks;
 use crate::identity::users::DeleteOwnAccount;

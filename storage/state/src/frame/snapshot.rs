@@ -6,10 +6,8 @@
 use janua_base::ids::OrganizationId;
 use serde::{Deserialize, Serialize};
 
-use crate::identity::users::User;
-
 /// The fields of an account that the list of members has.
-pub(super) const LISTED_FIELDS: [&str; 6] =
+pub(crate) const LISTED_FIELDS: [&str; 6] =
     ["email", "firstName", "lastName", "avatar", "status", "lastActiveAt"];
 
 /// Maximum size of a value as JSON, unless a server has chosen it. The longest URL fits, with its quotes.
@@ -19,16 +17,16 @@ const MAX_VALUE_BYTES: usize = 2050;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Snapshot {
     /// Each name with its value as JSON text. `apply` thus never parses a value.
-    pub(super) fields: Vec<(String, String)>,
+    pub(crate) fields: Vec<(String, String)>,
     /// The organizations that may not read the whole account.
-    pub(super) restrictions: Vec<(OrganizationId, Restriction)>,
+    pub(crate) restrictions: Vec<(OrganizationId, Restriction)>,
     /// The id that the directory of an organization has chosen. Only that organization reads it, as `externalId`.
-    directory_id: Option<(OrganizationId, String)>,
+    pub(crate) directory_id: Option<(OrganizationId, String)>,
 }
 
 /// The part of an account that an organization reads if it does not manage the user. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) enum Restriction {
+pub(crate) enum Restriction {
     /// The fields that the list of members has.
     Guest,
     /// The same fields, with the status of the suspended membership.
@@ -45,21 +43,13 @@ impl Snapshot {
     }
 
     /// Adds a field that is stored as JSON text.
-    pub(super) fn with_json(mut self, name: &str, json: String) -> Self {
+    pub(crate) fn with_json(mut self, name: &str, json: String) -> Self {
         self.fields.push((name.into(), json));
         self
     }
 
-    /// Adds the `externalId` of an account, if it meets a condition.
-    pub(crate) fn with_external_id(self, user: &User, is_kept: fn(&str) -> bool) -> Self {
-        let kept = user.id_in_organization().filter(|(_, id)| is_kept(id));
-        let directory_id = kept.map(|(organization, id)| (organization, id.to_owned()));
-        Self { directory_id, ..self }
-            .with("externalId", user.shown_external_id().filter(|id| is_kept(id)))
-    }
-
     /// Removes the large values that are not trusted, and lists their names in `omittedFields`.
-    pub(super) fn without_large_values(mut self, is_trusted: impl Fn(&str) -> bool) -> Self {
+    pub(crate) fn without_large_values(mut self, is_trusted: impl Fn(&str) -> bool) -> Self {
         let large = self
             .fields
             .extract_if(.., |(name, json)| json.len() > MAX_VALUE_BYTES && !is_trusted(name));
@@ -68,17 +58,17 @@ impl Snapshot {
     }
 
     /// Replaces every value by null.
-    pub(super) fn erase(&mut self) {
+    pub(crate) fn erase(&mut self) {
         self.directory_id = None;
         self.fields.iter_mut().for_each(|(_, value)| *value = "null".into());
     }
 
-    pub(super) fn is_erased(&self) -> bool {
+    pub(crate) fn is_erased(&self) -> bool {
         self.directory_id.is_none() && self.fields.iter().all(|(_, value)| value == "null")
     }
 
     /// Removes the fields that an organization may not read.
-    pub(super) fn restrict_to(&mut self, reader: OrganizationId, is_guest: bool) {
+    pub(crate) fn restrict_to(&mut self, reader: OrganizationId, is_guest: bool) {
         self.fields.retain(|(name, _)| name != "appMetadata");
         self.directory_id.take_if(|(owner, _)| *owner != reader);
         if let Some((_, id)) = &self.directory_id {

@@ -1,0 +1,54 @@
+//! Recording of the events of a command.
+
+use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
+
+use super::Head;
+use crate::frame::administrator::AdministratorId;
+use crate::frame::authorization::Principal;
+use crate::frame::effect::Effect;
+use crate::frame::event::{ACTOR, EventType, PendingEvent};
+use crate::frame::record;
+use crate::identity::sessions::{LOGGED_IN, LOGIN_FAILED};
+
+impl ApplyContext<'_, '_> {
+    /// Writes an event together with the changes of the command.
+    ///
+    /// Invariant: an event names the party that has caused it, unless the event is about that party.
+    pub fn record(&mut self, event: PendingEvent) {
+        let event = match self.actor(&event) {
+            Some(actor) => event.with(ACTOR, actor.as_str()),
+            None => event,
+        };
+        self.events.push((self.tenant, event));
+    }
+
+    /// Returns the name of the party that has caused an event. The log of the console names an administrator also in
+    /// their own events.
+    fn actor(&self, event: &PendingEvent) -> Option<String> {
+        let user = match self.principal {
+            Principal::User { user, .. } => Some(user),
+            Principal::Anonymous if event.event_type == LOGGED_IN => event.user,
+            principal => return principal.name(),
+        };
+        if self.tenant == TenantNumber::CLUSTER {
+            return user.map(|user| AdministratorId::from(user).to_string());
+        }
+        self.principal.name().filter(|_| event.user != user)
+    }
+
+    /// Sequence of the tenant's last event, with those of this command.
+    pub fn last_sequence(&self) -> Result<u64, StorageError> {
+        let head = self.get::<Head>(())?.unwrap_or_default();
+        let pending = self.events.iter().filter(|(tenant, _)| *tenant == self.tenant);
+        Ok(head.sequence + pending.count() as u64)
+    }
+
+    /// Reports the event of a login to the metrics of the leader.
+    pub(crate) fn report_login(&mut self, event_type: &EventType) {
+        let is_success = event_type.name == LOGGED_IN.name;
+        if is_success || event_type.name == LOGIN_FAILED.name {
+            self.transaction.effect(Effect::Login { is_success });
+        }
+    }
+}
