@@ -18,7 +18,7 @@ use crate::{Denial, Failure, LiveFamily, scopes};
 pub(crate) struct ProfileUpdate(Timestamp);
 
 impl Record for ProfileUpdate {
-    const KIND: u8 = 216;
+    const KIND: u16 = 216;
     const BOUND: Bound = Bound::Per("User");
     type Key<'a> = UserId;
 }

@@ -201,7 +201,7 @@ pub struct Client {
 }
 
 impl Record for Client {
-    const KIND: u8 = 200;
+    const KIND: u16 = 200;
     const BOUND: Bound = Bound::Rate(&["authentication", "account_changes"]);
     type Key<'a> = ClientId;
 

@@ -31,7 +31,7 @@ const UNUSED_TTL: Duration = Duration::from_secs(24 * 3600);
 pub(crate) struct UnusedRegistrations(u32);
 
 impl Record for UnusedRegistrations {
-    const KIND: u8 = 201;
+    const KIND: u16 = 201;
     const BOUND: Bound = Bound::Per("Client");
     /// A sender, or `None` for all.
     type Key<'a> = Option<SecretHash>;
@@ -42,7 +42,7 @@ impl Record for UnusedRegistrations {
 pub(crate) struct UnusedClient(ClientId);
 
 impl Record for UnusedClient {
-    const KIND: u8 = 217;
+    const KIND: u16 = 217;
     const BOUND: Bound = Bound::Per("Client");
     /// Each client is listed under its sender and under `None`.
     type Key<'a> = (Option<SecretHash>, (Timestamp, ClientId));

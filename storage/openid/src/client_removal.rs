@@ -25,7 +25,7 @@ pub(crate) struct ClientRemoval {
 }
 
 impl Record for ClientRemoval {
-    const KIND: u8 = 202;
+    const KIND: u16 = 202;
     const BOUND: Bound = Bound::Step;
     type Key<'a> = ClientId;
 

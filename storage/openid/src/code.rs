@@ -43,7 +43,7 @@ pub(crate) struct Code {
 }
 
 impl Record for Code {
-    const KIND: u8 = 209;
+    const KIND: u16 = 209;
     const BOUND: Bound = Bound::Expiry(&["account_changes"]);
     const SINGLE_USE: bool = true;
     type Key<'a> = SecretHash;

@@ -46,7 +46,7 @@ pub struct DeviceAuthorization {
 }
 
 impl Record for DeviceAuthorization {
-    const KIND: u8 = 210;
+    const KIND: u16 = 210;
     const BOUND: Bound = Bound::Expiry(&["oauth"]);
     const SINGLE_USE: bool = true;
     type Key<'a> = SecretHash;
@@ -65,7 +65,7 @@ pub(crate) struct UserCode {
 }
 
 impl Record for UserCode {
-    const KIND: u8 = 211;
+    const KIND: u16 = 211;
     const BOUND: Bound = Bound::Per("DeviceAuthorization");
     const SINGLE_USE: bool = true;
     type Key<'a> = &'a str;

@@ -49,7 +49,7 @@ pub struct Family {
 }
 
 impl Record for Family {
-    const KIND: u8 = 212;
+    const KIND: u16 = 212;
     const BOUND: Bound = Bound::Setting("sessions.per_user");
     type Key<'a> = FamilyKey;
 

@@ -44,7 +44,7 @@ pub struct Grant {
 }
 
 impl Record for Grant {
-    const KIND: u8 = 206;
+    const KIND: u16 = 206;
     const BOUND: Bound = Bound::Setting("sessions.per_user");
     type Key<'a> = (UserId, ClientId);
 }
@@ -63,7 +63,7 @@ struct Consent {
 pub(crate) struct ClientUser(pub UserId);
 
 impl Record for ClientUser {
-    const KIND: u8 = 207;
+    const KIND: u16 = 207;
     const BOUND: Bound = Bound::Per("Grant");
     type Key<'a> = (ClientId, UserId);
 }

@@ -17,7 +17,7 @@ pub struct IssuerKeys {
 }
 
 impl Record for IssuerKeys {
-    const KIND: u8 = 205;
+    const KIND: u16 = 205;
     const BOUND: Bound = Bound::Per("SigningKey");
     type Key<'a> = u32;
 }

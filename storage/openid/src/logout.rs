@@ -23,7 +23,7 @@ const MANY_CLIENTS: usize = 200;
 pub(crate) struct SessionClients(Vec<ClientId>);
 
 impl Record for SessionClients {
-    const KIND: u8 = 214;
+    const KIND: u16 = 214;
     const BOUND: Bound = Bound::Per("Session");
     type Key<'a> = (UserId, SessionId);
 }
@@ -56,7 +56,7 @@ pub(crate) struct IdleCheck {
 }
 
 impl Record for IdleCheck {
-    const KIND: u8 = 218;
+    const KIND: u16 = 218;
     const BOUND: Bound = Bound::Per("Session");
     type Key<'a> = (UserId, SessionId);
 
@@ -107,7 +107,7 @@ pub struct Logout {
 }
 
 impl Record for Logout {
-    const KIND: u8 = 215;
+    const KIND: u16 = 215;
     const BOUND: Bound = Bound::Per("Event");
     /// The queue and the sequence.
     type Key<'a> = (bool, u64);

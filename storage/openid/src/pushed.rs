@@ -30,7 +30,7 @@ pub struct PushedRequest {
 }
 
 impl Record for PushedRequest {
-    const KIND: u8 = 208;
+    const KIND: u16 = 208;
     const BOUND: Bound = Bound::Expiry(&["oauth"]);
     const SINGLE_USE: bool = true;
     type Key<'a> = SecretHash;

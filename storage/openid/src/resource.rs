@@ -39,7 +39,7 @@ pub struct ResourceServer {
 }
 
 impl Record for ResourceServer {
-    const KIND: u8 = 203;
+    const KIND: u16 = 203;
     const BOUND: Bound = Bound::Servers;
     type Key<'a> = ResourceServerId;
 }
@@ -55,7 +55,7 @@ impl Reply for ResourceServer {
 pub(crate) struct IdentifierOwner(ResourceServerId);
 
 impl Record for IdentifierOwner {
-    const KIND: u8 = 204;
+    const KIND: u16 = 204;
     const BOUND: Bound = Bound::Per("ResourceServer");
     type Key<'a> = &'a str;
 }

@@ -17,7 +17,7 @@ pub struct SpentId {
 }
 
 impl Record for SpentId {
-    const KIND: u8 = 213;
+    const KIND: u16 = 213;
     const BOUND: Bound = Bound::Expiry(&["oauth"]);
     type Key<'a> = SecretHash;
 

@@ -33,7 +33,7 @@ pub struct Cursor {
 }
 
 impl Record for Cursor {
-    const KIND: u8 = 92;
+    const KIND: u16 = 92;
     const BOUND: Bound = Bound::Per("Webhook");
     type Key<'a> = WebhookId;
 }
@@ -139,7 +139,7 @@ impl Attempt {
 pub struct FailedDelivery(pub Delivery);
 
 impl Record for FailedDelivery {
-    const KIND: u8 = 93;
+    const KIND: u16 = 93;
     const BOUND: Bound = Bound::Count(2 * MAX_FAILED_DELIVERIES);
     type Key<'a> = (WebhookId, DeliveryId);
 
@@ -153,7 +153,7 @@ impl Record for FailedDelivery {
 pub struct DeliveryLog(pub Vec<Delivery>);
 
 impl Record for DeliveryLog {
-    const KIND: u8 = 94;
+    const KIND: u16 = 94;
     const BOUND: Bound = Bound::Per("Webhook");
     type Key<'a> = WebhookId;
 }

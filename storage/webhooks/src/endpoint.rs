@@ -61,7 +61,7 @@ pub struct PreviousSecret {
 }
 
 impl Record for Webhook {
-    const KIND: u8 = 90;
+    const KIND: u16 = 90;
     const BOUND: Bound = Bound::Quota;
     type Key<'a> = WebhookId;
 
@@ -82,7 +82,7 @@ impl Reply for Webhook {
 pub struct WebhookOwner(pub WebhookId);
 
 impl Record for WebhookOwner {
-    const KIND: u8 = 91;
+    const KIND: u16 = 91;
     const BOUND: Bound = Bound::Per("Webhook");
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = ([u8; 16], WebhookId);

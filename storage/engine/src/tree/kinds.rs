@@ -1,5 +1,6 @@
 //! Cache of the kinds of records that exist. A kind is the first five bytes of a key. Many reads look
 //! for a kind that has no records. One entry replaces those of all its absent records.
+//! Kinds with longer numbers share one entry, which is absent only if all of them are.
 //!
 //! Invariant: a kind without records is cached under the same conditions as a record (see `cache`).
 

@@ -25,7 +25,7 @@ const CALLBACK: &str = "https://app.example/callback";
 const LIFETIMES: Lifetimes = Lifetimes { offline: DAY, sliding_ttl_ms: None };
 
 /// Records whose changes need no event: steps of a request, tokens, and times of the last use.
-const BOOKKEEPING: &[u8] = &[
+const BOOKKEEPING: &[u16] = &[
     Session::KIND,
     Grant::KIND,
     IssuerKeys::KIND,

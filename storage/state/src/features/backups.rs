@@ -66,7 +66,7 @@ pub struct BackupHistory {
 }
 
 impl Record for BackupHistory {
-    const KIND: u8 = 180;
+    const KIND: u16 = 180;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }

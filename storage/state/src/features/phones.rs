@@ -52,7 +52,7 @@ pub enum CodeState {
 }
 
 impl Record for PhoneCode {
-    const KIND: u8 = 44;
+    const KIND: u16 = 44;
     const BOUND: Bound = Bound::Per("User");
     const SINGLE_USE: bool = true;
     type Key<'a> = UserId;
@@ -72,7 +72,7 @@ pub struct SentCodes {
 }
 
 impl Record for SentCodes {
-    const KIND: u8 = 45;
+    const KIND: u16 = 45;
     const BOUND: Bound = Bound::Expiry(&["phone_verification"]);
     /// The number, or the id of the user.
     type Key<'a> = &'a str;

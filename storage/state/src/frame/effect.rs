@@ -19,7 +19,7 @@ pub enum Effect {
     /// A login has succeeded or failed.
     Login { is_success: bool },
     /// Records of one type have changed. They belong to an organization, or to the tenant itself.
-    Records { tenant: TenantNumber, kind: u8, organization: Option<OrganizationId> },
+    Records { tenant: TenantNumber, kind: u16, organization: Option<OrganizationId> },
     /// All records of the shard: a snapshot of the leader has replaced them.
     Everything,
 }

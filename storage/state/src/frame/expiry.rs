@@ -36,7 +36,7 @@ const MAX_COST: usize = 1000;
 pub struct Entry;
 
 impl Record for Entry {
-    const KIND: u8 = 2;
+    const KIND: u16 = 2;
     const BOUND: Bound = Bound::Index;
     type Key<'a> = (Timestamp, &'a [u8]);
 }
@@ -88,7 +88,7 @@ pub fn due_entries(
     records: &dyn Records,
     now: Timestamp,
     max: usize,
-    is_kept: impl Fn(u8, Timestamp) -> bool,
+    is_kept: impl Fn(u16, Timestamp) -> bool,
 ) -> Result<Vec<(Timestamp, Vec<u8>)>, StorageError> {
     let mut due = Vec::new();
     let index = record::range::<Entry>(TenantNumber::CLUSTER, ());

@@ -70,7 +70,7 @@ pub struct RecordedOutcome {
 }
 
 impl Record for RecordedOutcome {
-    const KIND: u8 = 64;
+    const KIND: u16 = 64;
     const BOUND: Bound = Bound::Expiry(&["authentication", "account_changes"]);
     type Key<'a> = [u8; 32];
 
@@ -92,7 +92,7 @@ impl Record for RecordedOutcome {
 pub struct OutcomeOfUser;
 
 impl Record for OutcomeOfUser {
-    const KIND: u8 = 65;
+    const KIND: u16 = 65;
     const BOUND: Bound = Bound::Per("RecordedOutcome");
     type Key<'a> = (UserId, [u8; 32]);
 }

@@ -113,7 +113,7 @@ pub struct Exhausted<B> {
 }
 
 impl Record for Counter {
-    const KIND: u8 = 69;
+    const KIND: u16 = 69;
     const BOUND: Bound = Bound::Expiry(&["authentication", "account_changes"]);
     /// The bucket, and the owner of the count, such as a normalized address.
     type Key<'a> = (u8, &'a str);

@@ -79,7 +79,7 @@ pub struct OneTimeToken {
 }
 
 impl Record for OneTimeToken {
-    const KIND: u8 = 66;
+    const KIND: u16 = 66;
     const BOUND: Bound = Bound::Expiry(&["authentication", "account_changes"]);
     const SINGLE_USE: bool = true;
     type Key<'a> = SecretHash;

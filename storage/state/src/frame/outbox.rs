@@ -138,7 +138,7 @@ impl Message {
 }
 
 impl Record for Message {
-    const KIND: u8 = 67;
+    const KIND: u16 = 67;
     const BOUND: Bound = Bound::Expiry(&["authentication", "account_changes"]);
     const SINGLE_USE: bool = true;
     type Key<'a> = (Channel, MessageId);
@@ -166,7 +166,7 @@ impl Record for Message {
 pub struct Length(pub u32);
 
 impl Record for Length {
-    const KIND: u8 = 68;
+    const KIND: u16 = 68;
     const BOUND: Bound = Bound::Per("Message");
     const SINGLE_USE: bool = true;
     type Key<'a> = Channel;
@@ -177,7 +177,7 @@ impl Record for Length {
 pub struct OrganizationLength(pub u32);
 
 impl Record for OrganizationLength {
-    const KIND: u8 = 130;
+    const KIND: u16 = 130;
     const BOUND: Bound = Bound::Per("Message");
     const SINGLE_USE: bool = true;
     type Key<'a> = OrganizationId;

@@ -1,7 +1,7 @@
 //! Types of records, and the keys under which a shard stores them.
 //!
 //! A key is `tenant number · kind · rest`. A tenant is one range of its shard, and the records of one type
-//! are one range of the tenant.
+//! are one range of the tenant. A kind below 255 takes one byte; any other takes the byte 255 and two more.
 
 use janua_base::codec;
 use janua_base::error::StorageError;
@@ -13,6 +13,9 @@ use serde::de::DeserializeOwned;
 
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
+
+/// First byte of a kind that takes three bytes. It sorts behind the short kinds.
+const LONG_KIND: u8 = u8::MAX;
 
 /// The limit of the records of one type. A name of a rate limit is a key of `[limits]` in `cluster.toml`.
 ///
@@ -69,7 +72,7 @@ pub trait Record: Serialize + DeserializeOwned {
     ///
     /// The erasure of a tenant follows the order of keys: records that grant access to it have the
     /// lowest numbers.
-    const KIND: u8;
+    const KIND: u16;
 
     /// The limit of these records. It has no default, so that no type can omit it.
     const BOUND: Bound;
@@ -143,10 +146,13 @@ pub fn range<R: Record>(tenant: TenantNumber, parts: impl KeyPart) -> Vec<u8> {
 }
 
 /// Prefix of the keys of all records of a type.
-pub fn kind_range(tenant: TenantNumber, kind: u8) -> Vec<u8> {
+pub fn kind_range(tenant: TenantNumber, kind: u16) -> Vec<u8> {
     let mut key = Vec::with_capacity(48);
     key.extend_from_slice(&tenant.0.to_be_bytes());
-    key.push(kind);
+    match u8::try_from(kind) {
+        Ok(short) if short != LONG_KIND => key.push(short),
+        _ => (LONG_KIND, kind.to_be_bytes()).append(&mut key),
+    }
     key
 }
 
@@ -156,14 +162,23 @@ pub fn all_of(tenant: TenantNumber) -> Vec<u8> {
 }
 
 /// Tenant and kind of a record, by its key.
-pub fn type_of(key: &[u8]) -> Option<(TenantNumber, u8)> {
-    let (number, rest) = key.split_first_chunk()?;
-    Some((TenantNumber(u32::from_be_bytes(*number)), *rest.first()?))
+pub fn type_of(key: &[u8]) -> Option<(TenantNumber, u16)> {
+    split(key).map(|(tenant, kind, _)| (tenant, kind))
 }
 
 /// Part of a key behind tenant and kind.
 pub fn rest_of(key: &[u8]) -> &[u8] {
-    key.get(size_of::<u32>() + 1..).unwrap_or_default()
+    split(key).map(|(_, _, rest)| rest).unwrap_or_default()
+}
+
+fn split(key: &[u8]) -> Option<(TenantNumber, u16, &[u8])> {
+    let (number, rest) = key.split_first_chunk()?;
+    let (kind, rest) = match rest {
+        [LONG_KIND, high, low, rest @ ..] => (u16::from_be_bytes([*high, *low]), rest),
+        [] | [LONG_KIND, ..] => return None,
+        [short, rest @ ..] => (u16::from(*short), rest),
+    };
+    Some((TenantNumber(u32::from_be_bytes(*number)), kind, rest))
 }
 
 #[cfg(test)]
@@ -179,7 +194,7 @@ mod tests {
     }
 
     impl Record for FirstNote {
-        const KIND: u8 = 255;
+        const KIND: u16 = 255;
         const BOUND: Bound = Bound::Servers;
         type Key<'a> = u64;
     }
@@ -192,7 +207,7 @@ mod tests {
     }
 
     impl Record for Note {
-        const KIND: u8 = 255;
+        const KIND: u16 = 255;
         const BOUND: Bound = Bound::Servers;
         const VERSION: u8 = 2;
         type Key<'a> = u64;
@@ -223,6 +238,18 @@ mod tests {
             decode::<FirstNote>(&bytes),
             Err(StorageError::Newer { found: 2, known: 1, .. })
         ));
+    }
+
+    #[test]
+    fn every_kind_has_its_own_range_in_the_order_of_the_numbers() {
+        let tenant = TenantNumber(1);
+        for kind in 1..=u16::MAX {
+            let (previous, range) = (kind_range(tenant, kind - 1), kind_range(tenant, kind));
+            assert!(previous < range && !range.starts_with(&previous), "{kind}");
+            assert_eq!(range.len(), if kind < 255 { 5 } else { 7 });
+            let key = [range, vec![255, 7]].concat();
+            assert_eq!((type_of(&key), rest_of(&key)), (Some((tenant, kind)), &[255, 7][..]));
+        }
     }
 
     #[test]

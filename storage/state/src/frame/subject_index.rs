@@ -39,7 +39,7 @@ pub struct SubjectEntry {
 }
 
 impl Record for SubjectEntry {
-    const KIND: u8 = 72;
+    const KIND: u16 = 72;
     const BOUND: Bound = Bound::Expiry(&["authentication", "account_changes"]);
     const SINGLE_USE: bool = true;
     type Key<'a> = ([u8; 17], &'a [u8]);
@@ -62,7 +62,7 @@ pub struct PendingRemoval {
 }
 
 impl Record for PendingRemoval {
-    const KIND: u8 = 122;
+    const KIND: u16 = 122;
     const BOUND: Bound = Bound::Step;
     type Key<'a> = [u8; 17];
 
@@ -191,7 +191,7 @@ pub(crate) fn remove_tokens(
 fn remove(
     context: &mut ApplyContext<'_, '_>,
     subject: Subject<'_>,
-    selects: impl Fn(&ApplyContext<'_, '_>, (u8, &[u8])) -> Result<bool, StorageError>,
+    selects: impl Fn(&ApplyContext<'_, '_>, (u16, &[u8])) -> Result<bool, StorageError>,
 ) -> Result<(), ApplyError> {
     let subject = subject.to_bytes();
     let prefix = record::range::<SubjectEntry>(context.tenant, subject);
@@ -203,7 +203,7 @@ fn remove(
     let mut later = BTreeSet::new();
     for target in targets {
         let key = [record::all_of(context.tenant).as_slice(), &target].concat();
-        let kind = target.first().copied().unwrap_or_default();
+        let kind = record::type_of(&key).map_or(0, |(_, kind)| kind);
         match context.records().get(&key)? {
             Some(value) if !selects(context, (kind, &value))? => {}
             _ if context.has_room() => remove_target(context, subject, &target)?,
@@ -228,8 +228,8 @@ fn remove_target(
     target: &[u8],
 ) -> Result<(), ApplyError> {
     let key = [record::all_of(context.tenant).as_slice(), target].concat();
-    if let (Some(kind), Some(value)) = (target.first(), context.records().get(&key)?) {
-        capability::registry().record(*kind)?.remove(context, &key, &value)?;
+    if let (Some((_, kind)), Some(value)) = (record::type_of(&key), context.records().get(&key)?) {
+        capability::registry().record(kind)?.remove(context, &key, &value)?;
     }
     context.delete::<SubjectEntry>((subject, target));
     Ok(())

@@ -87,7 +87,7 @@ pub struct ApiKey {
 }
 
 impl Record for ApiKey {
-    const KIND: u8 = 18;
+    const KIND: u16 = 18;
     const BOUND: Bound = Bound::Servers;
     type Key<'a> = SecretHash;
 }
@@ -97,7 +97,7 @@ impl Record for ApiKey {
 pub struct CurrentSecret(pub SecretHash);
 
 impl Record for CurrentSecret {
-    const KIND: u8 = 19;
+    const KIND: u16 = 19;
     const BOUND: Bound = Bound::Per("ApiKey");
     type Key<'a> = ApiKeyId;
 }
@@ -112,7 +112,7 @@ pub struct Usage {
 }
 
 impl Record for Usage {
-    const KIND: u8 = 24;
+    const KIND: u16 = 24;
     const BOUND: Bound = Bound::Per("ApiKey");
     type Key<'a> = ApiKeyId;
 }

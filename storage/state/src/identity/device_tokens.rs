@@ -43,7 +43,7 @@ const MAX_COUNTERS: usize = 3;
 pub struct DeviceTokens(Vec<DeviceToken>);
 
 impl Record for DeviceTokens {
-    const KIND: u8 = 73;
+    const KIND: u16 = 73;
     const BOUND: Bound = Bound::Per("User");
     type Key<'a> = UserId;
 }

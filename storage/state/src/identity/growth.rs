@@ -38,7 +38,7 @@ pub struct TenantStorage {
 }
 
 impl Record for TenantStorage {
-    const KIND: u8 = 176;
+    const KIND: u16 = 176;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }

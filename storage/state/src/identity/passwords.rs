@@ -79,7 +79,7 @@ pub struct Lockout {
 }
 
 impl Record for Lockout {
-    const KIND: u8 = 34;
+    const KIND: u16 = 34;
     const BOUND: Bound = Bound::Expiry(&["authentication"]);
     /// The name of `View::login_counter` or of `in_session`.
     type Key<'a> = &'a str;

@@ -32,7 +32,7 @@ pub struct Totals {
 }
 
 impl Record for Totals {
-    const KIND: u8 = 170;
+    const KIND: u16 = 170;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
@@ -49,7 +49,7 @@ pub struct DayCounts {
 }
 
 impl Record for DayCounts {
-    const KIND: u8 = 171;
+    const KIND: u16 = 171;
     const BOUND: Bound = Bound::Per("Event");
     /// The number of the day modulo `KEPT_DAYS`. A day overwrites the oldest one, so that nothing has to expire.
     type Key<'a> = u64;

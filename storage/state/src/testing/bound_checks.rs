@@ -4,8 +4,8 @@ use super::*;
 use crate::frame::record::Bound;
 use crate::identity::organizations::MemberCounts;
 
-/// Length of the tenant, the kind and the id at the start of a key.
-const OWNER_PREFIX: usize = 4 + 1 + 16;
+/// Length of the id that follows the kind in a key.
+const OWNER_BYTES: usize = 16;
 
 /// Fails if a record that a command has added contradicts its declaration.
 pub(super) fn check_added(world: &World, principal: Principal, keys: &[Vec<u8>]) {
@@ -17,7 +17,7 @@ pub(super) fn check_added(world: &World, principal: Principal, keys: &[Vec<u8>])
             Bound::Servers => principal.is_server() || tenant == TenantNumber::CLUSTER,
             Bound::Single => record::rest_of(key).is_empty(),
             Bound::Count(max) => {
-                let owner = &key[..OWNER_PREFIX];
+                let owner = &key[..record::kind_range(tenant, kind).len() + OWNER_BYTES];
                 let following = world.records.range(owner.to_vec()..);
                 following.take_while(|(key, _)| key.starts_with(owner)).count() <= max
             }

@@ -7,7 +7,7 @@ use crate::frame::event::{ACTOR, EventType};
 use crate::identity::sessions::{EndReason, EndedSession};
 
 /// Records whose changes need no event, by their kind.
-const BOOKKEEPING: &[(u8, &str)] = &[
+const BOOKKEEPING: &[(u16, &str)] = &[
     (24, "last use of an API key"),
     (34, "counter of failed logins"),
     (35, "erasure that follows a deletion"),
@@ -79,7 +79,7 @@ pub(super) fn check_events(command: &str, world: &World, changes: &Changes) {
     let keys = changes.writes.keys().filter_map(|key| record::type_of(key));
     let size = keys.filter(|(_, kind)| *kind == Event::KIND || !is_of_event(*kind)).count();
     assert!(size <= crate::frame::size::MAX_CHANGES, "{command} has {size} changes");
-    let is_bookkeeping = |kind: &u8| BOOKKEEPING.iter().any(|(known, _)| known == kind);
+    let is_bookkeeping = |kind: &u16| BOOKKEEPING.iter().any(|(known, _)| known == kind);
     changed.retain(|kind| !is_bookkeeping(kind) && !world.bookkeeping.contains(kind));
     let is_silent = is_expiry
         || command.starts_with("test.")

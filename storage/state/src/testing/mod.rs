@@ -75,7 +75,7 @@ pub struct World {
     pub is_space_low: bool,
     pub idempotency_keys: Vec<IdempotencyKey>,
     /// The kinds of records of an extension whose changes need no event.
-    pub bookkeeping: &'static [u8],
+    pub bookkeeping: &'static [u16],
     /// The number of the session of each refresh token that is not the first one.
     pub successors: BTreeMap<u8, u8>,
 }
@@ -102,7 +102,7 @@ impl World {
     }
 
     /// Registers an extension. `bookkeeping` lists the kinds of its records whose changes need no event.
-    pub fn with_extension(extension: &'static Capability, bookkeeping: &'static [u8]) -> Self {
+    pub fn with_extension(extension: &'static Capability, bookkeeping: &'static [u16]) -> Self {
         capability::register(&[extension, &CAPABILITY]);
         Self { bookkeeping, ..Self::new() }
     }

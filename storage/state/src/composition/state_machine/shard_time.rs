@@ -37,7 +37,7 @@ struct SlowdownStart {
 }
 
 impl Record for ShardTime {
-    const KIND: u8 = 1;
+    const KIND: u16 = 1;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }

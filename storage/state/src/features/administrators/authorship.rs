@@ -61,7 +61,7 @@ pub struct Authorship {
 }
 
 impl Record for Authorship {
-    const KIND: u8 = 162;
+    const KIND: u16 = 162;
     // Besides administrators, the holders of their keys and setup links add entries.
     const BOUND: Bound = Bound::Expiry(&["api"]);
     type Key<'a> = (AdministratorId, &'a [u8]);
@@ -178,7 +178,7 @@ pub struct RoleLoss {
 }
 
 impl Record for RoleLoss {
-    const KIND: u8 = 163;
+    const KIND: u16 = 163;
     const BOUND: Bound = Bound::Servers;
     type Key<'a> = (AdministratorId, u64);
 }

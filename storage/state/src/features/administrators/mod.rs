@@ -102,7 +102,7 @@ pub struct Administrator {
 }
 
 impl Record for Administrator {
-    const KIND: u8 = 160;
+    const KIND: u16 = 160;
     const BOUND: Bound = Bound::Servers;
     type Key<'a> = AdministratorId;
 }
@@ -112,7 +112,7 @@ impl Record for Administrator {
 pub struct Operators(BTreeMap<AdministratorId, bool>);
 
 impl Record for Operators {
-    const KIND: u8 = 161;
+    const KIND: u16 = 161;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }

@@ -63,7 +63,7 @@ pub struct FactorVerification {
 }
 
 impl Record for Factors {
-    const KIND: u8 = 36;
+    const KIND: u16 = 36;
     const BOUND: Bound = Bound::Per("User");
     type Key<'a> = UserId;
 }

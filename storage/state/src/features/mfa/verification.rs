@@ -36,7 +36,7 @@ pub const GUESSES: u32 = 5;
 pub struct FailedCodes(Lockout);
 
 impl Record for FailedCodes {
-    const KIND: u8 = 37;
+    const KIND: u16 = 37;
     const BOUND: Bound = Bound::Expiry(&["authentication"]);
     type Key<'a> = (UserId, (Option<OrganizationId>, Option<DeviceId>));
 

@@ -86,7 +86,7 @@ pub struct Passkey {
 }
 
 impl Record for Passkey {
-    const KIND: u8 = 38;
+    const KIND: u16 = 38;
     const BOUND: Bound = Bound::Count(MAX_PASSKEYS);
     type Key<'a> = (UserId, CredentialId);
 }
@@ -105,7 +105,7 @@ pub struct CredentialOwner {
 }
 
 impl Record for CredentialOwner {
-    const KIND: u8 = 39;
+    const KIND: u16 = 39;
     const BOUND: Bound = Bound::Per("Passkey");
     type Key<'a> = SecretHash;
 }

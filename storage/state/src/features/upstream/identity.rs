@@ -36,7 +36,7 @@ pub struct Identity {
 }
 
 impl Record for Identity {
-    const KIND: u8 = 40;
+    const KIND: u16 = 40;
     const BOUND: Bound = Bound::Rate(&["authentication", "account_changes"]);
     /// Key: the user and the provider.
     type Key<'a> = (UserId, &'a str);
@@ -47,7 +47,7 @@ impl Record for Identity {
 pub struct IdentityOwner(pub(super) UserId);
 
 impl Record for IdentityOwner {
-    const KIND: u8 = 41;
+    const KIND: u16 = 41;
     const BOUND: Bound = Bound::Per("Identity");
     type Key<'a> = SecretHash;
 }

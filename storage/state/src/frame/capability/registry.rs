@@ -39,7 +39,7 @@ pub struct Registry {
     capabilities: Vec<&'static Capability>,
     commands: HashMap<&'static str, &'static CommandType>,
     /// Types of records by their numbers.
-    records: [Option<&'static RecordType>; 256],
+    records: Vec<Option<&'static RecordType>>,
     /// Types of events by both of their names.
     events: HashMap<&'static str, &'static EventType>,
     permissions: Vec<&'static CatalogueEntry>,
@@ -51,8 +51,9 @@ impl Registry {
         check(&capabilities);
         let commands = capabilities.iter().flat_map(|one| one.commands);
         let events = capabilities.iter().flat_map(|one| one.events);
-        let mut records = [None; 256];
+        let mut records = Vec::new();
         for record in capabilities.iter().flat_map(|one| one.records) {
+            records.resize(records.len().max(usize::from(record.kind) + 1), None);
             records[usize::from(record.kind)] = Some(record);
         }
         Self {
@@ -88,8 +89,8 @@ impl Registry {
     }
 
     /// The type of record with this number.
-    pub(crate) fn record(&self, kind: u8) -> Result<&'static RecordType, StorageError> {
-        let known = self.records[usize::from(kind)];
+    pub(crate) fn record(&self, kind: u16) -> Result<&'static RecordType, StorageError> {
+        let known = self.records.get(usize::from(kind)).copied().flatten();
         known.ok_or_else(|| StorageError::Damaged(format!("unknown kind of record {kind}")))
     }
 

@@ -72,7 +72,7 @@ fn apply<C: Command>(
 /// A registered type of record.
 pub struct RecordType {
     /// Number of the type in keys.
-    pub kind: u8,
+    pub kind: u16,
     /// Returns the path of the Rust type.
     pub name: fn() -> &'static str,
     pub bound: Bound,

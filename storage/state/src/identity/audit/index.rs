@@ -55,7 +55,7 @@ impl Criterion<'_> {
 pub struct ListEntry(u64);
 
 impl Record for ListEntry {
-    const KIND: u8 = 82;
+    const KIND: u16 = 82;
     const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = ([u8; 17], u64);
 }
@@ -70,7 +70,7 @@ pub struct ListBounds {
 }
 
 impl Record for ListBounds {
-    const KIND: u8 = 83;
+    const KIND: u16 = 83;
     const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = [u8; 17];
 }
@@ -80,7 +80,7 @@ impl Record for ListBounds {
 pub struct AddressEntry(u64);
 
 impl Record for AddressEntry {
-    const KIND: u8 = 84;
+    const KIND: u16 = 84;
     const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = ([u8; 16], u64);
 }

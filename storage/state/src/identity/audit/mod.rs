@@ -64,7 +64,7 @@ pub const CAPABILITY: Capability = Capability {
 
 /// An event is stored under its sequence number.
 impl Record for Event {
-    const KIND: u8 = 80;
+    const KIND: u16 = 80;
     const BOUND: Bound = Bound::Rate(&["authentication", "account_changes"]);
     type Key<'a> = u64;
 }
@@ -79,7 +79,7 @@ pub struct Head {
 }
 
 impl Record for Head {
-    const KIND: u8 = 81;
+    const KIND: u16 = 81;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
@@ -95,7 +95,7 @@ pub struct Epoch {
 }
 
 impl Record for Epoch {
-    const KIND: u8 = 88;
+    const KIND: u16 = 88;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }

@@ -37,7 +37,7 @@ pub struct Checkpoint {
 }
 
 impl Record for Checkpoint {
-    const KIND: u8 = 86;
+    const KIND: u16 = 86;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
@@ -70,7 +70,7 @@ pub(crate) struct Retention {
 }
 
 impl Record for Retention {
-    const KIND: u8 = 87;
+    const KIND: u16 = 87;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 

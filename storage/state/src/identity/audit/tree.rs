@@ -20,7 +20,7 @@ pub(super) const BLOCK: u64 = 16;
 pub struct MerkleNode([u8; 32]);
 
 impl Record for MerkleNode {
-    const KIND: u8 = 85;
+    const KIND: u16 = 85;
     const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = (u64, u64);
 }

@@ -120,7 +120,7 @@ pub struct Debt {
 }
 
 impl Record for Debt {
-    const KIND: u8 = 46;
+    const KIND: u16 = 46;
     const BOUND: Bound = Bound::Expiry(&["account_changes"]);
     /// The payer and the purpose.
     type Key<'a> = (Payer, &'a str);

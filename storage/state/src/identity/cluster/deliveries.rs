@@ -16,7 +16,7 @@ pub struct DeliveryPause {
 }
 
 impl Record for DeliveryPause {
-    const KIND: u8 = 181;
+    const KIND: u16 = 181;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }

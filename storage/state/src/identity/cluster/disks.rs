@@ -16,7 +16,7 @@ pub struct LowDisk {
 }
 
 impl Record for LowDisk {
-    const KIND: u8 = 187;
+    const KIND: u16 = 187;
     const BOUND: Bound = Bound::Per("Node");
     type Key<'a> = u64;
 }

@@ -117,7 +117,7 @@ pub struct Node {
 }
 
 impl Record for Node {
-    const KIND: u8 = 6;
+    const KIND: u16 = 6;
     const BOUND: Bound = Bound::Servers;
     type Key<'a> = u64;
 }

@@ -43,7 +43,7 @@ pub struct PlacementSettings {
 }
 
 impl Record for PlacementSettings {
-    const KIND: u8 = 12;
+    const KIND: u16 = 12;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
@@ -88,7 +88,7 @@ pub struct ShardMap {
 }
 
 impl Record for ShardMap {
-    const KIND: u8 = 191;
+    const KIND: u16 = 191;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }

@@ -24,7 +24,7 @@ pub struct AgreeOnVersion {
 pub struct AgreedVersion(u16);
 
 impl Record for AgreedVersion {
-    const KIND: u8 = 11;
+    const KIND: u16 = 11;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }

@@ -49,7 +49,7 @@ impl Credential<'_> {
 pub struct AuthoredInvitation(pub UserId, pub InvitationId);
 
 impl Record for AuthoredInvitation {
-    const KIND: u8 = 111;
+    const KIND: u16 = 111;
     const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, (UserId, InvitationId));

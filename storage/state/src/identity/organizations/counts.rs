@@ -17,7 +17,7 @@ use crate::identity::roles::RoleId;
 pub struct RoleHolder(pub UserId);
 
 impl Record for RoleHolder {
-    const KIND: u8 = 15;
+    const KIND: u16 = 15;
     const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, (RoleId, UserId));
@@ -35,7 +35,7 @@ pub struct MemberCounts {
 }
 
 impl Record for MemberCounts {
-    const KIND: u8 = 29;
+    const KIND: u16 = 29;
     const BOUND: Bound = Bound::Per("Organization");
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = OrganizationId;

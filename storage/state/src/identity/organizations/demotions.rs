@@ -24,7 +24,7 @@ pub struct RetainedDemotion {
 }
 
 impl Record for RetainedDemotion {
-    const KIND: u8 = 126;
+    const KIND: u16 = 126;
     const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     /// The organization, and the keyed digest of an email address or a user id.
@@ -36,7 +36,7 @@ impl Record for RetainedDemotion {
 pub struct DemotionKey([u8; 32]);
 
 impl Record for DemotionKey {
-    const KIND: u8 = 143;
+    const KIND: u16 = 143;
     const BOUND: Bound = Bound::Per("Organization");
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = OrganizationId;

@@ -21,7 +21,7 @@ pub struct Departure {
 }
 
 impl Record for Departure {
-    const KIND: u8 = 151;
+    const KIND: u16 = 151;
     const BOUND: Bound = Bound::Step;
     type Key<'a> = UserId;
 

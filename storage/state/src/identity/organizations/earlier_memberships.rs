@@ -42,7 +42,7 @@ pub struct FrozenAccount {
 }
 
 impl Record for FrozenAccount {
-    const KIND: u8 = 110;
+    const KIND: u16 = 110;
     const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, UserId);

@@ -56,7 +56,7 @@ pub struct Invitation {
 }
 
 impl Record for Invitation {
-    const KIND: u8 = 30;
+    const KIND: u16 = 30;
     const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, InvitationId);

@@ -28,7 +28,7 @@ const MAX_READ: usize = 200;
 pub struct Invitee(pub OrganizationId, pub InvitationId);
 
 impl Record for Invitee {
-    const KIND: u8 = 142;
+    const KIND: u16 = 142;
     const BOUND: Bound = Bound::Per("Invitation");
     type Key<'a> = ([u8; 17], OrganizationId);
 }

@@ -51,7 +51,7 @@ pub struct Member {
 }
 
 impl Record for Member {
-    const KIND: u8 = 22;
+    const KIND: u16 = 22;
     const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, UserId);

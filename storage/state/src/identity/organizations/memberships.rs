@@ -34,7 +34,7 @@ pub(super) struct Summary {
 }
 
 impl Record for Memberships {
-    const KIND: u8 = 27;
+    const KIND: u16 = 27;
     const BOUND: Bound = Bound::Per("User");
     type Key<'a> = UserId;
 }
@@ -85,7 +85,7 @@ pub(super) struct TimeoutUpdate {
 }
 
 impl Record for TimeoutUpdate {
-    const KIND: u8 = 49;
+    const KIND: u16 = 49;
     const BOUND: Bound = Bound::Step;
     type Key<'a> = OrganizationId;
 

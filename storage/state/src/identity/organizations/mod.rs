@@ -261,7 +261,7 @@ pub struct Settings<Text = String> {
 }
 
 impl<Text: Serialize + DeserializeOwned> Record for Organization<Text> {
-    const KIND: u8 = 23;
+    const KIND: u16 = 23;
     const BOUND: Bound = Bound::Rate(&["account_changes"]);
     type Key<'a> = OrganizationId;
 }
@@ -277,7 +277,7 @@ impl Reply for Organization {
 pub struct SlugOwner(pub OrganizationId);
 
 impl Record for SlugOwner {
-    const KIND: u8 = 26;
+    const KIND: u16 = 26;
     const BOUND: Bound = Bound::Per("Organization");
     type Key<'a> = &'a str;
 }
@@ -287,7 +287,7 @@ impl Record for SlugOwner {
 pub struct ExternalIdOwner(pub OrganizationId);
 
 impl Record for ExternalIdOwner {
-    const KIND: u8 = 131;
+    const KIND: u16 = 131;
     const BOUND: Bound = Bound::Servers;
     type Key<'a> = &'a str;
 }

@@ -47,7 +47,7 @@ pub(crate) struct StorageUse {
 }
 
 impl Record for StorageUse {
-    const KIND: u8 = 47;
+    const KIND: u16 = 47;
     const BOUND: Bound = Bound::Per("Organization");
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = OrganizationId;
@@ -58,7 +58,7 @@ impl Record for StorageUse {
 pub(super) struct TenantQuota(u64);
 
 impl Record for TenantQuota {
-    const KIND: u8 = 48;
+    const KIND: u16 = 48;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }

@@ -23,7 +23,7 @@ pub struct Removal {
 }
 
 impl Record for Removal {
-    const KIND: u8 = 14;
+    const KIND: u16 = 14;
     const BOUND: Bound = Bound::Step;
     type Key<'a> = OrganizationId;
 

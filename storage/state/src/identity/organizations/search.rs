@@ -29,7 +29,7 @@ pub struct SearchEntry {
 }
 
 impl Record for SearchEntry {
-    const KIND: u8 = 28;
+    const KIND: u16 = 28;
     const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     /// The text ends with a zero byte, so that a name sorts before longer ones.

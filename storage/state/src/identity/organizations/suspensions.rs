@@ -19,7 +19,7 @@ use crate::identity::users::{SuspendedBy, User};
 pub struct RetainedSuspension(OrganizationId);
 
 impl Record for RetainedSuspension {
-    const KIND: u8 = 150;
+    const KIND: u16 = 150;
     const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = (UserId, OrganizationId);
 }

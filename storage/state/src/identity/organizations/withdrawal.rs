@@ -58,7 +58,7 @@ pub struct Withdrawal {
 }
 
 impl Record for Withdrawal {
-    const KIND: u8 = 112;
+    const KIND: u16 = 112;
     const BOUND: Bound = Bound::Step;
     type Key<'a> = (OrganizationId, [u8; 16]);
 

@@ -37,7 +37,7 @@ pub struct Role {
 }
 
 impl Record for Role {
-    const KIND: u8 = 25;
+    const KIND: u16 = 25;
     const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, CustomRoleId);
@@ -59,7 +59,7 @@ pub struct DeletedRole {
 }
 
 impl Record for DeletedRole {
-    const KIND: u8 = 52;
+    const KIND: u16 = 52;
     const BOUND: Bound = Bound::Step;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, CustomRoleId);

@@ -33,7 +33,7 @@ pub struct PermissionDefinition {
 }
 
 impl Record for PermissionDefinition {
-    const KIND: u8 = 31;
+    const KIND: u16 = 31;
     const BOUND: Bound = Bound::Servers;
     type Key<'a> = &'a str;
 }
@@ -147,7 +147,7 @@ pub struct PermissionRemoval {
 }
 
 impl Record for PermissionRemoval {
-    const KIND: u8 = 134;
+    const KIND: u16 = 134;
     const BOUND: Bound = Bound::Step;
     type Key<'a> = ();
 

@@ -37,7 +37,7 @@ struct Entry {
 }
 
 impl Record for Definitions {
-    const KIND: u8 = 133;
+    const KIND: u16 = 133;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }

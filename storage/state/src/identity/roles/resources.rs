@@ -32,7 +32,7 @@ pub struct ResourceGrant {
 }
 
 impl Record for ResourceGrant {
-    const KIND: u8 = 136;
+    const KIND: u16 = 136;
     const BOUND: Bound = Bound::Quota;
     /// Organization and number of the list, and the resource.
     type Key<'a> = ((OrganizationId, u64), &'a str);
@@ -53,7 +53,7 @@ pub struct ResourceList {
 }
 
 impl Record for ResourceList {
-    const KIND: u8 = 135;
+    const KIND: u16 = 135;
     const BOUND: Bound = Bound::Quota;
     type Key<'a> = (OrganizationId, UserId);
 }
@@ -68,7 +68,7 @@ pub struct ResourceRemoval {
 }
 
 impl Record for ResourceRemoval {
-    const KIND: u8 = 137;
+    const KIND: u16 = 137;
     const BOUND: Bound = Bound::Step;
     type Key<'a> = u64;
 

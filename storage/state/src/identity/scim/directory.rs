@@ -22,7 +22,7 @@ pub struct DirectoryState {
 }
 
 impl Record for DirectoryState {
-    const KIND: u8 = 174;
+    const KIND: u16 = 174;
     const BOUND: Bound = Bound::Per("Organization");
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = OrganizationId;

@@ -35,7 +35,7 @@ pub struct GroupMember {
 }
 
 impl Record for GroupMember {
-    const KIND: u8 = 103;
+    const KIND: u16 = 103;
     const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (Scope, (GroupId, UserId));
@@ -46,7 +46,7 @@ impl Record for GroupMember {
 pub struct UserGroup(pub GroupId);
 
 impl Record for UserGroup {
-    const KIND: u8 = 104;
+    const KIND: u16 = 104;
     const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (Scope, (UserId, GroupId));
@@ -71,7 +71,7 @@ pub struct PendingMembers {
 }
 
 impl Record for PendingMembers {
-    const KIND: u8 = 120;
+    const KIND: u16 = 120;
     const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (Scope, (GroupId, u32));
@@ -222,7 +222,7 @@ pub struct GroupUpdate {
 }
 
 impl Record for GroupUpdate {
-    const KIND: u8 = 105;
+    const KIND: u16 = 105;
     const BOUND: Bound = Bound::Step;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (Scope, GroupId);
@@ -287,7 +287,7 @@ pub struct FormerGroups {
 }
 
 impl Record for FormerGroups {
-    const KIND: u8 = 121;
+    const KIND: u16 = 121;
     const BOUND: Bound = Bound::Step;
     type Key<'a> = (Scope, UserId);
 

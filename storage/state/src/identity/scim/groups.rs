@@ -44,7 +44,7 @@ pub struct ScimGroup {
 }
 
 impl Record for ScimGroup {
-    const KIND: u8 = 102;
+    const KIND: u16 = 102;
     const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (Scope, GroupId);

@@ -49,7 +49,7 @@ impl IndexedValues {
 pub struct IndexEntry(pub [u8; 16]);
 
 impl Record for IndexEntry {
-    const KIND: u8 = 101;
+    const KIND: u16 = 101;
     const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     /// Attribute and digest of the value, then the id.

@@ -41,7 +41,7 @@ enum Position {
 }
 
 impl Record for Remapping {
-    const KIND: u8 = 125;
+    const KIND: u16 = 125;
     const BOUND: Bound = Bound::Step;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = OrganizationId;

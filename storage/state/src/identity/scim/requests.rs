@@ -38,7 +38,7 @@ pub struct ScimClientRequests {
 }
 
 impl Record for ScimClientRequests {
-    const KIND: u8 = 107;
+    const KIND: u16 = 107;
     const BOUND: Bound = Bound::Per("Organization");
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = OrganizationId;

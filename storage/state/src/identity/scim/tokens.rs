@@ -33,7 +33,7 @@ pub struct ScimToken {
 }
 
 impl Record for ScimToken {
-    const KIND: u8 = 42;
+    const KIND: u16 = 42;
     const BOUND: Bound = Bound::Per("Organization");
     type Key<'a> = SecretHash;
 
@@ -53,7 +53,7 @@ pub struct CurrentScimToken {
 }
 
 impl Record for CurrentScimToken {
-    const KIND: u8 = 106;
+    const KIND: u16 = 106;
     const BOUND: Bound = Bound::Per("Organization");
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = OrganizationId;

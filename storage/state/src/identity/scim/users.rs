@@ -34,7 +34,7 @@ pub struct ScimUser {
 }
 
 impl Record for ScimUser {
-    const KIND: u8 = 100;
+    const KIND: u16 = 100;
     const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (Scope, UserId);

@@ -85,7 +85,7 @@ pub struct EndedSession {
 }
 
 impl Record for EndedSession {
-    const KIND: u8 = 51;
+    const KIND: u16 = 51;
     const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = SessionId;
 

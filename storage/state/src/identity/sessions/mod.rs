@@ -161,7 +161,7 @@ pub struct Session {
 }
 
 impl Record for Session {
-    const KIND: u8 = 20;
+    const KIND: u16 = 20;
     const BOUND: Bound = Bound::Setting("sessions.per_user");
     type Key<'a> = (UserId, SessionId);
 

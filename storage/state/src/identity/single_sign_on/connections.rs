@@ -57,7 +57,7 @@ pub struct Connection {
 }
 
 impl Record for Connection {
-    const KIND: u8 = 53;
+    const KIND: u16 = 53;
     const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, ConnectionId);
@@ -78,7 +78,7 @@ impl Reply for Connection {
 pub struct ConnectionOwner(pub OrganizationId);
 
 impl Record for ConnectionOwner {
-    const KIND: u8 = 54;
+    const KIND: u16 = 54;
     const BOUND: Bound = Bound::Per("Connection");
     type Key<'a> = ConnectionId;
 }

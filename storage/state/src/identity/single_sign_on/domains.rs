@@ -36,7 +36,7 @@ pub struct Domain {
 }
 
 impl Record for Domain {
-    const KIND: u8 = 55;
+    const KIND: u16 = 55;
     const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, &'a str);
@@ -57,7 +57,7 @@ impl Reply for Domain {
 pub struct DomainOwner(pub OrganizationId);
 
 impl Record for DomainOwner {
-    const KIND: u8 = 56;
+    const KIND: u16 = 56;
     const BOUND: Bound = Bound::Per("Domain");
     type Key<'a> = &'a str;
 }

@@ -54,7 +54,7 @@ pub struct SetupLink {
 }
 
 impl Record for SetupLink {
-    const KIND: u8 = 57;
+    const KIND: u16 = 57;
     const BOUND: Bound = Bound::Quota;
     const SINGLE_USE: bool = true;
     const OF_ORGANIZATION: bool = true;

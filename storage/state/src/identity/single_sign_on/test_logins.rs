@@ -45,7 +45,7 @@ pub enum TestResult {
 }
 
 impl Record for TestLogin {
-    const KIND: u8 = 58;
+    const KIND: u16 = 58;
     const BOUND: Bound = Bound::Per("Connection");
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, (ConnectionId, Timestamp));

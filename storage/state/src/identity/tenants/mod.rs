@@ -114,7 +114,7 @@ pub struct Tenant {
 }
 
 impl Record for Tenant {
-    const KIND: u8 = 16;
+    const KIND: u16 = 16;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
@@ -153,7 +153,7 @@ pub struct SigningKey {
 }
 
 impl Record for SigningKey {
-    const KIND: u8 = 17;
+    const KIND: u16 = 17;
     const BOUND: Bound = Bound::Servers;
     type Key<'a> = u32;
 
@@ -180,7 +180,7 @@ pub struct Cluster {
 }
 
 impl Record for Cluster {
-    const KIND: u8 = 3;
+    const KIND: u16 = 3;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
@@ -190,7 +190,7 @@ impl Record for Cluster {
 pub struct BootstrapKey(pub TenantNumber);
 
 impl Record for BootstrapKey {
-    const KIND: u8 = 5;
+    const KIND: u16 = 5;
     const BOUND: Bound = Bound::Servers;
     type Key<'a> = SecretHash;
 }

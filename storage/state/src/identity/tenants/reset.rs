@@ -134,7 +134,7 @@ impl Command for ResetTenantKeys {
 pub(super) struct PartialErasure(TenantNumber);
 
 impl Record for PartialErasure {
-    const KIND: u8 = 188;
+    const KIND: u16 = 188;
     const BOUND: Bound = Bound::Servers;
     type Key<'a> = TenantNumber;
 }

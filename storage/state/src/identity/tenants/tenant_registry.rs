@@ -34,7 +34,7 @@ pub struct TenantRegistryEntry {
 }
 
 impl Record for TenantRegistryEntry {
-    const KIND: u8 = 4;
+    const KIND: u16 = 4;
     const BOUND: Bound = Bound::Servers;
     type Key<'a> = &'a str;
 }
@@ -52,7 +52,7 @@ impl TenantRegistryEntry {
 pub struct TenantCount(u32);
 
 impl Record for TenantCount {
-    const KIND: u8 = 175;
+    const KIND: u16 = 175;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
@@ -62,7 +62,7 @@ impl Record for TenantCount {
 pub struct SlugOwner(TenantNumber);
 
 impl Record for SlugOwner {
-    const KIND: u8 = 7;
+    const KIND: u16 = 7;
     const BOUND: Bound = Bound::Servers;
     type Key<'a> = &'a str;
 }
@@ -72,7 +72,7 @@ impl Record for SlugOwner {
 pub struct LastTenantNumber(TenantNumber);
 
 impl Record for LastTenantNumber {
-    const KIND: u8 = 8;
+    const KIND: u16 = 8;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
@@ -87,7 +87,7 @@ pub struct BackupRecipient {
 }
 
 impl Record for BackupRecipient {
-    const KIND: u8 = 10;
+    const KIND: u16 = 10;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
@@ -157,7 +157,7 @@ pub struct SetRecoveryKey {
 }
 
 impl Record for IncompleteTenant {
-    const KIND: u8 = 9;
+    const KIND: u16 = 9;
     const BOUND: Bound = Bound::Servers;
     type Key<'a> = TenantNumber;
 }

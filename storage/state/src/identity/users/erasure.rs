@@ -43,7 +43,7 @@ pub struct Erasure {
 }
 
 impl Record for Erasure {
-    const KIND: u8 = 35;
+    const KIND: u16 = 35;
     const BOUND: Bound = Bound::Step;
     type Key<'a> = UserId;
 
@@ -75,7 +75,7 @@ pub struct FormerAddress {
 }
 
 impl Record for FormerAddress {
-    const KIND: u8 = 113;
+    const KIND: u16 = 113;
     const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = (UserId, &'a str);
 }

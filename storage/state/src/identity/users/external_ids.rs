@@ -17,7 +17,7 @@ use crate::identity::scim::Scope;
 pub struct ExternalIdHolder(UserId);
 
 impl Record for ExternalIdHolder {
-    const KIND: u8 = 132;
+    const KIND: u16 = 132;
     const BOUND: Bound = Bound::Per("User");
     /// The external id, a zero byte as its end, and the user.
     type Key<'a> = ((&'a str, u8), UserId);

@@ -44,7 +44,7 @@ const DELETION_TTL: Duration = Duration::from_secs(365 * 24 * 3600);
 pub(super) struct DeletedImport(Timestamp);
 
 impl Record for DeletedImport {
-    const KIND: u8 = 190;
+    const KIND: u16 = 190;
     const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = SecretHash;
 

@@ -191,7 +191,7 @@ pub struct User {
 }
 
 impl Record for User {
-    const KIND: u8 = 32;
+    const KIND: u16 = 32;
     const BOUND: Bound = Bound::Rate(&["authentication", "account_changes"]);
     type Key<'a> = UserId;
 }
@@ -207,7 +207,7 @@ impl Reply for Profile {
 pub struct EmailOwner(pub UserId);
 
 impl Record for EmailOwner {
-    const KIND: u8 = 33;
+    const KIND: u16 = 33;
     const BOUND: Bound = Bound::Per("User");
     type Key<'a> = &'a str;
 }

@@ -22,7 +22,7 @@ const MAX_BYTES: usize = 80;
 pub struct NameHolder(UserId);
 
 impl Record for NameHolder {
-    const KIND: u8 = 172;
+    const KIND: u16 = 172;
     const BOUND: Bound = Bound::Per("User");
     /// The name in lower case, a zero byte as its end, and the user.
     type Key<'a> = ((&'a str, u8), UserId);
@@ -33,7 +33,7 @@ impl Record for NameHolder {
 pub struct NewestFirst(UserId);
 
 impl Record for NewestFirst {
-    const KIND: u8 = 173;
+    const KIND: u16 = 173;
     const BOUND: Bound = Bound::Per("User");
     type Key<'a> = [u8; 16];
 }

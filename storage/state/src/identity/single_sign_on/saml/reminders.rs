@@ -32,7 +32,7 @@ pub struct CertificateReminder {
 }
 
 impl Record for CertificateReminder {
-    const KIND: u8 = 154;
+    const KIND: u16 = 154;
     const BOUND: Bound = Bound::Per("Connection");
     type Key<'a> = ConnectionId;
 

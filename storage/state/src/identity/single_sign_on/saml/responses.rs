@@ -24,7 +24,7 @@ pub struct UsedAssertion {
 }
 
 impl Record for UsedAssertion {
-    const KIND: u8 = 152;
+    const KIND: u16 = 152;
     const BOUND: Bound = Bound::Expiry(&["api"]);
     /// The connection, and the hash of the `ID`.
     type Key<'a> = (ConnectionId, SecretHash);

@@ -33,7 +33,7 @@ pub struct RefreshTimer {
 }
 
 impl Record for RefreshTimer {
-    const KIND: u8 = 153;
+    const KIND: u16 = 153;
     const BOUND: Bound = Bound::Per("Connection");
     type Key<'a> = ConnectionId;
 
