@@ -13,16 +13,17 @@ use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_identity::single_sign_on::{ConnectionKind, ConnectionUpdate, Connections};
 use janua_identity::upstream::{FlowParams, SETUP_PAGE, StartedFlow};
+use janua_provisioning_state::scim::{ScimClientRequest, ScimClientRequests};
+use janua_provisioning_state::setup_links::{
+    CompleteSetup, CreateSetupLink, RevokeSetupLinks, SetupToken,
+};
 use janua_state::features::upstream::Purpose as FlowPurpose;
 use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::feature_set::{Feature, Features};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::organizations::Organization;
-use janua_state::identity::scim::{ScimClientRequest, ScimClientRequests};
-use janua_state::identity::single_sign_on::{
-    CompleteSetup, Connection, CreateSetupLink, Domain, RevokeSetupLinks, SetupToken, TestLogin,
-};
+use janua_state::identity::single_sign_on::{Connection, Domain, TestLogin};
 
 /// Validity of a setup link.
 const TTL: Duration = Duration::from_secs(7 * 24 * 3600);

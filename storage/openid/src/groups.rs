@@ -9,10 +9,10 @@ use std::collections::HashSet;
 
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::view::View;
+use janua_state::identity::groups::Scope;
 use janua_state::identity::organizations::access::SessionRequest;
 use janua_state::identity::organizations::{Admission, Member, access};
 use janua_state::identity::roles::{Role, RoleId, SystemRole};
-use janua_state::identity::scim::Scope;
 
 use crate::{Failure, LiveFamily};
 

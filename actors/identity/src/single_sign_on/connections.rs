@@ -12,7 +12,7 @@ use janua_services::upstream::{ConnectionOptions, ConnectionSettings, Provider};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::feature_set::Feature;
 use janua_state::frame::pagination::{Page, PageRequest};
-use janua_state::identity::scim::{ContinueRemapping, Remapping};
+use janua_state::identity::groups::{ContinueRemapping, Remapping};
 use janua_state::identity::single_sign_on::{
     Connection, CreateConnection, DeleteConnection, Protocol, SetupChange, UpdateConnection,
     check_authority,

@@ -2,13 +2,14 @@
 
 use janua_actors::error::RequestError;
 use janua_base::ids::UserId;
+use janua_provisioning_state::scim::{Change, ScimAccount, UserData};
 use janua_scim::budget::{self, MAX_RESOURCE_BYTES, Size};
 use janua_scim::normalize;
 use janua_scim::patch::{self, PatchOperation};
 use janua_scim::path::Attributes;
 use janua_scim::schema::{Mutability, ResourceType};
 use janua_state::frame::command::Rejection;
-use janua_state::identity::scim::{Change, GroupId, ScimAccount, ScimGroup, UserData};
+use janua_state::identity::groups::{GroupId, ScimGroup};
 use janua_state::identity::users::User;
 use serde_json::json;
 

@@ -10,7 +10,7 @@ use janua_scim::normalize;
 use janua_scim::patch::{self, Operator, PatchOperation};
 use janua_scim::path::Attributes;
 use janua_scim::schema::ResourceType;
-use janua_state::identity::scim::{GroupId, GroupMember};
+use janua_state::identity::groups::{GroupId, GroupMember};
 use scim_v2::filter::{AttrExp, CompValue, CompareOp, PatchPath, ValFilter};
 use serde_json::Value;
 

@@ -22,7 +22,7 @@ use janua_scim::projection::Projection;
 use janua_services::fair::Party;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::view::View;
-use janua_state::identity::scim::Scope;
+use janua_state::identity::groups::Scope;
 use serde_json::Value;
 
 use self::resource::{Members, Reader, ResourceId};

@@ -10,12 +10,12 @@ use janua_actors::tenant::TenantRef;
 use janua_base::ids::OrganizationId;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
-use janua_state::frame::view::View;
-use janua_state::identity::scim::{
+use janua_provisioning_state::scim::{
     CurrentScimToken, DirectoryState, IssueToken, IssuedToken, RecordRequest, RevokeToken,
     ScimToken,
 };
-use janua_state::identity::single_sign_on::SetupLink;
+use janua_provisioning_state::setup_links::SetupLink;
+use janua_state::frame::view::View;
 
 /// Path of the service below the public URL. A directory receives it with its token.
 pub const SERVICE_PATH: &str = "/scim/v2";

@@ -18,6 +18,7 @@ use janua_actors::tenant::LimitKey;
 use janua_base::ids::UserId;
 use janua_base::records::Records;
 use janua_identity::organizations::Organizations;
+use janua_provisioning_state::scim::{Change, ContinueGroup, DryRun, ResourceIds, Write};
 use janua_scim::budget::{self, Budget, Size};
 use janua_scim::normalize;
 use janua_scim::patch::{self, Operator, PatchOperation};
@@ -27,7 +28,7 @@ use janua_state::frame::authorization::Authorization;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::feature_set::Feature;
 use janua_state::frame::priority::Priority;
-use janua_state::identity::scim::{Change, ContinueGroup, DryRun, GroupId, ResourceIds, Write};
+use janua_state::identity::groups::GroupId;
 use serde_json::Value;
 
 use super::error::{is_bound, request_error};

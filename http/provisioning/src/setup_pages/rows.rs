@@ -2,7 +2,7 @@
 
 use janua_pages::texts::fill;
 use janua_pages::time::Time;
-use janua_state::identity::scim::ScimClientRequest;
+use janua_provisioning_state::scim::ScimClientRequest;
 use janua_state::identity::single_sign_on::{TestLogin, TestResult};
 
 use super::texts::SetupTexts;

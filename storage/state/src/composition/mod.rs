@@ -2,6 +2,8 @@
 
 pub mod state_machine;
 
+use janua_provisioning_state::scim;
+
 use crate::features::{
     administrators, backups, magic_links, mfa, passkeys, password_reset, phones, upstream,
 };
@@ -9,7 +11,7 @@ use crate::frame::capability::Capability;
 use crate::frame::{expiry, idempotency, limits, one_time_token, outbox, subject_index};
 use crate::identity::{
     api_keys, audit, budget, cluster, device_tokens, email_verification, growth, organizations,
-    passwords, roles, scim, sessions, single_sign_on, statistics, tenants, users,
+    passwords, roles, sessions, single_sign_on, statistics, tenants, users,
 };
 
 /// The capabilities of the core.

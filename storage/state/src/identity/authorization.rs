@@ -10,6 +10,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
+use janua_provisioning_state::scim::ScimToken;
 
 use crate::frame::authorization::{Authorization, Principal};
 use crate::frame::command::{ApplyError, Rejection};
@@ -19,7 +20,6 @@ use crate::frame::view::View;
 use crate::identity::api_keys::ApiKey;
 use crate::identity::organizations::access::SessionRequest;
 use crate::identity::organizations::{Organization, access};
-use crate::identity::scim::ScimToken;
 use crate::identity::sessions::Session;
 use crate::identity::single_sign_on::{SETUP_PERMISSIONS, require_setup_link};
 use crate::identity::users::User;

@@ -3,12 +3,13 @@
 //! Invariant: authority follows the effect, by whatever route. The code that causes an effect states it with
 //! [`ApplyContext::require`], and only this file decides what it needs. An unchanged value has no impact.
 
+use janua_provisioning_state::scim::ScimToken;
+use janua_provisioning_state::setup_links::SetupLink;
+
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::permission::{Permission, Permissions};
-use crate::identity::scim::ScimToken;
-use crate::identity::single_sign_on::SetupLink;
 
 /// An effect that needs a scope of a secret key, or a recent login of an administrator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

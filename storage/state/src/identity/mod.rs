@@ -13,7 +13,6 @@ pub mod impact;
 pub mod organizations;
 pub mod passwords;
 pub mod roles;
-pub mod scim;
 pub mod sessions;
 pub mod single_sign_on;
 pub mod statistics;

@@ -10,6 +10,7 @@ use janua_base::error::StorageError;
 use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
+use janua_provisioning_state::scim;
 pub use shard_time::ShardTime;
 
 use crate::frame::authorization::{Authorization, Principal};
@@ -23,7 +24,7 @@ use crate::frame::size::MAX_READ_BYTES;
 use crate::frame::{capability, idempotency};
 use crate::identity::growth::SizeChanges;
 use crate::identity::organizations::quota;
-use crate::identity::{audit, budget, scim};
+use crate::identity::{audit, budget};
 
 /// Applies one proposal. A rejected command leaves only its idempotency record. A storage error leaves no
 /// change and must stop the shard.

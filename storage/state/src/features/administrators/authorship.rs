@@ -8,6 +8,9 @@ use std::time::Duration;
 use janua_base::ids::{OrganizationId, TenantNumber, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
+use janua_provisioning_state::scim;
+use janua_provisioning_state::scim::ScimToken;
+use janua_provisioning_state::setup_links::SetupLink;
 use serde::{Deserialize, Serialize};
 
 use super::Administrator;
@@ -19,8 +22,6 @@ use crate::frame::priority::Priority;
 use crate::frame::record::{self, Bound, Record};
 use crate::identity::api_keys::ApiKey;
 use crate::identity::organizations::{Invitation, Organization, authors, withdrawal};
-use crate::identity::scim::{self, ScimToken};
-use crate::identity::single_sign_on::SetupLink;
 use crate::identity::tenants::Tenant;
 
 /// Interval at which an entry of the index checks that its record still exists.

@@ -6,6 +6,8 @@
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::secret::SecretHash;
+use janua_provisioning_state::scim::ScimToken;
+use janua_provisioning_state::setup_links::SetupLink;
 use serde::{Deserialize, Serialize};
 
 use super::members::OWNER;
@@ -20,8 +22,6 @@ use crate::frame::permission::Permission;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::roles::Grants;
-use crate::identity::scim::ScimToken;
-use crate::identity::single_sign_on::SetupLink;
 use crate::identity::users::{Status, User};
 
 /// A credential that gives access to an organization in the name of its author.

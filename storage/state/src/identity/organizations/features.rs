@@ -8,6 +8,7 @@
 
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
+use janua_provisioning_state::setup_links::SetupLink;
 use serde::Deserialize;
 
 use super::Organization;
@@ -16,7 +17,6 @@ use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::feature_set::{Feature, Features};
 use crate::frame::view::View;
-use crate::identity::single_sign_on::SetupLink;
 
 impl View<'_> {
     /// The features that a principal may set up. `default_self_service` is the setting of the deployment.

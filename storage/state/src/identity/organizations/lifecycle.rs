@@ -1,6 +1,7 @@
 //! Creation, changes and deletion of organizations.
 
 use janua_base::ids::UserId;
+use janua_provisioning_state::scim;
 use serde::{Deserialize, Serialize};
 
 use super::memberships::TimeoutUpdate;
@@ -13,7 +14,6 @@ use crate::frame::context::ApplyContext;
 use crate::frame::feature_set::Features;
 use crate::identity::impact::Impact;
 use crate::identity::roles::{RoleId, SystemRole};
-use crate::identity::scim;
 use crate::identity::users::User;
 
 /// The shortest `sessionTimeout` that needs no owner, in seconds. It leaves an owner the time to change it.

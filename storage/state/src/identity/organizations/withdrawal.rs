@@ -8,6 +8,8 @@ use std::ops::ControlFlow;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
+use janua_provisioning_state::scim;
+use janua_provisioning_state::setup_links::SetupLink;
 use serde::{Deserialize, Serialize};
 
 use super::authors::{AuthoredInvitation, Credential};
@@ -20,8 +22,6 @@ use crate::frame::event::PendingEvent;
 use crate::frame::notice::{Item, Notice, NoticeKind};
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
-use crate::identity::scim;
-use crate::identity::single_sign_on::SetupLink;
 use crate::identity::users::{Status, User};
 
 /// The number of invitations that one step reads.

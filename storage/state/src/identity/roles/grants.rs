@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
+use janua_provisioning_state::scim::ScimToken;
 use serde::{Deserialize, Serialize};
 
 use super::{Definitions, Role, RoleId, SystemRole};
@@ -13,7 +14,6 @@ use crate::frame::context::ApplyContext;
 use crate::frame::permission::{Permission, Permissions};
 use crate::frame::view::View;
 use crate::identity::organizations::Member;
-use crate::identity::scim::ScimToken;
 
 /// The permissions that a principal holds in an organization, with their sources.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

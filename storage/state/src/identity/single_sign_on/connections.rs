@@ -23,9 +23,9 @@ use crate::frame::notice::Item;
 use crate::frame::permission::Permissions;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
+use crate::identity::groups::Remapping;
 use crate::identity::organizations::{Member, Withdrawal};
 use crate::identity::roles::{RoleId, SystemRole};
-use crate::identity::scim::Remapping;
 use crate::identity::{organizations, roles};
 
 /// Maximum number of connections of an organization.

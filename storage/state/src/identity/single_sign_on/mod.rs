@@ -8,7 +8,6 @@ mod login;
 mod profile;
 mod protocol;
 pub mod saml;
-mod setup_links;
 mod test_logins;
 
 pub use authority::{SetupChange, check_authority};
@@ -16,10 +15,12 @@ pub use connections::{
     Connection, ConnectionOwner, CreateConnection, DeleteConnection, UpdateConnection,
 };
 pub use domains::{AddDomain, Domain, DomainOwner, RemoveDomain, VerifyDomain, domain_of};
+pub use janua_provisioning_state::setup_links::{
+    CompleteSetup, CreateSetupLink, RevokeSetupLinks, SetupLink, SetupToken,
+};
+pub(crate) use janua_provisioning_state::setup_links::{SETUP_PERMISSIONS, require_setup_link};
 pub(crate) use login::{enabled_connection, remap};
 pub use protocol::{ConnectionChanges, OidcSettings, Protocol};
-pub use setup_links::{CompleteSetup, CreateSetupLink, RevokeSetupLinks, SetupLink, SetupToken};
-pub(crate) use setup_links::{SETUP_PERMISSIONS, require_setup_link};
 pub use test_logins::{RecordTestLogin, TestLogin, TestResult};
 
 use crate::frame::capability::{Capability, CommandType, Hooks, RecordType, TokenType};

@@ -1,13 +1,14 @@
 //! Address and name of managed members, which follow the identity provider.
 
 use janua_base::upstream_account::Account;
+use janua_provisioning_state::scim::ScimUser;
 
 use super::Connection;
 use crate::features::upstream::Identity;
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
+use crate::identity::groups::Scope;
 use crate::identity::organizations::{self, Member};
-use crate::identity::scim::{ScimUser, Scope};
 use crate::identity::users::{Changes, EmailOwner, UpdateAccount, User};
 
 impl Connection {

@@ -10,7 +10,7 @@ use crate::frame::pagination::MAX_RECORDS_READ;
 use crate::frame::record::{Bound, Record};
 use crate::frame::snapshot::Snapshot;
 use crate::frame::view::View;
-use crate::identity::scim::Scope;
+use crate::identity::groups::Scope;
 
 /// Entry of the index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

@@ -183,7 +183,7 @@ pub struct User {
     /// Id in another system.
     pub external_id: Option<String>,
     /// The directory that has provisioned the account, and its id of the user.
-    pub directory_id: Option<(super::scim::Scope, String)>,
+    pub directory_id: Option<(crate::identity::groups::Scope, String)>,
     /// A JSON object in text form that only servers change.
     pub app_metadata: String,
     /// Digest of the account as the last import has left it.

@@ -3,15 +3,14 @@
 use std::ops::Range;
 
 use janua_base::ids::OrganizationId;
+use janua_provisioning_state::scim::{Change, ContinueGroup, GroupData, Write};
 
 use super::*;
 use crate::features::magic_links::{MagicLink, MagicLinkId};
 use crate::frame::event::Detail;
+use crate::identity::groups::{GroupId, GroupMember, Scope, UserGroup};
 use crate::identity::organizations::{self, Member, Organization};
 use crate::identity::roles::{CustomRoleId, RoleId, SystemRole};
-use crate::identity::scim::{
-    Change, ContinueGroup, GroupData, GroupId, GroupMember, Scope, UserGroup, Write,
-};
 use crate::identity::users::Delete;
 
 const ADMIN: RoleId = RoleId::System(SystemRole::Admin);
@@ -170,7 +169,7 @@ fn the_members_of_a_large_group_change_in_steps() {
 
 #[test]
 fn a_mapping_reaches_the_members_of_a_large_group_in_steps() {
-    use crate::identity::scim::{ContinueRemapping, Remapping};
+    use crate::identity::groups::{ContinueRemapping, Remapping};
     use crate::identity::single_sign_on::{Connection, CreateConnection, DeleteConnection};
 
     let mut world = World::with_employees(1500);

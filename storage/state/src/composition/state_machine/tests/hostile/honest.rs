@@ -1,9 +1,10 @@
 //! Actions of the honest user and of the honest organization.
 
+use janua_provisioning_state::scim::{Change, Write};
+
 use super::*;
 use crate::features::upstream::LinkIdentity;
 use crate::identity::organizations::{AcceptInvitation, Leave};
-use crate::identity::scim::{Change, Write};
 use crate::identity::sessions::SelectOrganization;
 use crate::identity::users::{Changes, Update};
 

@@ -14,6 +14,7 @@ use std::collections::BTreeSet;
 use janua_base::ids::{ConnectionId, OrganizationId};
 use janua_base::rate::Rate;
 use janua_base::upstream_account::Account;
+use janua_provisioning_state::scim::{IssueToken, UserData};
 
 use super::fixtures::account;
 use super::*;
@@ -21,9 +22,9 @@ use crate::features::magic_links::{self, MagicLinkId};
 use crate::features::upstream::{CompleteProviderLogin, FlowOutcome, NextStep};
 use crate::frame::limits::{ActionLimit, Bucket};
 use crate::frame::permission::Permissions;
+use crate::identity::groups::IndexedValues;
 use crate::identity::organizations::{self, Invitation, InvitationId, InvitationLimits, Invite};
 use crate::identity::roles::{RoleId, SystemRole};
-use crate::identity::scim::{IndexedValues, IssueToken, UserData};
 use crate::identity::single_sign_on::{AddDomain, Connection, CreateConnection};
 
 /// The number of steps of a sequence.

@@ -1,12 +1,14 @@
 //! Actions of the stranger. They use any session, token, organization and address that the stranger can name.
 
+use janua_provisioning_state::scim::{Change, ScimUser, Write};
+
 use super::*;
 use crate::features::upstream::LinkIdentity;
 use crate::identity::email_verification::{AccountProof, Confirm, RequestChange};
+use crate::identity::groups::Scope;
 use crate::identity::organizations::{
     AcceptInvitation, Changes, RemoveMember, SettingsChanges, Transfer, Update,
 };
-use crate::identity::scim::{Change, ScimUser, Scope, Write};
 use crate::identity::single_sign_on::RemoveDomain;
 
 pub(super) const ACTIONS: &[Action] = &[

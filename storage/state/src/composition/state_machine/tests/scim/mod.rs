@@ -6,15 +6,15 @@ mod events;
 mod quota;
 
 use janua_base::ids::OrganizationId;
+use janua_provisioning_state::scim::{
+    Change, GroupData, IssueToken, ResourceIds, RevokeToken, ScimUser, UserData, Write,
+};
 
 use super::*;
 use crate::frame::permission::{Permission, Permissions};
+use crate::identity::groups::{GroupId, GroupMember, IndexedAttribute, IndexedValues, Scope};
 use crate::identity::organizations::{self, AddMember, Member};
 use crate::identity::roles::{CreateRole, CustomRoleId, Role, RoleId, SystemRole};
-use crate::identity::scim::{
-    Change, GroupData, GroupId, GroupMember, IndexedAttribute, IndexedValues, IssueToken,
-    ResourceIds, RevokeToken, ScimUser, Scope, UserData, Write,
-};
 use crate::identity::sessions::Session;
 use crate::identity::single_sign_on::AddDomain;
 use crate::identity::users::Status;

@@ -1,12 +1,13 @@
 //! Authority over connections, domains and setup links.
 
+use janua_provisioning_state::scim::{IssueToken, ScimToken};
+use janua_provisioning_state::setup_links::RevokeSetupLinks;
+
 use super::setup_links::create_link;
 use super::*;
 use crate::frame::feature_set::{Feature, Features};
 use crate::frame::notice::NoticeKind;
 use crate::frame::permission::Permissions;
-use crate::identity::scim::{IssueToken, ScimToken};
-use crate::identity::single_sign_on::RevokeSetupLinks;
 use crate::identity::users::DeleteOwnAccount;
 
 const OWNER: RoleId = RoleId::System(SystemRole::Owner);

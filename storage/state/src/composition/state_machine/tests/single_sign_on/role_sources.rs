@@ -1,12 +1,13 @@
 //! Roles that are set by hand, and roles of SCIM groups and of the groups of logins.
 
+use janua_provisioning_state::scim::{Change, GroupData, IssueToken, RevokeToken, UserData, Write};
+
 use super::*;
+use crate::identity::groups::{
+    ContinueRemapping, GroupId, GroupMember, IndexedAttribute, IndexedValues, ScimGroup, Scope,
+};
 use crate::identity::organizations::{AddMember, Leave, RemoveMember, SetRole};
 use crate::identity::roles::{AssignRole, CreateRole, CustomRoleId, DeleteRole, Role};
-use crate::identity::scim::{
-    Change, ContinueRemapping, GroupData, GroupId, GroupMember, IndexedAttribute, IndexedValues,
-    IssueToken, RevokeToken, ScimGroup, Scope, UserData, Write,
-};
 
 const OWNER: RoleId = RoleId::System(SystemRole::Owner);
 

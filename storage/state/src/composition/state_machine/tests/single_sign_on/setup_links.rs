@@ -1,11 +1,11 @@
 //! Setup links, and the test logins of their holders.
 
+use janua_provisioning_state::scim::{RecordRequest, ScimClientRequests};
+use janua_provisioning_state::setup_links::{CompleteSetup, CreateSetupLink, RevokeSetupLinks};
+
 use super::*;
 use crate::identity::organizations::InvitationLimits;
-use crate::identity::scim::{RecordRequest, ScimClientRequests};
-use crate::identity::single_sign_on::{
-    CompleteSetup, CreateSetupLink, RecordTestLogin, RevokeSetupLinks, TestLogin, TestResult,
-};
+use crate::identity::single_sign_on::{RecordTestLogin, TestLogin, TestResult};
 
 impl World {
     fn record_request(&mut self, status: u16) {

@@ -1,11 +1,11 @@
 //! Invitations, setup links and SCIM tokens end with the authority of their author.
 
 use janua_base::rate::Rate;
+use janua_provisioning_state::scim::RevokeToken;
+use janua_provisioning_state::setup_links::CompleteSetup;
 
 use super::*;
 use crate::identity::organizations::withdrawal::Withdrawal;
-use crate::identity::scim::RevokeToken;
-use crate::identity::single_sign_on::CompleteSetup;
 
 /// Organization 1 with a second owner, who has issued one credential of each kind.
 fn with_author() -> World {

@@ -6,14 +6,16 @@ mod erasure;
 mod first_proof;
 mod snapshots;
 
+use janua_provisioning_state::scim::{IssueToken, ScimToken};
+use janua_provisioning_state::setup_links::{CreateSetupLink, SetupLink};
+
 use super::*;
 use crate::composition::state_machine::tests::fixtures::update_account;
 use crate::frame::notice::{Item, NoticeKind};
 use crate::frame::outbox::Message;
 use crate::identity::audit::EventFilter;
 use crate::identity::organizations::InvitationLimits;
-use crate::identity::scim::{IssueToken, ScimToken};
-use crate::identity::single_sign_on::{CreateSetupLink, DomainOwner, SetupLink};
+use crate::identity::single_sign_on::DomainOwner;
 use crate::identity::users::{Action, Manage};
 use crate::identity::{email_verification, users};
 

@@ -1,9 +1,10 @@
 //! The snapshots of accounts in events: the part that an organization reads, and their erasure.
 
+use janua_provisioning_state::scim::{Change, UserData, Write};
 use serde_json::{Value, json};
 
 use super::*;
-use crate::identity::scim::{Change, IndexedAttribute, IndexedValues, UserData, Write};
+use crate::identity::groups::{IndexedAttribute, IndexedValues};
 use crate::identity::sessions::{AccessGrant, SelectOrganization};
 
 /// The objects of the events with this name.

@@ -1,13 +1,14 @@
 //! Effect of a directory on the accounts of managed members.
 
 use janua_base::ids::UserId;
+use janua_state::frame::command::{ApplyError, Command, Rejection};
+use janua_state::frame::context::ApplyContext;
+use janua_state::identity::email_verification;
+use janua_state::identity::groups::{IndexedAttribute, Scope};
+use janua_state::identity::impact::Impact;
+use janua_state::identity::users::{Changes, EmailOwner, NewUser, Profile, UpdateAccount, User};
 
-use super::{IndexedAttribute, Scope, UserData, authority};
-use crate::frame::command::{ApplyError, Command, Rejection};
-use crate::frame::context::ApplyContext;
-use crate::identity::email_verification;
-use crate::identity::impact::Impact;
-use crate::identity::users::{Changes, EmailOwner, NewUser, Profile, UpdateAccount, User};
+use super::{UserData, authority};
 
 /// Maximum size of a directory's id that an account keeps, in bytes.
 const MAX_DIRECTORY_ID: usize = 255;

@@ -8,16 +8,17 @@
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::secret::SecretHash;
+use janua_state::frame::authorization::Principal;
+use janua_state::frame::command::{ApplyError, Rejection};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::groups::Scope;
+use janua_state::identity::impact::Impact;
+use janua_state::identity::organizations::Member;
+use janua_state::identity::roles;
+use janua_state::identity::users::{SuspendedBy, User};
 
-use super::{ScimToken, Scope};
-use crate::frame::authorization::Principal;
-use crate::frame::command::{ApplyError, Rejection};
-use crate::frame::context::ApplyContext;
-use crate::frame::permission::Permission;
-use crate::identity::impact::Impact;
-use crate::identity::organizations::Member;
-use crate::identity::roles;
-use crate::identity::users::{SuspendedBy, User};
+use super::ScimToken;
 
 const REMOVE_MEMBERS: Permission = Permission::new("members:write");
 

@@ -4,14 +4,13 @@ use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::key_part::KeyPart;
 use janua_base::secret::SecretHash;
+use janua_state::frame::command::{ApplyError, Rejection};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::view::View;
+use janua_state::identity::groups::Scope;
+use janua_state::identity::users::EmailOwner;
 use serde::{Deserialize, Serialize};
-
-use super::Scope;
-use crate::frame::command::{ApplyError, Rejection};
-use crate::frame::context::ApplyContext;
-use crate::frame::record::{Bound, Record};
-use crate::frame::view::View;
-use crate::identity::users::EmailOwner;
 
 /// An attribute by which resources are found without a scan. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -2,14 +2,15 @@
 
 use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;
+use janua_state::frame::command::{ApplyError, Charge, Command};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::priority::Priority;
+use janua_state::frame::record::{Bound, Record};
+use janua_state::identity::groups::Scope;
 use serde::{Deserialize, Serialize};
 
-use super::{DirectoryState, Scope};
-use crate::frame::command::{ApplyError, Charge, Command};
-use crate::frame::context::ApplyContext;
-use crate::frame::priority::Priority;
-use crate::frame::record::{Bound, Record};
-use crate::identity::single_sign_on::SetupLink;
+use super::DirectoryState;
+use crate::setup_links::SetupLink;
 
 /// The number of requests that are kept for each organization.
 const KEPT: usize = 10;

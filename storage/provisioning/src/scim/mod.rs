@@ -10,7 +10,6 @@ mod dry_run;
 mod group_members;
 mod groups;
 mod index;
-mod remapping;
 mod removals;
 mod requests;
 mod roles;
@@ -28,7 +27,14 @@ pub use groups::{GroupData, GroupId, ScimGroup};
 pub use index::{IndexEntry, IndexedAttribute, IndexedValues};
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::key_part::KeyPart;
-pub use remapping::{ContinueRemapping, Remapping};
+use janua_state::frame::capability::{Capability, CommandType, Hooks, RecordType};
+use janua_state::frame::command::ApplyError;
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::event::{EventType, PendingEvent};
+use janua_state::frame::event_type::{DetailType, Resource};
+pub use janua_state::identity::groups::remapping::{ContinueRemapping, Remapping};
+use janua_state::identity::organizations::{AUTHOR_ID, Member};
+use janua_state::identity::users::User;
 pub use requests::{RecordRequest, ScimClientRequest, ScimClientRequests};
 use serde::{Deserialize, Serialize};
 pub use tokens::{CurrentScimToken, IssueToken, IssuedToken, RevokeToken, ScimToken};
@@ -36,14 +42,6 @@ pub(crate) use tokens::{revoke_tokens, withdraw_token};
 pub(crate) use users::remove_user;
 pub use users::{ScimAccount, ScimUser, UserData};
 pub use write::{Change, ResourceIds, Write};
-
-use crate::frame::capability::{Capability, CommandType, Hooks, RecordType};
-use crate::frame::command::ApplyError;
-use crate::frame::context::ApplyContext;
-use crate::frame::event::{EventType, PendingEvent};
-use crate::frame::event_type::{DetailType, Resource};
-use crate::identity::organizations::{AUTHOR_ID, Member};
-use crate::identity::users::User;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {

@@ -3,12 +3,11 @@
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::record::{Bound, Record};
+use janua_state::identity::groups::Scope;
+use janua_state::identity::organizations::Organization;
 use serde::{Deserialize, Serialize};
-
-use super::Scope;
-use crate::frame::context::ApplyContext;
-use crate::frame::record::{Bound, Record};
-use crate::identity::organizations::Organization;
 
 /// State of the directory of an organization.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,17 +5,19 @@ use std::ops::ControlFlow;
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
+use janua_state::frame::command::{ApplyError, Charge, Command, Rejection};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::priority::Priority;
+use janua_state::frame::record;
+use janua_state::frame::record::{Bound, QuotaShare, Record};
+use janua_state::frame::view::View;
+use janua_state::identity::groups::{GroupId, ScimGroup, Scope};
+use janua_state::identity::organizations::{Member, Organization};
+use janua_state::identity::roles::RoleId;
+use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
-use super::{GroupId, ScimGroup, Scope, groups, roles};
-use crate::frame::command::{ApplyError, Charge, Command, Rejection};
-use crate::frame::context::ApplyContext;
-use crate::frame::priority::Priority;
-use crate::frame::record::{self, Bound, QuotaShare, Record};
-use crate::frame::view::View;
-use crate::identity::organizations::{Member, Organization};
-use crate::identity::roles::RoleId;
-use crate::identity::users::User;
+use super::{groups, roles};
 
 /// The number of members that one step reads, and the usual number in one record of pending changes.
 const CHUNK: usize = 500;

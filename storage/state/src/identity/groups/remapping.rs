@@ -6,9 +6,10 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::key_part::KeyPart;
 use janua_base::timestamp::Timestamp;
+use janua_provisioning_state::scim::roles;
+use janua_provisioning_state::scim::roles::GroupRoles;
 use serde::{Deserialize, Serialize};
 
-use super::roles::{self, GroupRoles};
 use super::{GroupId, ScimGroup, Scope};
 use crate::frame::command::{ApplyError, Charge, Command};
 use crate::frame::context::ApplyContext;

@@ -4,19 +4,19 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
+use janua_state::features::administrators::Ending;
+use janua_state::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::feature_set::Feature;
+use janua_state::frame::permission::{Permission, Permissions};
+use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::view::View;
+use janua_state::identity::organizations::{Credential, Member, withdrawal};
+use janua_state::identity::roles::Grants;
+use janua_state::identity::{api_keys, organizations};
 use serde::{Deserialize, Serialize};
 
 use super::TOKEN_REVOKED;
-use crate::features::administrators::Ending;
-use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
-use crate::frame::context::ApplyContext;
-use crate::frame::feature_set::Feature;
-use crate::frame::permission::{Permission, Permissions};
-use crate::frame::record::{Bound, Record};
-use crate::frame::view::View;
-use crate::identity::organizations::{Credential, Member, withdrawal};
-use crate::identity::roles::Grants;
-use crate::identity::{api_keys, organizations};
 
 /// A token of a directory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,14 +2,15 @@
 
 use janua_base::codec;
 use janua_base::ids::UserId;
+use janua_state::frame::command::{ApplyError, Command, EncodedCommand, Reply};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::feature_set::Feature;
+use janua_state::identity::groups::{GroupId, GroupMember, Scope};
+use janua_state::identity::impact::Impact;
 use serde::{Deserialize, Serialize};
 
 use super::group_members::{self, Pace};
-use super::{GroupData, GroupId, GroupMember, Scope, UserData, groups, removals, users};
-use crate::frame::command::{ApplyError, Command, EncodedCommand, Reply};
-use crate::frame::context::ApplyContext;
-use crate::frame::feature_set::Feature;
-use crate::identity::impact::Impact;
+use super::{GroupData, UserData, groups, removals, users};
 
 /// Maximum size of a command that may use the last space of the log. Its entry also contains the dropped values.
 const MAX_URGENT_BYTES: usize = 2048;

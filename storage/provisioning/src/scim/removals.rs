@@ -4,13 +4,16 @@ use std::collections::BTreeSet;
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
+use janua_state::frame::command::Charge;
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::size::Growth;
+use janua_state::identity::groups::{
+    GroupMember, IndexedAttribute, IndexedValues, ScimGroup, Scope,
+};
+use janua_state::identity::{budget, growth};
 
 use super::users::{ScimAccount, ScimUser};
-use super::{Change, GroupMember, IndexedAttribute, IndexedValues, ScimGroup, Scope, UserData};
-use crate::frame::command::Charge;
-use crate::frame::context::ApplyContext;
-use crate::frame::size::Growth;
-use crate::identity::{budget, growth};
+use super::{Change, UserData};
 
 /// Estimated ratio of the stored size of a resource, with its indexes, to the size of its attributes.
 const STORED_FACTOR: usize = 3;

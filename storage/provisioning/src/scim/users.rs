@@ -3,19 +3,20 @@
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
+use janua_state::frame::command::{ApplyError, Command, Rejection};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::feature_set::Feature;
+use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::view::View;
+use janua_state::identity::groups::Scope;
+use janua_state::identity::impact::Impact;
+use janua_state::identity::organizations::Member;
+use janua_state::identity::users::{Delete, EndSessions, Profile, Status, UPDATED, User};
 use serde::{Deserialize, Serialize};
 
 use super::index::{self, IndexedValues};
 use super::status::set_active;
-use super::{DirectoryState, Scope, accounts, authority, group_members, roles};
-use crate::frame::command::{ApplyError, Command, Rejection};
-use crate::frame::context::ApplyContext;
-use crate::frame::feature_set::Feature;
-use crate::frame::record::{Bound, Record};
-use crate::frame::view::View;
-use crate::identity::impact::Impact;
-use crate::identity::organizations::Member;
-use crate::identity::users::{Delete, EndSessions, Profile, Status, UPDATED, User};
+use super::{DirectoryState, accounts, authority, group_members, roles};
 
 /// The resource of a user, as the directory has sent it. Members whom no directory has changed have none.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,17 +2,18 @@
 
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
+use janua_state::frame::command::{ApplyError, Rejection};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::event::{EventType, PendingEvent};
+use janua_state::frame::record::{Bound, Record};
+use janua_state::identity::groups::{GROUP_CREATED, GROUP_DELETED, GROUP_UPDATED, Scope};
+use janua_state::identity::roles::{RoleId, SystemRole};
 use serde::{Deserialize, Serialize};
 
 use super::group_members::GroupUpdate;
 use super::index::{self, IndexedValues};
 use super::roles::GroupRoles;
-use super::{DirectoryState, GROUP_CREATED, GROUP_DELETED, GROUP_UPDATED, Scope, authority, roles};
-use crate::frame::command::{ApplyError, Rejection};
-use crate::frame::context::ApplyContext;
-use crate::frame::event::{EventType, PendingEvent};
-use crate::frame::record::{Bound, Record};
-use crate::identity::roles::{RoleId, SystemRole};
+use super::{DirectoryState, authority, roles};
 
 janua_base::declare_ids! {
     /// A group of a directory.

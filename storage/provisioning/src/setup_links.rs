@@ -5,27 +5,26 @@ use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use serde::{Deserialize, Serialize};
-
-use super::authority::{SetupChange, require_authority};
-use super::{
+use janua_state::features::administrators::Ending;
+use janua_state::frame::administrator::AdministratorId;
+use janua_state::frame::authorization::{Authorization, Principal};
+use janua_state::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::feature_set::{Feature, Features};
+use janua_state::frame::one_time_token::{OneTimeToken, TokenPayload};
+use janua_state::frame::outbox::{OutgoingMessage, Urgency};
+use janua_state::frame::permission::{Permission, Permissions};
+use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::subject_index::Subject;
+use janua_state::frame::view::View;
+use janua_state::identity::organizations::{Credential, InvitationLimits, withdrawal};
+use janua_state::identity::single_sign_on::authority::{SetupChange, require_authority};
+use janua_state::identity::single_sign_on::{
     CONNECTION_UPDATED, Connection, SETUP_COMPLETED, SETUP_LINK_CREATED, SETUP_LINK_REVOKED,
     TestLogin, TestResult,
 };
-use crate::features::administrators::Ending;
-use crate::frame::administrator::AdministratorId;
-use crate::frame::authorization::{Authorization, Principal};
-use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
-use crate::frame::context::ApplyContext;
-use crate::frame::feature_set::{Feature, Features};
-use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
-use crate::frame::outbox::{OutgoingMessage, Urgency};
-use crate::frame::permission::{Permission, Permissions};
-use crate::frame::record::{Bound, Record};
-use crate::frame::subject_index::Subject;
-use crate::frame::view::View;
-use crate::identity::organizations::{Credential, InvitationLimits, withdrawal};
-use crate::identity::{api_keys, organizations, roles};
+use janua_state::identity::{api_keys, organizations, roles};
+use serde::{Deserialize, Serialize};
 
 /// Maximum number of links of an organization that can be used at the same time.
 const MAX_LINKS: usize = 20;

@@ -5,14 +5,14 @@
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
-
-use super::{IndexedValues, ScimGroup, Scope};
-use crate::frame::command::ApplyError;
-use crate::frame::context::ApplyContext;
-use crate::frame::permission::Permissions;
-use crate::frame::view::View;
-use crate::identity::organizations::{Member, RoleSources};
-use crate::identity::roles::{self, DELETE_ORGANIZATION, Grants, Role, RoleId, SystemRole};
+use janua_state::frame::command::ApplyError;
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::permission::Permissions;
+use janua_state::frame::view::View;
+use janua_state::identity::groups::{IndexedValues, ScimGroup, Scope};
+use janua_state::identity::organizations::{Member, RoleSources};
+use janua_state::identity::roles;
+use janua_state::identity::roles::{DELETE_ORGANIZATION, Grants, Role, RoleId, SystemRole};
 
 /// The roles that groups can assign in an organization, with names in lower case. The first entry that matches counts.
 #[derive(Default)]

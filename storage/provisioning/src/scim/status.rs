@@ -1,12 +1,14 @@
 //! The attribute `active`: suspension of the account of a managed member, or of the membership of a guest.
 
 use janua_base::ids::UserId;
+use janua_state::frame::command::{ApplyError, Rejection};
+use janua_state::frame::context::ApplyContext;
+use janua_state::identity::groups::Scope;
+use janua_state::identity::organizations::Member;
+use janua_state::identity::users;
+use janua_state::identity::users::User;
 
-use super::{Scope, authority};
-use crate::frame::command::{ApplyError, Rejection};
-use crate::frame::context::ApplyContext;
-use crate::identity::organizations::Member;
-use crate::identity::users::{self, User};
+use super::authority;
 
 /// Suspends a user, or ends the suspensions that the principal may end. Returns true if this is a change.
 pub(super) fn set_active(

@@ -4,14 +4,15 @@ use janua_base::ids::TenantNumber;
 use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
+use janua_state::frame::authorization::Authorization;
+use janua_state::frame::command::ApplyError;
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::feature_set::Features;
+use janua_state::frame::view::View;
+use janua_state::identity::groups::Scope;
 
+use super::Change;
 use super::group_members::Pace;
-use super::{Change, Scope};
-use crate::frame::authorization::Authorization;
-use crate::frame::command::ApplyError;
-use crate::frame::context::ApplyContext;
-use crate::frame::feature_set::Features;
-use crate::frame::view::View;
 
 /// A copy of the records to which changes are applied one after the other. Nothing is stored.
 ///
