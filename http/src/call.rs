@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use http::header::USER_AGENT;
 use http::{HeaderMap, HeaderName, HeaderValue};
-use janua_actors::capability::administrators::AdministratorCaller;
+use janua_actors::administrators::AdministratorCaller;
 use janua_actors::context::{ClientIdempotencyKey, Context, Operation};
 use janua_actors::error::RequestError;
 use janua_actors::party::Sender;

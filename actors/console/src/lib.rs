@@ -1,1 +1,169 @@
-//! Use cases of administrators.
+//! Administrators: their accounts, setup links and sessions. They are the users of the tenant `console`.
+
+mod authorship;
+mod links;
+mod sessions;
+
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::runtime::Runtime;
+use janua_actors::settings::{Registration, Settings, Webauthn};
+use janua_actors::tenant::TenantRef;
+use janua_base::email::EmailAddress;
+use janua_base::ids::TenantNumber;
+use janua_base::rate::Rate;
+use janua_console_state::{
+    Account, Administrator, Invite, InvitedAccount, Manager, Remove, RequestedGrant, Update,
+};
+use janua_state::frame::administrator::AdministratorId;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::identity::authorship::RemainingAccess;
+
+pub(crate) use self::authorship::complete_role_losses;
+pub use self::links::{Applicant, PendingSetup, SetupLink, SetupTarget};
+pub use self::sessions::AdministratorCaller;
+
+/// Configuration of the console.
+#[derive(Debug, Clone)]
+pub struct ConsoleOptions {
+    /// Base URL of setup links, without a slash at the end.
+    pub base_url: String,
+    /// The relying party at that URL.
+    pub webauthn: Webauthn,
+    pub session_ttl: Duration,
+    /// Time without activity after which a session ends.
+    pub idle_timeout: Duration,
+    /// Maximum age of a login that permits sensitive changes.
+    pub fresh_for: Duration,
+    /// Rate limit of one session.
+    pub rate: Rate,
+}
+
+impl Default for ConsoleOptions {
+    fn default() -> Self {
+        Self {
+            base_url: "http://localhost:3000".into(),
+            webauthn: Settings::default().webauthn,
+            session_ttl: Duration::from_secs(12 * 3600),
+            idle_timeout: Duration::from_secs(3600),
+            fresh_for: Duration::from_secs(15 * 60),
+            rate: Rate::new(20_000, Duration::from_secs(3600)),
+        }
+    }
+}
+
+impl ConsoleOptions {
+    /// Returns the settings of the tenant `console`. They follow the configuration, and no request changes them.
+    pub(crate) fn settings(&self, defaults: &Settings) -> Settings {
+        let mut settings = defaults.clone();
+        settings.registration = Registration::Closed;
+        settings.tokens.session_ttl = self.session_ttl.as_secs();
+        settings.webauthn = self.webauthn.clone();
+        settings
+    }
+}
+
+/// An administrator to invite.
+pub struct NewAdministrator {
+    pub email: EmailAddress,
+    pub name: String,
+    pub grants: Vec<RequestedGrant>,
+}
+
+/// Handle of the tenant `console`, on the leader of shard 0.
+pub struct Console(TenantRef);
+
+impl Runtime {
+    /// Returns the tenant `console`.
+    ///
+    /// Invariant: this is the only way to it. No id, key or token finds it.
+    pub async fn console(&self) -> Result<Console, RequestError> {
+        let tenant = self.tenant_or_console(TenantNumber::CLUSTER).await?;
+        tenant.map(Console).ok_or_else(|| RequestError::unavailable("the console does not exist"))
+    }
+}
+
+impl Console {
+    /// The tenant, for logins, sessions and the audit log.
+    pub fn tenant(&self) -> &TenantRef {
+        &self.0
+    }
+
+    /// Reads an account with all its grants.
+    pub async fn account(&self, id: AdministratorId) -> Result<Account, RequestError> {
+        let records = self.0.shard().read().await?;
+        Ok(self.0.view(&records).administrator_account(id)?)
+    }
+
+    /// Lists the administrators whom the principal manages, oldest first.
+    pub async fn accounts(
+        &self,
+        context: &Context,
+        email: Option<EmailAddress>,
+        request: PageRequest,
+    ) -> Result<Page<Account>, RequestError> {
+        let (tenant, records) = (self.0.clone(), self.0.shard().read().await?);
+        let principal = context.authorization.principal;
+        let read = move || {
+            let view = tenant.view(&records);
+            let manager = Manager::of(&view, principal)?;
+            let page = match email {
+                Some(email) => {
+                    let user = view.user_by_email(email.as_str())?;
+                    let found = user.map(|user| view.administrator(user.profile.id.into()));
+                    let found = found.transpose()?.flatten().filter(|one| manager.sees(one));
+                    Page::of(found, &request, |one| one.id)
+                }
+                None => view.page((), &request, |one: &Administrator| {
+                    ControlFlow::Continue(manager.sees(one))
+                })?,
+            };
+            Ok(page.try_filter_map(|one| manager.account(&view, one.id).map(Some))?)
+        };
+        self.0.scan(self.0.party(None), read).await
+    }
+
+    /// Creates an administrator and mails a link, or adds grants to the account of the address. Only an operator
+    /// receives the link.
+    pub async fn invite(
+        &self,
+        context: &Context,
+        new: NewAdministrator,
+    ) -> Result<(Account, Option<SetupLink>), RequestError> {
+        let invited = self.0.propose_with(context, async {
+            let NewAdministrator { email, name, grants } = new;
+            let (node, email) = (self.0.node(), email.as_str().to_owned());
+            let (link, url) = node.new_link(links::LINK_TTL);
+            let mail = self.invitation(&email, &name, &url).await?;
+            let (id, limit) = (node.new_administrator_id(), node.mail_limits.invitation);
+            let invite = Invite { id, email, name, grants, link, mail, limit };
+            Ok(PreparedCommand::new(&invite)?.with_secrets(url))
+        });
+        let (InvitedAccount { account, link_expires }, url) = invited.await?.with_secrets()?;
+        self.apply_role_losses(context, account.id).await?;
+        Ok((account, link_expires.map(|expires| SetupLink { url, expires })))
+    }
+
+    /// Changes the name or the grants of an administrator.
+    pub async fn update(&self, context: &Context, update: Update) -> Result<Account, RequestError> {
+        let account = self.0.propose(context, update).await?;
+        self.apply_role_losses(context, account.id).await?;
+        Ok(account)
+    }
+
+    /// Removes the grants that the principal manages, and the account if no other remains. Returns the keys and tokens
+    /// that the administrator may still use.
+    pub async fn remove(
+        &self,
+        context: &Context,
+        id: AdministratorId,
+    ) -> Result<BTreeSet<RemainingAccess>, RequestError> {
+        self.0.propose(context, Remove { id }).await?;
+        self.apply_role_losses(context, id).await
+    }
+}

@@ -1,3 +1,2 @@
 //! Capabilities, each with the same file name in every crate.
 
-pub mod administrators;

@@ -6,13 +6,13 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use janua_base::rate::Rate;
+use janua_console_actors::ConsoleOptions;
 use janua_services::hashing::Cost;
 use janua_services::outbound::OutboundSettings;
 use janua_services::upstream::DeploymentProvider;
 
 use crate::admission::AdmissionOptions;
 use crate::backup::Schedule;
-use crate::capability::administrators::ConsoleOptions;
 use crate::extension::ExtensionFactory;
 use crate::mail::{self, MailLimits};
 use crate::settings::Settings;

@@ -1,6 +1,5 @@
 //! The endpoints of the REST API, one module for each capability.
 
-mod administrators;
 mod api_keys;
 mod audit;
 mod backups;

@@ -4,6 +4,7 @@
 //! Invariant: all addresses are relative, and all pages are directly below `/console/`. The console therefore works behind
 //! any proxy and base path.
 
+mod administrators;
 mod assets;
 mod page;
 mod passkeys;

@@ -5,9 +5,9 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::administrators::{Applicant, Console, PendingSetup, SetupTarget};
 use janua_actors::session::LoggedIn;
 use janua_base::secret::Secret;
+use janua_console_actors::{Applicant, Console, PendingSetup, SetupTarget};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};

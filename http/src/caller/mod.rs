@@ -16,8 +16,8 @@ use std::time::Duration;
 
 use http::HeaderMap;
 use http::header::AUTHORIZATION;
+use janua_actors::administrators::AdministratorCaller;
 use janua_actors::api_keys::ApiKeyCaller;
-use janua_actors::capability::administrators::AdministratorCaller;
 use janua_actors::error::VerifiedCredentials;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::session::Usage;

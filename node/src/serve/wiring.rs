@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use janua_actors::admission::AdmissionOptions;
 use janua_actors::backup::Schedule;
-use janua_actors::capability::administrators::ConsoleOptions;
 use janua_actors::mail::{self, MailLimits};
 use janua_actors::runtime::Options as Actors;
 use janua_actors::settings::{AlgorithmName, Mail, Organizations, Settings, Tokens, Webauthn};
 use janua_base::ids::TenantId;
 use janua_base::secret::Secret;
 use janua_base::version;
+use janua_console_actors::ConsoleOptions;
 use janua_engine::Options as Storage;
 use janua_http::settings::{Connections, Rates, Settings as Http, Sizes, Timeouts, TlsFiles};
 use janua_openid_actors::ProviderOptions;

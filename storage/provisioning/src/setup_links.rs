@@ -23,8 +23,12 @@ use janua_state::identity::single_sign_on::{
     CONNECTION_UPDATED, Connection, SETUP_COMPLETED, SETUP_LINK_CREATED, SETUP_LINK_REVOKED,
     TestLogin, TestResult,
 };
-use janua_state::identity::{api_keys, organizations, roles};
-use serde::{Deserialize, Serialize};
+use crate::identity::authorship::Ending;
+use janua_state::identity::api_keys;
+use janua_state::identity::organizations;
+use janua_state::identity::roles;
+use serde::Deserialize;
+use serde::Serialize;
 
 /// Maximum number of links of an organization that can be used at the same time.
 const MAX_LINKS: usize = 20;

@@ -1,11 +1,11 @@
 //! The authors of webhooks: the members and administrators who have chosen their URLs.
 
 use janua_base::error::StorageError;
-use janua_state::features::administrators::Ending;
 use janua_state::frame::command::ApplyError;
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::notice::Item;
 use janua_state::frame::view::View;
+use janua_state::identity::authorship::Ending;
 use janua_state::identity::impact::Impact;
 use janua_state::identity::organizations::{Member, Withdrawal};
 

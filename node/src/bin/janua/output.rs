@@ -8,7 +8,7 @@ use std::net::SocketAddr;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::PathBuf;
 
-use janua_actors::capability::administrators::SetupLink;
+use janua_console_actors::SetupLink;
 use serde_json::{Value, json};
 
 use crate::cli::Serve;

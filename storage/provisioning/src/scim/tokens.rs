@@ -17,6 +17,7 @@ use janua_state::identity::{api_keys, organizations};
 use serde::{Deserialize, Serialize};
 
 use super::TOKEN_REVOKED;
+use crate::identity::authorship::Ending;
 
 /// A token of a directory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -9,7 +9,6 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::features::administrators::Ending;
 use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
@@ -21,6 +20,7 @@ use crate::frame::permission::Permissions;
 use crate::frame::priority::Priority;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
+use crate::identity::authorship::Ending;
 use crate::identity::tenants::Tenant;
 
 /// Registration of the capability.

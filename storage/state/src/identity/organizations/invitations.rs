@@ -15,7 +15,6 @@ use super::{
     INVITE_ACCEPTED, INVITE_CREATED, INVITE_REVOKED, InvitationId, InvitationLimits, Member,
     MemberCounts, Organization, RoleSources, event, find, withdrawal,
 };
-use crate::features::administrators::Ending;
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
@@ -24,6 +23,7 @@ use crate::frame::outbox::{TokenMail, Urgency};
 use crate::frame::permission::Permissions;
 use crate::frame::record::{Bound, Record};
 use crate::frame::subject_index::{self, Subject};
+use crate::identity::authorship::Ending;
 use crate::identity::roles::RoleId;
 use crate::identity::sessions::{Method, NewSession, StartedSession};
 use crate::identity::users::{EmailOwner, NewUser, Profile};

@@ -13,7 +13,6 @@ use super::{
     CONNECTION_CREATED, CONNECTION_DELETED, CONNECTION_UPDATED, ConnectionChanges, OidcSettings,
     Protocol, TestLogin, saml,
 };
-use crate::features::administrators::Ending;
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
@@ -23,8 +22,10 @@ use crate::frame::notice::Item;
 use crate::frame::permission::Permissions;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
+use crate::identity::authorship::Ending;
 use crate::identity::groups::Remapping;
-use crate::identity::organizations::{Member, Withdrawal};
+use crate::identity::organizations::Member;
+use crate::identity::organizations::Withdrawal;
 use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::{organizations, roles};
 

@@ -2,7 +2,6 @@
 
 mod account_changes;
 mod accounts;
-mod administrators;
 mod api_keys;
 mod browser_sessions;
 mod cluster;

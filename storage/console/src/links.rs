@@ -3,22 +3,22 @@
 use janua_base::encryption::Encrypted;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
+use janua_state::features::mfa;
+use janua_state::features::passkeys::{CeremonyPurpose, Passkey};
+use janua_state::frame::administrator::{AdministratorId, Grant};
+use janua_state::frame::authorization::Principal;
+use janua_state::frame::command::{ApplyError, Command, Rejection};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::one_time_token::{OneTimeToken, TokenPayload};
+use janua_state::frame::subject_index::Subject;
+use janua_state::frame::view::View;
+use janua_state::identity::passwords;
+use janua_state::identity::sessions::{Method, NewSession, StartedSession};
+use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
 use super::accounts::rename;
-use super::{Administrator, Grant, LINK_CREATED, LINK_REDEEMED, Manager, Operators};
-use crate::features::mfa;
-use crate::features::passkeys::{CeremonyPurpose, Passkey};
-use crate::frame::administrator::AdministratorId;
-use crate::frame::authorization::Principal;
-use crate::frame::command::{ApplyError, Command, Rejection};
-use crate::frame::context::ApplyContext;
-use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
-use crate::frame::subject_index::Subject;
-use crate::frame::view::View;
-use crate::identity::passwords;
-use crate::identity::sessions::{Method, NewSession, StartedSession};
-use crate::identity::users::User;
+use super::{Administrator, LINK_CREATED, LINK_REDEEMED, Manager, Operators};
 
 /// The payload of a setup link.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,18 +3,19 @@
 use std::collections::HashSet;
 
 use garde::Validate;
-use janua_actors::capability::administrators::SetupLink;
 use janua_actors::runtime::Runtime;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
+use janua_console_actors::SetupLink;
+use janua_console_state as administrators;
+use janua_console_state::{Account, MAX_GRANTS, RequestedGrant};
 use janua_http::error::{Detail, Error};
 use janua_http::fields::{Email, FieldValue, RequiredName, TenantId, string};
 use janua_http::pagination::PageInfo;
 use janua_http::serialize;
 use janua_identity::tenants::Tenants;
-use janua_state::features::administrators;
-use janua_state::features::administrators::{Account, Grant, MAX_GRANTS, RequestedGrant};
 use janua_state::frame::administrator::Role;
+use janua_state::frame::administrator::{Grant, Role};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa::openapi::{Array, ArrayBuilder, Object};

@@ -8,10 +8,14 @@
 
 use std::sync::Arc;
 
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::runtime::{LocalNode, Runtime, SessionCaller};
+use janua_actors::session::{Usage, parse_cookie};
 use janua_base::ids::{CredentialId, SessionId, TenantNumber, UserId};
 use janua_base::rate::Rate;
 use janua_base::secret::Secret;
-use janua_state::features::administrators::{Administrator, ExpireSession};
+use janua_console_state::{Administrator, ExpireSession};
 use janua_state::features::passkeys;
 use janua_state::frame::administrator::{AdministratorId, Role};
 use janua_state::frame::authorization::Principal;
@@ -21,10 +25,6 @@ use janua_state::identity::sessions::{PresentedCookie, Session};
 use janua_state::identity::users::{Activity, RecordActivity};
 
 use super::Console;
-use crate::context::Context;
-use crate::error::RequestError;
-use crate::runtime::{LocalNode, Runtime, SessionCaller};
-use crate::session::{Usage, parse_cookie};
 
 const CONSOLE: TenantNumber = TenantNumber::CLUSTER;
 

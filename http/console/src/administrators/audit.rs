@@ -1,5 +1,6 @@
 //! The audit log of the tenant `console`.
 
+use janua_api::audit::{AuditEvents, AuditQuery, find_in};
 use janua_base::ids::UserId;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
@@ -7,8 +8,6 @@ use janua_http::error::Error;
 use janua_http::input::OptionalJson;
 use janua_http::output::Data;
 use janua_state::frame::administrator::AdministratorId;
-
-use crate::audit::{AuditEvents, AuditQuery, find_in};
 
 pub(super) fn endpoint() -> Endpoint {
     post("/admin/audit/events", Access::Operator, Limit::Api, find)

@@ -8,12 +8,12 @@ use std::time::Duration;
 use janua_base::ids::{OrganizationId, TenantNumber, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use janua_provisioning_state::scim;
+use janua_console_state::Administrator;
 use janua_provisioning_state::scim::ScimToken;
+use janua_provisioning_state::scim;
 use janua_provisioning_state::setup_links::SetupLink;
 use serde::{Deserialize, Serialize};
 
-use super::Administrator;
 use crate::frame::administrator::{AdministratorId, Role};
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Command, Reply};

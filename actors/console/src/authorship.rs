@@ -5,18 +5,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::runtime::LocalNode;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
-use janua_state::features::administrators::{
-    CompleteRoleLoss, EndAuthorship, RemainingAccess, RoleLoss,
-};
+use janua_console_state::{CompleteRoleLoss, EndAuthorship, RoleLoss};
 use janua_state::frame::administrator::{AdministratorId, Role};
 use janua_state::frame::view::View;
+use janua_state::identity::authorship::RemainingAccess;
 
 use super::Console;
-use crate::context::Context;
-use crate::error::RequestError;
-use crate::runtime::LocalNode;
 
 const CONSOLE: TenantNumber = TenantNumber::CLUSTER;
 

@@ -4,19 +4,26 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_actors::context::{Context, DeviceInfo};
+use janua_actors::error::RequestError;
+use janua_actors::mail::{MailContent, MailKind};
+use janua_actors::outbox::millis;
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::runtime::{LocalNode, Runtime};
+use janua_actors::session::LoggedIn;
 use janua_base::codec;
 use janua_base::email::EmailAddress;
 use janua_base::encryption::Encrypted;
 use janua_base::ids::{TenantNumber, UserId};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
+use janua_console_state::{
+    IssueFirstLink, IssueLink, Link, LoginMethod, NewLink, Operators, Redeem,
+};
 use janua_identity::mfa::Enrolment;
 use janua_identity::passkeys::{self, AttestationResponse, RegistrationOptions};
 use janua_identity::passwords::Rules;
 use janua_services::hashing::Plaintext;
-use janua_state::features::administrators::{
-    IssueFirstLink, IssueLink, Link, LoginMethod, NewLink, Operators, Redeem,
-};
 use janua_state::features::passkeys::CeremonyPurpose;
 use janua_state::frame::administrator::AdministratorId;
 use janua_state::frame::command::Rejection;
@@ -24,13 +31,6 @@ use janua_state::frame::outbox::OutgoingMessage;
 use serde::{Deserialize, Serialize};
 
 use super::Console;
-use crate::context::{Context, DeviceInfo};
-use crate::error::RequestError;
-use crate::mail::{MailContent, MailKind};
-use crate::outbox::millis;
-use crate::proposal::PreparedCommand;
-use crate::runtime::{LocalNode, Runtime};
-use crate::session::LoggedIn;
 
 /// Lifetime of a link for an account.
 pub(super) const LINK_TTL: Duration = Duration::from_secs(24 * 3600);

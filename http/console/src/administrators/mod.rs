@@ -4,7 +4,8 @@ mod audit;
 mod own;
 mod types;
 
-use janua_actors::capability::administrators::NewAdministrator;
+use janua_console_actors::NewAdministrator;
+use janua_console_state::Update;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
@@ -13,7 +14,6 @@ use janua_http::fields::FieldValue;
 use janua_http::input::{Empty, Json};
 use janua_http::output::{Created, Data, DoneWith};
 use janua_http::pagination::{Filtered, ListId};
-use janua_state::features::administrators::Update;
 use janua_state::frame::administrator::Role;
 
 use self::types::{

@@ -6,13 +6,13 @@ use std::fmt;
 
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
+use janua_state::frame::administrator::{AdministratorId, Role};
+use janua_state::frame::authorization::Principal;
+use janua_state::frame::command::{ApplyError, Rejection};
+use janua_state::frame::view::View;
 use serde::{Deserialize, Serialize};
 
 use super::{Account, Administrator};
-use crate::frame::administrator::{AdministratorId, Role};
-use crate::frame::authorization::Principal;
-use crate::frame::command::{ApplyError, Rejection};
-use crate::frame::view::View;
 
 /// Maximum number of grants of one administrator.
 pub const MAX_GRANTS: usize = 1000;

@@ -1,12 +1,14 @@
 //! Administrators: their links, their authority and the end of their sessions.
 
-use super::*;
-use crate::features::administrators::{
-    CompleteRoleLoss, EndAuthorship, Ending, ExpireSession, Invite, IssueFirstLink, IssueLink,
-    LoginMethod, NewLink, Redeem, Remove, RequestedGrant, RoleLoss, Update,
+use janua_state::composition::state_machine::tests::*;
+use janua_state::frame::administrator::{AdministratorId, Role};
+use janua_state::identity::authorship::Ending;
+use janua_state::identity::tenants::Tenant;
+
+use crate::{
+    CompleteRoleLoss, EndAuthorship, ExpireSession, Invite, IssueFirstLink, IssueLink, LoginMethod,
+    NewLink, Redeem, Remove, RequestedGrant, RoleLoss, Update,
 };
-use crate::frame::administrator::{AdministratorId, Role};
-use crate::identity::tenants::Tenant;
 
 const CONSOLE: TenantNumber = TenantNumber::CLUSTER;
 
@@ -45,7 +47,7 @@ impl World {
             grants: vec![RequestedGrant { role: Role::Operator, tenant: None }],
             link: link(number),
             mail: notice(),
-            limit: crate::identity::organizations::InvitationLimits::default(),
+            limit: janua_state::identity::organizations::InvitationLimits::default(),
         };
         self.administer(Principal::Operator, invite).expect("an account");
     }

@@ -1,6 +1,8 @@
 //! The account of the current administrator, with its passkeys and sessions.
 
 use janua_actors::runtime::SessionCaller;
+use janua_api::passkeys::Passkeys;
+use janua_api::sessions::OwnSessions;
 use janua_http::call::Call;
 use janua_http::caller::ConsoleCookie;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get};
@@ -11,8 +13,6 @@ use janua_http::resources::{Passkey, Session};
 use janua_identity::sessions::Sessions;
 
 use super::types::Administrator;
-use crate::passkeys::Passkeys;
-use crate::sessions::OwnSessions;
 
 const OWN: Access = Access::Administrator;
 

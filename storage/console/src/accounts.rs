@@ -2,18 +2,19 @@
 
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
+use janua_state::frame::administrator::AdministratorId;
+use janua_state::frame::command::{ApplyError, Command, Rejection, Reply};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::outbox::OutgoingMessage;
+use janua_state::frame::priority::Priority;
+use janua_state::identity::organizations::InvitationLimits;
+use janua_state::identity::users;
+use janua_state::identity::users::{NewUser, User};
 use serde::{Deserialize, Serialize};
 
 use super::{
     Account, Administrator, CREATED, DELETED, Manager, NewLink, RequestedGrant, RoleLoss, UPDATED,
 };
-use crate::frame::administrator::AdministratorId;
-use crate::frame::command::{ApplyError, Command, Rejection, Reply};
-use crate::frame::context::ApplyContext;
-use crate::frame::outbox::OutgoingMessage;
-use crate::frame::priority::Priority;
-use crate::identity::organizations::InvitationLimits;
-use crate::identity::users::{self, NewUser, User};
 
 /// Creates an administrator and mails a link. An address that has an account only receives the grants.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
