@@ -66,14 +66,14 @@ async fn apply(
     {
         let records = node.shards.of(CONSOLE).read().await?;
         let view = View::new(&records, CONSOLE);
-        let present = view.administrator(loss.before.id)?;
-        let tenants = if loss.before.is_operator() {
+        let present = Administrator::read(&view, loss.before.id)?;
+        let tenants = if loss.before.roles().is_operator() {
             view.tenant_registry()?
         } else {
-            loss.before.tenants().cloned().collect()
+            loss.before.roles().tenants().cloned().collect()
         };
         for (_, tenant) in tenants.into_iter().filter(|(_, tenant)| loss.concerns(*tenant)) {
-            let role = present.as_ref().and_then(|present| present.role_in(tenant));
+            let role = present.as_ref().and_then(|present| present.roles().in_tenant(tenant));
             let until = (role >= Some(Role::Admin)).then_some(loss.since);
             shards.entry(node.shards.shard_of(tenant)).or_default().push((tenant, until));
         }

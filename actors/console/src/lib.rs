@@ -97,7 +97,7 @@ impl Console {
     /// Reads an account with all its grants.
     pub async fn account(&self, id: AdministratorId) -> Result<Account, RequestError> {
         let records = self.0.shard().read().await?;
-        Ok(self.0.view(&records).administrator_account(id)?)
+        Ok(Account::read(&self.0.view(&records), id)?)
     }
 
     /// Lists the administrators whom the principal manages, oldest first.
@@ -115,7 +115,7 @@ impl Console {
             let page = match email {
                 Some(email) => {
                     let user = view.user_by_email(email.as_str())?;
-                    let found = user.map(|user| view.administrator(user.profile.id.into()));
+                    let found = user.map(|user| Administrator::read(&view, user.profile.id.into()));
                     let found = found.transpose()?.flatten().filter(|one| manager.sees(one));
                     Page::of(found, &request, |one| one.id)
                 }

@@ -152,7 +152,7 @@ impl Console {
         if link.is_first {
             return Ok(SetupTarget { user, email: None, name: String::new(), is_active: false });
         }
-        let account = view.administrator_account(id)?;
+        let account = Account::read(&view, id)?;
         let (email, name, is_active) = (Some(account.email), account.name, account.is_active);
         Ok(SetupTarget { user, email, name, is_active })
     }

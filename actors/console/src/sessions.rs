@@ -80,7 +80,7 @@ impl LocalNode {
         let session = self.get_anywhere::<Session>(CONSOLE, (id.user(), session)).await?;
         let account = self.administrator_of(&session.ok_or(Rejection::SessionRevoked)?).await?;
         // Every role may read.
-        account.role_in(tenant).ok_or(Rejection::NotFound)?;
+        account.roles().in_tenant(tenant).ok_or(Rejection::NotFound)?;
         Ok(())
     }
 
@@ -94,7 +94,7 @@ impl LocalNode {
         // The commands of the console read the role themselves.
         if tenant != CONSOLE {
             let account = self.get_anywhere::<Administrator>(CONSOLE, id).await?;
-            if account.and_then(|account| account.role_in(tenant)) < Some(role) {
+            if account.and_then(|account| account.roles().in_tenant(tenant)) < Some(role) {
                 return Err(Rejection::InsufficientPermissions.into());
             }
         }

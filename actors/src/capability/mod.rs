@@ -1,2 +1,1 @@
 //! Capabilities, each with the same file name in every crate.
-

@@ -68,7 +68,8 @@ impl Command for Invite {
         let view = context.view();
         let manager = Manager::of(&view, context.principal)?;
         if let Some(user) = view.user_by_email(&self.email)? {
-            let before = view.administrator(user.profile.id.into())?.ok_or(Rejection::NotFound)?;
+            let before =
+                Administrator::read(&view, user.profile.id.into())?.ok_or(Rejection::NotFound)?;
             let mut after = before.clone();
             manager.grant(&view, &mut after, self.grants)?;
             after.replace(context, &before)?;

@@ -1,8 +1,8 @@
 //! Roles of administrators, and the authority to grant them.
 
+use janua_state::frame::administrator::{Grant, Roles};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::fmt;
 
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
@@ -17,15 +17,6 @@ use super::{Account, Administrator};
 /// Maximum number of grants of one administrator.
 pub const MAX_GRANTS: usize = 1000;
 
-/// A role in a tenant, or the role `operator`.
-///
-/// Invariant: a grant ends with its tenant. A later tenant with the same id has another number.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Grant {
-    pub role: Role,
-    pub tenant: Option<(TenantId, TenantNumber)>,
-}
-
 /// A grant as a request names it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RequestedGrant {
@@ -34,39 +25,16 @@ pub struct RequestedGrant {
     pub tenant: Option<TenantId>,
 }
 
-impl Grant {
-    pub(super) const OPERATOR: Self = Self { role: Role::Operator, tenant: None };
-
-    pub(super) fn is_current(&self, view: &View<'_>) -> Result<bool, StorageError> {
-        let Some((id, number)) = &self.tenant else { return Ok(true) };
-        Ok(view.tenant_number(id)? == Some(*number))
-    }
-}
-
-impl fmt::Display for Grant {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.tenant {
-            Some((tenant, _)) => write!(f, "{}:{tenant}", self.role.name()),
-            None => f.write_str(self.role.name()),
-        }
-    }
+/// True unless the tenant of the grant was deleted.
+pub(super) fn is_current(view: &View<'_>, grant: &Grant) -> Result<bool, StorageError> {
+    let Some((id, number)) = &grant.tenant else { return Ok(true) };
+    Ok(view.tenant_number(id)? == Some(*number))
 }
 
 impl Administrator {
-    /// True for the role `operator`.
-    pub fn is_operator(&self) -> bool {
-        self.grants.contains(&Grant::OPERATOR)
-    }
-
-    /// The role in a tenant, if there is one.
-    pub fn role_in(&self, tenant: TenantNumber) -> Option<Role> {
-        let applies = |grant: &&Grant| grant.tenant.as_ref().is_none_or(|own| own.1 == tenant);
-        self.grants.iter().filter(applies).map(|grant| grant.role).max()
-    }
-
-    /// The highest role in any tenant; `viewer` without a grant.
-    pub fn highest_role(&self) -> Role {
-        self.grants.iter().map(|grant| grant.role).max().unwrap_or(Role::Viewer)
+    /// The roles that the grants give.
+    pub fn roles(&self) -> Roles<'_> {
+        Roles(&self.grants)
     }
 
     /// Records the principal as the author of the new grants of an open invitation.
@@ -88,7 +56,7 @@ impl Administrator {
             let manager = match managers.entry(*author) {
                 Entry::Occupied(known) => known.into_mut(),
                 Entry::Vacant(new) => {
-                    new.insert(view.administrator(*author)?.and_then(Manager::new))
+                    new.insert(Administrator::read(view, *author)?.and_then(Manager::new))
                 }
             };
             if !manager.as_ref().is_some_and(|manager| manager.manages(grant)) {
@@ -96,11 +64,6 @@ impl Administrator {
             }
         }
         Ok(authors.is_empty() || !self.grants.is_empty())
-    }
-
-    /// The tenants that the grants name.
-    pub fn tenants(&self) -> impl Iterator<Item = &(TenantId, TenantNumber)> {
-        self.grants.iter().filter_map(|grant| grant.tenant.as_ref())
     }
 }
 
@@ -118,14 +81,14 @@ impl Manager {
     pub fn of(view: &View<'_>, principal: Principal) -> Result<Self, ApplyError> {
         let administrator = match principal {
             Principal::Operator | Principal::System => return Ok(Self::Operator),
-            Principal::Administrator { id, .. } => view.administrator(id)?,
+            Principal::Administrator { id, .. } => Administrator::read(view, id)?,
             _ => None,
         };
         Ok(administrator.and_then(Self::new).ok_or(Rejection::InsufficientPermissions)?)
     }
 
     fn new(administrator: Administrator) -> Option<Self> {
-        match administrator.highest_role() {
+        match administrator.roles().highest() {
             Role::Operator => Some(Self::Operator),
             Role::Admin => Some(Self::OfTenants(administrator)),
             Role::Support | Role::Viewer => None,
@@ -139,7 +102,9 @@ impl Manager {
     pub(super) fn manages(&self, grant: &Grant) -> bool {
         match (self, &grant.tenant) {
             (Self::Operator, _) => true,
-            (Self::OfTenants(own), Some((_, tenant))) => own.role_in(*tenant) == Some(Role::Admin),
+            (Self::OfTenants(own), Some((_, tenant))) => {
+                own.roles().in_tenant(*tenant) == Some(Role::Admin)
+            }
             (Self::OfTenants(_), None) => false,
         }
     }
@@ -155,12 +120,14 @@ impl Manager {
         view: &View<'_>,
         id: AdministratorId,
     ) -> Result<Administrator, ApplyError> {
-        Ok(view.administrator(id)?.filter(|found| self.sees(found)).ok_or(Rejection::NotFound)?)
+        Ok(Administrator::read(view, id)?
+            .filter(|found| self.sees(found))
+            .ok_or(Rejection::NotFound)?)
     }
 
     /// Reads an account with the grants that the manager may see.
     pub fn account(&self, view: &View<'_>, id: AdministratorId) -> Result<Account, ApplyError> {
-        let mut account = view.administrator_account(id)?;
+        let mut account = Account::read(view, id)?;
         account.grants.retain(|grant| self.manages(grant));
         Ok(account)
     }
@@ -200,7 +167,7 @@ impl Manager {
     ) -> Result<(TenantId, TenantNumber), ApplyError> {
         let number = view.tenant_number(&id)?.filter(|number| match self {
             Self::Operator => true,
-            Self::OfTenants(own) => own.role_in(*number).is_some(),
+            Self::OfTenants(own) => own.roles().in_tenant(*number).is_some(),
         });
         Ok((id, number.ok_or(Rejection::NotFound)?))
     }

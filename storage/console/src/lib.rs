@@ -6,8 +6,11 @@
 mod accounts;
 mod grants;
 mod links;
+mod role_losses;
+#[cfg(test)]
 mod tests;
 
+use janua_state::frame::administrator::Grant;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -26,19 +29,17 @@ use janua_state::frame::event_type::details::{EMAIL, FIELDS};
 use janua_state::frame::record;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
-pub use janua_state::identity::authorship::{
-    Authorship, AuthorshipStep, CompleteRoleLoss, EndAuthorship, Ending, RemainingAccess, RoleLoss,
-};
 use janua_state::identity::sessions::{Method, Session};
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
 pub use self::accounts::{Invite, InvitedAccount, Remove, Update};
-pub use self::grants::{Grant, MAX_GRANTS, Manager, RequestedGrant};
+pub use self::grants::{MAX_GRANTS, Manager, RequestedGrant};
 pub use self::links::{IssueFirstLink, IssueLink, Link, LoginMethod, NewLink, Redeem};
+pub use self::role_losses::{AuthorshipStep, CompleteRoleLoss, EndAuthorship, RoleLoss};
 
-/// Registration of the capability.
-pub const CAPABILITY: Capability = Capability {
+/// Registration of the extension.
+pub static CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<Invite>(),
         CommandType::of::<Update>(),
@@ -53,7 +54,6 @@ pub const CAPABILITY: Capability = Capability {
     records: &[
         RecordType::of::<Administrator>(),
         RecordType::of::<Operators>(),
-        RecordType::of::<Authorship>(),
         RecordType::of::<RoleLoss>(),
     ],
     tokens: &[TokenType::of::<Link>()],
@@ -103,7 +103,7 @@ pub struct Administrator {
 }
 
 impl Record for Administrator {
-    const KIND: u8 = 160;
+    const KIND: u16 = 160;
     const BOUND: Bound = Bound::Servers;
     type Key<'a> = AdministratorId;
 }
@@ -113,7 +113,7 @@ impl Record for Administrator {
 pub struct Operators(BTreeMap<AdministratorId, bool>);
 
 impl Record for Operators {
-    const KIND: u8 = 161;
+    const KIND: u16 = 161;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
@@ -157,7 +157,7 @@ impl Administrator {
     /// Invariant: an operator remains, and one who can sign in if there was one.
     fn update_operators(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let mut operators = context.get::<Operators>(())?.unwrap_or_default();
-        if self.is_operator() {
+        if self.roles().is_operator() {
             operators.0.insert(self.id, self.is_active);
         } else if let Some(was_active) = operators.0.remove(&self.id)
             && (operators.is_empty() || (was_active && !operators.has_active()))
@@ -177,27 +177,29 @@ impl Administrator {
     }
 }
 
-impl View<'_> {
+impl Administrator {
     /// Reads an administrator, without the grants for deleted tenants.
-    pub fn administrator(
-        &self,
+    pub fn read(
+        view: &View<'_>,
         id: AdministratorId,
     ) -> Result<Option<Administrator>, StorageError> {
-        let Some(mut administrator) = self.get::<Administrator>(id)? else { return Ok(None) };
+        let Some(mut administrator) = view.get::<Administrator>(id)? else { return Ok(None) };
         for grant in std::mem::take(&mut administrator.grants) {
-            if grant.is_current(self)? {
+            if grants::is_current(view, &grant)? {
                 administrator.grants.push(grant);
             }
         }
         Ok(Some(administrator))
     }
+}
 
+impl Account {
     /// Reads the account of an administrator.
-    pub fn administrator_account(&self, id: AdministratorId) -> Result<Account, ApplyError> {
-        let found = self.administrator(id)?.zip(self.get::<User>(id.user())?);
+    pub fn read(view: &View<'_>, id: AdministratorId) -> Result<Account, ApplyError> {
+        let found = Administrator::read(view, id)?.zip(view.get::<User>(id.user())?);
         let (Administrator { grants, is_active, .. }, user) = found.ok_or(Rejection::NotFound)?;
         let methods = [
-            (Method::Passkey, !self.first::<Passkey>(id.user(), 1)?.is_empty()),
+            (Method::Passkey, !view.first::<Passkey>(id.user(), 1)?.is_empty()),
             (Method::Password, user.password.is_some()),
             (Method::Totp, user.profile.mfa_enabled),
         ];

@@ -50,7 +50,7 @@ impl Link {
             let first = Administrator { grants, ..Administrator::new(self.administrator) };
             (!operators.has_active()).then_some(first)
         } else {
-            view.administrator(self.administrator)?.filter(|found| found.link == Some(token))
+            Administrator::read(view, self.administrator)?.filter(|found| found.link == Some(token))
         };
         let has_authority = self.author.is_none_or(|author| operators.0.contains_key(&author));
         let mut found = found.filter(|_| has_authority).ok_or(Rejection::InvalidToken)?;

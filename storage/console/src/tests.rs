@@ -1,9 +1,19 @@
 //! Administrators: their links, their authority and the end of their sessions.
 
-use janua_state::composition::state_machine::tests::*;
+use crate::CAPABILITY;
+use janua_base::ids::TenantNumber;
+use janua_base::timestamp::Timestamp;
 use janua_state::frame::administrator::{AdministratorId, Role};
+use janua_state::frame::authorization::Principal;
+use janua_state::frame::command::{Command, Rejection};
+use janua_state::frame::view::View;
 use janua_state::identity::authorship::Ending;
 use janua_state::identity::tenants::Tenant;
+use janua_state::identity::users::User;
+use janua_state::testing::{
+    DAY, HOUR, START, TENANT, World, decode_reply, email, encrypted, golden, new_session, notice,
+    request, secret, session, user,
+};
 
 use crate::{
     CompleteRoleLoss, EndAuthorship, ExpireSession, Invite, IssueFirstLink, IssueLink, LoginMethod,
@@ -29,7 +39,19 @@ fn operator(number: u8) -> Principal {
     }
 }
 
-impl World {
+fn new_world() -> World {
+    World::with_extension(&CAPABILITY, &[])
+}
+
+/// Steps in the tenant `console`.
+trait WithConsole {
+    fn administer<C: Command>(&mut self, by: Principal, command: C) -> Result<(), Rejection>;
+    fn issue_first_link(&mut self, number: u8);
+    fn invite_operator(&mut self, number: u8);
+    fn redeem(&mut self, number: u8) -> Result<(), Rejection>;
+}
+
+impl WithConsole for World {
     fn administer<C: Command>(&mut self, by: Principal, command: C) -> Result<(), Rejection> {
         decode_reply::<C::Reply>(self.outcome(CONSOLE, request(by, &command))).map(drop)
     }
@@ -71,7 +93,7 @@ impl World {
 
 #[test]
 fn of_two_first_links_only_one_creates_an_operator() {
-    let mut world = World::new();
+    let mut world = new_world();
     world.issue_first_link(1);
     world.issue_first_link(2);
     assert_eq!(world.redeem(2), Ok(()));
@@ -81,7 +103,7 @@ fn of_two_first_links_only_one_creates_an_operator() {
 
 #[test]
 fn a_link_expires() {
-    let mut world = World::new();
+    let mut world = new_world();
     world.invite_operator(1);
     world.pass(HOUR);
     assert!(world.redeem(1).is_err());
@@ -91,7 +113,7 @@ fn a_link_expires() {
 
 #[test]
 fn two_operators_cannot_remove_each_other() {
-    let mut world = World::new();
+    let mut world = new_world();
     for number in [1, 2] {
         world.invite_operator(number);
         world.redeem(number).expect("a session");
@@ -106,7 +128,7 @@ fn two_operators_cannot_remove_each_other() {
 
 #[test]
 fn an_idle_session_ends_for_good() {
-    let mut world = World::new();
+    let mut world = new_world();
     world.issue_first_link(1);
     world.redeem(1).expect("a session");
     let expire = |idle_timeout| ExpireSession { user: user(1), session: session(1), idle_timeout };
@@ -118,7 +140,7 @@ fn an_idle_session_ends_for_good() {
 
 #[test]
 fn the_loss_of_a_role_is_recorded_until_the_tenants_have_followed_it() {
-    let mut world = World::new();
+    let mut world = new_world();
     for number in [1, 2] {
         world.invite_operator(number);
         world.redeem(number).expect("a session");
@@ -134,7 +156,7 @@ fn the_loss_of_a_role_is_recorded_until_the_tenants_have_followed_it() {
 
 #[test]
 fn the_end_of_an_authorship_takes_steps_and_spares_what_a_later_role_has_issued() {
-    let mut world = World::new();
+    let mut world = new_world();
     let tenant = Tenant {
         id: janua_base::ids::TenantId::default_tenant(),
         number: TENANT,
@@ -163,4 +185,9 @@ fn the_end_of_an_authorship_takes_steps_and_spares_what_a_later_role_has_issued(
         assert!(last.next.tenants.is_empty());
         assert_eq!(first.remaining.len() + last.remaining.len(), expected);
     }
+}
+
+#[test]
+fn everything_that_was_ever_written_is_read_and_written_alike() {
+    golden::check(golden::formats([&CAPABILITY]));
 }

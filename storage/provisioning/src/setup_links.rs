@@ -1,6 +1,7 @@
 //! Setup links, by which a customer's administrator verifies domains and connects an identity provider without an
 //! account. A link is valid until the setup is completed, the link is revoked, or it expires.
 
+use crate::identity::authorship::Ending;
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::secret::SecretHash;
@@ -17,16 +18,15 @@ use janua_state::frame::permission::{Permission, Permissions};
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::subject_index::Subject;
 use janua_state::frame::view::View;
+use janua_state::identity::api_keys;
+use janua_state::identity::organizations;
 use janua_state::identity::organizations::{Credential, InvitationLimits, withdrawal};
+use janua_state::identity::roles;
 use janua_state::identity::single_sign_on::authority::{SetupChange, require_authority};
 use janua_state::identity::single_sign_on::{
     CONNECTION_UPDATED, Connection, SETUP_COMPLETED, SETUP_LINK_CREATED, SETUP_LINK_REVOKED,
     TestLogin, TestResult,
 };
-use crate::identity::authorship::Ending;
-use janua_state::identity::api_keys;
-use janua_state::identity::organizations;
-use janua_state::identity::roles;
 use serde::Deserialize;
 use serde::Serialize;
 

@@ -1,7 +1,9 @@
-//! Id and role of an administrator, as a principal. The accounts belong to the extension `console`.
+//! Id and roles of an administrator, which authorization reads. The accounts belong to the extension `console`.
 
 use janua_base::ids::UserId;
+use janua_base::ids::{TenantId, TenantNumber};
 use serde::{Deserialize, Serialize};
+use std::fmt;
 
 use crate::frame::permission::{Permission, Permissions, SUPPORT_USERS};
 
@@ -59,5 +61,55 @@ impl Role {
             Self::Support => reading.chain([SUPPORT_USERS]).collect(),
             Self::Admin | Self::Operator => Permissions::all(),
         }
+    }
+}
+
+/// A role in a tenant, or the role `operator`.
+///
+/// Invariant: a grant ends with its tenant. A later tenant with the same id has another number.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Grant {
+    pub role: Role,
+    pub tenant: Option<(TenantId, TenantNumber)>,
+}
+
+impl Grant {
+    /// The role `operator`.
+    pub const OPERATOR: Self = Self { role: Role::Operator, tenant: None };
+}
+
+impl fmt::Display for Grant {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.tenant {
+            Some((tenant, _)) => write!(f, "{}:{tenant}", self.role.name()),
+            None => f.write_str(self.role.name()),
+        }
+    }
+}
+
+/// All grants of one administrator.
+#[derive(Debug, Clone, Copy)]
+pub struct Roles<'a>(pub &'a [Grant]);
+
+impl<'a> Roles<'a> {
+    /// True for the role `operator`.
+    pub fn is_operator(self) -> bool {
+        self.0.contains(&Grant::OPERATOR)
+    }
+
+    /// The role in a tenant, if there is one.
+    pub fn in_tenant(self, tenant: TenantNumber) -> Option<Role> {
+        let applies = |grant: &&Grant| grant.tenant.as_ref().is_none_or(|own| own.1 == tenant);
+        self.0.iter().filter(applies).map(|grant| grant.role).max()
+    }
+
+    /// The highest role in any tenant; `viewer` without a grant.
+    pub fn highest(self) -> Role {
+        self.0.iter().map(|grant| grant.role).max().unwrap_or(Role::Viewer)
+    }
+
+    /// The tenants that the grants name.
+    pub fn tenants(self) -> impl Iterator<Item = &'a (TenantId, TenantNumber)> {
+        self.0.iter().filter_map(|grant| grant.tenant.as_ref())
     }
 }

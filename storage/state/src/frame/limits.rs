@@ -132,7 +132,7 @@ impl Counter {
 
 impl ActionLimit {
     /// Counts a request for `address` and returns the state of the limit, or rejects the request.
-    pub(crate) fn take(
+    pub fn take(
         &self,
         context: &mut ApplyContext<'_, '_>,
         address: &str,

@@ -251,11 +251,7 @@ impl Command for Remove {
 
 impl OutgoingMessage {
     /// Writes a mail into the outbox. `to` is the normalized address of its recipient.
-    pub(crate) fn send(
-        self,
-        context: &mut ApplyContext<'_, '_>,
-        to: &str,
-    ) -> Result<(), ApplyError> {
+    pub fn send(self, context: &mut ApplyContext<'_, '_>, to: &str) -> Result<(), ApplyError> {
         self.send_to(context, Subject::Address(to), Urgency::Ordinary)
     }
 

@@ -1,34 +1,34 @@
 //! Administrators as authors: the things that they have issued in a tenant, and their end with the role.
 //!
-//! Decision: the roles are in shard 0, so a tenant cannot check them at each use. The entry that takes a role writes a
-//! [`RoleLoss`]. Its request then proposes [`EndAuthorship`] to the shards, and a background job repeats that.
+//! Decision: the index belongs to the core, because the core and several extensions write it. The extension `console`
+//! reads it when a role ends.
 
 use std::time::Duration;
 
-use janua_base::ids::{OrganizationId, TenantNumber, UserId};
+use janua_base::ids::OrganizationId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use janua_console_state::Administrator;
-use janua_provisioning_state::scim::ScimToken;
 use janua_provisioning_state::scim;
+use janua_provisioning_state::scim::ScimToken;
 use janua_provisioning_state::setup_links::SetupLink;
 use serde::{Deserialize, Serialize};
 
-use crate::frame::administrator::{AdministratorId, Role};
+use crate::frame::administrator::AdministratorId;
 use crate::frame::authorization::Principal;
-use crate::frame::command::{ApplyError, Command, Reply};
+use crate::frame::capability::{Capability, RecordType};
+use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
-use crate::frame::priority::Priority;
 use crate::frame::record::{self, Bound, Record};
 use crate::identity::api_keys::ApiKey;
 use crate::identity::organizations::{Invitation, Organization, authors, withdrawal};
 use crate::identity::tenants::Tenant;
 
+/// Registration of the capability.
+pub const CAPABILITY: Capability =
+    Capability { records: &[RecordType::of::<Authorship>()], ..Capability::EMPTY };
+
 /// Interval at which an entry of the index checks that its record still exists.
 const CHECK_INTERVAL: Duration = Duration::from_secs(7 * 24 * 3600);
-
-/// The number of entries that one command reads.
-const READ_AT_ONCE: usize = 200;
 
 /// The consequence for a record when its author loses the role.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,7 +57,7 @@ pub struct Authorship {
     /// The complete key of the record.
     key: Vec<u8>,
     ending: Ending,
-    created: Timestamp,
+    pub created: Timestamp,
     next_check: Timestamp,
 }
 
@@ -86,7 +86,7 @@ impl Authorship {
     }
 
     /// Ends the record, or returns it if it remains.
-    fn end(
+    pub fn end(
         self,
         context: &mut ApplyContext<'_, '_>,
     ) -> Result<Option<RemainingAccess>, ApplyError> {
@@ -166,65 +166,6 @@ impl ApplyContext<'_, '_> {
     }
 }
 
-/// A change of an administrator's roles that the tenants may not have followed yet.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RoleLoss {
-    pub before: Administrator,
-    after: Administrator,
-    /// Sequence of the event of the change.
-    pub sequence: u64,
-    /// Name of the principal that has made the change.
-    pub actor: Option<String>,
-    pub since: Timestamp,
-}
-
-impl Record for RoleLoss {
-    const KIND: u16 = 163;
-    const BOUND: Bound = Bound::Servers;
-    type Key<'a> = (AdministratorId, u64);
-}
-
-impl RoleLoss {
-    /// Writes the record if a grant has ended. The caller has recorded the event of the change.
-    pub(super) fn start(
-        context: &mut ApplyContext<'_, '_>,
-        before: &Administrator,
-        after: &Administrator,
-    ) -> Result<(), ApplyError> {
-        if before.is_active && before.grants.iter().any(|grant| !after.grants.contains(grant)) {
-            let (sequence, actor) = (context.last_sequence()?, context.principal.name());
-            let (before, after, since) = (before.clone(), after.clone(), context.now);
-            context.put::<Self>(
-                (before.id, sequence),
-                &Self { before, after, sequence, actor, since },
-            )?;
-        }
-        Ok(())
-    }
-
-    /// True if the administrator has lost a role in a tenant, and can issue nothing there.
-    pub fn concerns(&self, tenant: TenantNumber) -> bool {
-        self.after.role_in(tenant) < self.before.role_in(tenant).min(Some(Role::Admin))
-    }
-}
-
-/// Removes a [`RoleLoss`] that all tenants have followed.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CompleteRoleLoss {
-    pub administrator: AdministratorId,
-    pub sequence: u64,
-}
-
-impl Command for CompleteRoleLoss {
-    const NAME: &'static str = "administrators.complete_role_loss";
-    type Reply = ();
-
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        context.delete::<RoleLoss>((self.administrator, self.sequence));
-        Ok(())
-    }
-}
-
 /// A resource whose secret or URL a former administrator has received or chosen.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct RemainingAccess {
@@ -232,59 +173,4 @@ pub struct RemainingAccess {
     pub tenant: String,
     pub kind: String,
     pub id: String,
-}
-
-/// Ends the things that an administrator has issued in tenants of one shard. Each command is one step.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct EndAuthorship {
-    pub administrator: AdministratorId,
-    /// The tenants; the step starts with the last one. If the role has returned, things after the given time stay.
-    pub tenants: Vec<(TenantNumber, Option<Timestamp>)>,
-    /// The key of the last entry that was read in that tenant.
-    pub after: Option<Vec<u8>>,
-}
-
-/// Reply to a step.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AuthorshipStep {
-    pub remaining: Vec<RemainingAccess>,
-    /// The next step. It has no tenants if the work is finished.
-    pub next: EndAuthorship,
-}
-
-impl Reply for AuthorshipStep {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
-
-impl Command for EndAuthorship {
-    const NAME: &'static str = "administrators.end_authorship";
-    const PRIORITY: Option<Priority> = Some(Priority::Revocation);
-    type Reply = AuthorshipStep;
-
-    fn apply(mut self, context: &mut ApplyContext<'_, '_>) -> Result<AuthorshipStep, ApplyError> {
-        let mut remaining = Vec::new();
-        for _ in 0..READ_AT_ONCE {
-            let Some(&(tenant, until)) = self.tenants.last().filter(|_| context.has_room()) else {
-                break;
-            };
-            context.tenant = tenant;
-            let after = self.after.take();
-            let mut next =
-                context.view().next::<Authorship>(self.administrator, after.as_deref(), 1)?;
-            if context.is_tenant_erased(tenant)? {
-                next.clear();
-            }
-            let Some((key, entry)) = next.pop() else {
-                self.tenants.pop();
-                continue;
-            };
-            self.after = Some(key);
-            if until.is_none_or(|until| entry.created <= until) {
-                remaining.extend(entry.end(context)?);
-            }
-        }
-        Ok(AuthorshipStep { remaining, next: self })
-    }
 }

@@ -4,7 +4,7 @@
 pub mod api_keys;
 pub mod audit;
 mod authorization;
-mod authorship;
+pub mod authorship;
 pub mod budget;
 pub mod cluster;
 pub mod device_tokens;

@@ -194,7 +194,7 @@ impl User {
     ///
     /// Invariant: no generation is used twice. A user without a password may have had one before;
     /// the time in seconds is always greater than the number of passwords.
-    pub(crate) fn set_password(&mut self, phc: String, now: Timestamp) {
+    pub fn set_password(&mut self, phc: String, now: Timestamp) {
         let generation = match &self.password {
             None => u32::try_from(now.unix_seconds()).unwrap_or(u32::MAX),
             Some(present) => present.generation.saturating_add(1),
@@ -341,10 +341,7 @@ pub(super) fn require_unlocked(
 
 /// Removes the failed attempts of a user, at logins and in sessions. Returns true if there were
 /// any.
-pub(super) fn unlock(
-    context: &mut ApplyContext<'_, '_>,
-    user: &User,
-) -> Result<bool, StorageError> {
+pub fn unlock(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<bool, StorageError> {
     let names = [user.profile.email.clone(), in_session(user.profile.id)];
     let mut had_any = device_tokens::unlock(context, user.profile.id)?;
     for name in &names {

@@ -144,7 +144,7 @@ pub(crate) fn import_app(
 }
 
 /// Replaces the second factors by an app that accepts codes after a time step. The caller saves the user.
-pub(crate) fn replace_app(
+pub fn replace_app(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
     seed: Encrypted,
@@ -160,10 +160,7 @@ pub(crate) fn replace_app(
 /// Disables the second factor of a user. The caller saves the user.
 ///
 /// Invariant: the count of apps remains, so that no code of this one is valid for another one.
-pub(crate) fn disable(
-    context: &mut ApplyContext<'_, '_>,
-    user: &mut User,
-) -> Result<(), StorageError> {
+pub fn disable(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), StorageError> {
     let id = user.profile.id;
     let generation = context.get::<Factors>(id)?.unwrap_or_default().generation;
     context.put::<Factors>(id, &Factors { generation, ..Factors::default() })?;

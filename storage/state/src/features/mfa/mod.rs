@@ -7,14 +7,16 @@ mod verification;
 
 pub use disown::Disown;
 pub use enrolment::{Disable, Enable, Enroll, RenewBackupCodes};
-pub(crate) use enrolment::{disable, import_app, replace_app, reset};
+pub use enrolment::{disable, replace_app};
+pub(crate) use enrolment::{import_app, reset};
 pub use factors::{FactorVerification, Factors, Totp, VERIFICATION_TTL};
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
-pub(crate) use verification::{FailedCodes, unlock};
+pub(crate) use verification::FailedCodes;
+pub use verification::unlock;
 pub use verification::{GUESSES, Proof, StepUp, VerifySecondFactor};
 
 use crate::features::passkeys::Passkey;
@@ -251,7 +253,7 @@ fn available_factors(
 }
 
 /// Starts the session of a user who has presented all required factors. The caller saves the user.
-pub(super) fn start_session(
+pub fn start_session(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
     methods: Vec<Method>,

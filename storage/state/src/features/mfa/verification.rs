@@ -248,7 +248,7 @@ impl<'a> Guesses<'a> {
 }
 
 /// Removes the wrong codes of a user. Returns true if there were any.
-pub(crate) fn unlock(context: &mut ApplyContext<'_, '_>, user: UserId) -> Result<bool, ApplyError> {
+pub fn unlock(context: &mut ApplyContext<'_, '_>, user: UserId) -> Result<bool, ApplyError> {
     let range = record::range::<FailedCodes>(context.tenant, user);
     let keys = context.first_keys(&range, usize::MAX)?;
     let had_any = !keys.is_empty();

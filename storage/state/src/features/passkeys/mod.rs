@@ -180,7 +180,7 @@ fn remove_all(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(),
 
 impl Passkey {
     /// Adds the passkey to the account of its user, and uses its challenge up.
-    pub(crate) fn register(
+    pub fn register(
         mut self,
         context: &mut ApplyContext<'_, '_>,
         challenge: SecretHash,

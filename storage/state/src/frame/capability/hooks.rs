@@ -70,7 +70,8 @@ impl ApplyContext<'_, '_> {
         declared(|hooks| hooks.erase_user).try_for_each(|hook| hook(self, user))
     }
 
-    pub(crate) fn revoke_access(&mut self, user: &mut User) -> Result<(), ApplyError> {
+    /// Runs the hooks `revoke_access`. The caller saves the user.
+    pub fn revoke_access(&mut self, user: &mut User) -> Result<(), ApplyError> {
         declared(|hooks| hooks.revoke_access).try_for_each(|hook| hook(self, user))
     }
 

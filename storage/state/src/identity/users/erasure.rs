@@ -164,7 +164,7 @@ pub(super) fn give_up_address(
 }
 
 /// Deletes an account and starts the erasure.
-pub(crate) fn delete(context: &mut ApplyContext<'_, '_>, mut user: User) -> Result<(), ApplyError> {
+pub fn delete(context: &mut ApplyContext<'_, '_>, mut user: User) -> Result<(), ApplyError> {
     let id = user.profile.id;
     let relations = Relations::of(context, id)?;
     context.deleted_users.push((id, relations));

@@ -6,7 +6,7 @@ mod erasure;
 mod external_ids;
 mod import;
 mod registration;
-pub(crate) mod search;
+pub mod search;
 mod support;
 mod suspension;
 
@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 pub use activity::{Activity, RecordActivity};
 pub(crate) use administration::change_email;
 pub use administration::{Action, Create, Delete, EndSessions, Manage, ManagedUser, UpdateAccount};
-pub(crate) use erasure::delete;
+pub use erasure::delete;
 pub use erasure::{Erasure, FormerAddress};
 pub use import::{Import, ImportOutcome, ImportResult, ImportedUser};
 use janua_base::error::StorageError;
@@ -268,7 +268,7 @@ impl User {
     }
 
     /// Writes the record.
-    pub(crate) fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+    pub fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         context.put::<Self>(self.profile.id, self)
     }
 

@@ -89,7 +89,7 @@ impl NewUser {
 
     /// Creates the account. The caller saves the user. A rejection changes nothing, so that other accounts of the
     /// same command can be created.
-    pub(crate) fn create(
+    pub fn create(
         mut self,
         context: &mut ApplyContext<'_, '_>,
         method: &str,

@@ -99,7 +99,7 @@ pub(super) fn remove(context: &mut ApplyContext<'_, '_>, profile: &Profile) {
 }
 
 /// Updates the indexes of the tenant and of its organizations after a change of a profile.
-pub(crate) fn update(
+pub fn update(
     context: &mut ApplyContext<'_, '_>,
     before: &Profile,
     after: &Profile,
