@@ -15,4 +15,5 @@ mod readme;
 mod records;
 mod reference;
 mod requirements;
+mod settings;
 mod tenants;

@@ -21,6 +21,7 @@ mod forwarding;
 mod head;
 mod imports;
 mod lists;
+mod logout;
 mod pages;
 mod pipeline;
 mod protocols;

@@ -128,7 +128,7 @@ impl Provider {
                 }
             };
             if matches!(live.client.source, Source::Document(_))
-                && !self.tenant.settings().await?.openid_provider.client_metadata_documents
+                && !self.settings().await?.client_metadata_documents
             {
                 Box::pin(self.tenant.propose(&Context::system(), RevokeFamily { key })).await?;
                 return Ok(None);

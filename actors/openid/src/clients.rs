@@ -74,9 +74,7 @@ impl Provider {
             if let Some(client) = self.read(|view| Client::enabled(view, id, self.now())).await? {
                 return Ok(client);
             }
-        } else if client_id.contains("://")
-            && self.tenant.settings().await?.openid_provider.client_metadata_documents
-        {
+        } else if client_id.contains("://") && self.settings().await?.client_metadata_documents {
             return Box::pin(self.document_client(client_id)).await;
         }
         Err(OAuthError::new(ErrorCode::InvalidClient, "The client is unknown or disabled"))

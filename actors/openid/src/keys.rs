@@ -48,7 +48,7 @@ fn public_keys(keys: &IssuerKeys) -> impl Iterator<Item = Value> {
 impl Provider {
     /// Returns the JWK Set with the keys of all tokens that may still be valid, the newest first.
     pub async fn jwks(&self) -> Result<Value, RequestError> {
-        let settings = &self.tenant.settings().await?.openid_provider;
+        let settings = self.settings().await?;
         let is_open = settings.dynamic_registration || settings.client_metadata_documents;
         if is_open || !self.read(|view| view.first::<Client>((), 1)).await?.is_empty() {
             self.current_keys().await?;

@@ -34,7 +34,7 @@ use janua_actors::tokens::TokenCache;
 use janua_base::error::StorageError;
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
-use janua_openid_state::{Failure, Logout, ResourceServer, Verdict};
+use janua_openid_state::{Failure, Logout, ProviderSettings, ResourceServer, Verdict};
 use janua_services::fair::Party;
 use janua_services::outbound::{DeliveryClient, DeliverySettings};
 use janua_state::frame::effect::Effect;
@@ -42,6 +42,7 @@ use janua_state::frame::record::Record;
 use janua_state::frame::view::View;
 use parking_lot::RwLock;
 use ractor::{Actor, ActorCell, ActorRef, SpawnErr};
+use serde::Deserialize;
 
 pub use self::access_token::{PresentedAccessToken, claimed_client};
 pub use self::approvals::{Decision, IdTokenHint};
@@ -125,6 +126,11 @@ impl Provider {
     /// The tenant.
     pub fn tenant(&self) -> &TenantRef {
         &self.tenant
+    }
+
+    /// The tenant's policy for OAuth clients.
+    pub async fn settings(&self) -> Result<ProviderSettings, RequestError> {
+        provider_settings(&*self.tenant.settings().await?)
     }
 
     /// The `iss` of the provider's tokens.
@@ -223,4 +229,11 @@ impl Extension for Shared {
         }
         Ok(())
     }
+}
+
+/// Reads the section of the provider from the settings of a tenant.
+fn provider_settings(settings: &Settings) -> Result<ProviderSettings, RequestError> {
+    let section = settings.sections.get(ProviderSettings::NAME).map(ProviderSettings::deserialize);
+    let section = section.transpose().map_err(|error| RequestError::unavailable(error.to_string()));
+    Ok(section?.unwrap_or_default())
 }

@@ -116,7 +116,7 @@ impl Provider {
         let settings = self.tenant.settings().await?;
         let tokens = &settings.tokens;
         Ok(Lifetimes {
-            offline: Duration::from_secs(settings.openid_provider.offline_ttl),
+            offline: Duration::from_secs(crate::provider_settings(&settings)?.offline_ttl),
             sliding_ttl_ms: tokens.sliding_session.then_some(tokens.session_ttl * 1000),
         })
     }

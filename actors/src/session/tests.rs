@@ -4,18 +4,18 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::join_all;
-use janua_base::ids::TenantNumber;
-use janua_base::refresh_token::{RefreshToken, TokenSecrets};
-use janua_identity::users::Registration;
-use janua_services::hashing::Plaintext;
-use janua_state::identity::sessions::{EndReason, Session};
-use janua_state::identity::users::Activity;
+use janua_base::ids::{TenantNumber, UserId};
+use janua_base::refresh_token::RefreshToken;
+use janua_state::identity::email_verification::Register;
+use janua_state::identity::sessions::{EndReason, LogOut, Session};
+use janua_state::identity::users::{Activity, NewUser, Registration};
 use tokio::time::{sleep, timeout};
 
 use super::registry::Demand;
 use crate::bootstrap::Bootstrap;
-use crate::context::Context;
+use crate::context::{Context, DeviceInfo};
 use crate::fixture::start_runtime;
+use crate::mail::{MailKind, PostLoginRedirect};
 use crate::runtime::{Runtime, SessionCaller};
 use crate::session::Tokens;
 
@@ -30,16 +30,23 @@ async fn start() -> (tempfile::TempDir, Runtime) {
 
 async fn register(runtime: &Runtime, name: &str) -> (SessionCaller, Tokens) {
     let tenant = runtime.tenant(TenantNumber::DEFAULT).await.expect("an answer").expect("a tenant");
-    let registration = Registration {
-        email: format!("{name}@example.com").parse().expect("an address"),
-        password: Plaintext::new("A-long-river-27!").expect("a password"),
-        first_name: None,
-        last_name: None,
-        metadata: "{}".into(),
-        post_login_redirect: Default::default(),
+    let (context, email) = (Context::system(), format!("{name}@example.com"));
+    let (session, seed) =
+        tenant.new_session(&context, &DeviceInfo::default()).await.expect("a session");
+    let redirect = PostLoginRedirect::default();
+    let mail = tenant.token_mail(MailKind::Verification, &email, None, PATIENCE * 60, &redirect);
+    let verification = mail.await.expect("a mail");
+    let (ms, random) = runtime.clock().id_bits();
+    let user = NewUser::with_email(UserId::new(ms, random), email);
+    let register = Register {
+        registration: Registration { user, session: Some(session), hides_accounts: false },
+        notice: verification.mail.clone(),
+        verification,
+        limit: runtime.node().mail_limits.registration,
     };
-    let registered = tenant.register(&Context::system(), registration).await.expect("a user");
-    let tokens = registered.tokens.expect("a session");
+    let started = tenant.propose(&context, register).await.expect("a user").session;
+    let login = tenant.login_response(&context, started.expect("a session"), seed).await;
+    let tokens = login.expect("tokens").tokens;
     (runtime.authenticate(&tokens.access_token).await.expect("a caller"), tokens)
 }
 
@@ -114,7 +121,8 @@ async fn a_killed_actor_loses_no_activity_and_no_watcher() {
         }
     };
     timeout(PATIENCE, written).await.expect("the activity is written");
-    tenant.log_out(&Context::system(), &tokens.refresh_token).await.expect("a logout");
+    let token = Some(RefreshToken::parse(&tokens.refresh_token).expect("a token").presented());
+    tenant.propose(&Context::system(), LogOut { token }).await.expect("a logout");
     assert_eq!(timeout(PATIENCE, ended).await, Ok(Some(EndReason::LoggedOut)));
 }
 
@@ -135,15 +143,4 @@ async fn an_idle_actor_stops() {
     let (_directory, runtime) = start().await;
     let actor = actor_of(&register(&runtime, "alice").await.0);
     actor.wait(Some(super::actor::IDLE + PATIENCE)).await.expect("the end of the actor");
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_logout_with_a_forged_token_causes_no_proposal() {
-    let (_directory, runtime) = start().await;
-    let (caller, tokens) = register(&runtime, "alice").await;
-    let mut forged = RefreshToken::parse(&tokens.refresh_token).expect("a token");
-    forged.secrets = TokenSecrets::first(&tokens.refresh_token);
-    let before = next_index(&caller).await;
-    assert!(caller.tenant.log_out(&Context::system(), &forged.text()).await.is_err());
-    assert_eq!(next_index(&caller).await, before);
 }

@@ -18,16 +18,9 @@ impl Settings {
     /// Rejects values that no tenant may have.
     pub(super) fn check(&self) -> Result<(), RequestError> {
         const YEAR: u64 = 366 * 24 * 3600;
-        let within = |field: &str, value: u64, min: u64, max: u64| {
-            if (min..=max).contains(&value) {
-                Ok(())
-            } else {
-                Err(RequestError::field(field, format!("must be from {min} to {max}")))
-            }
-        };
         within("settings.tokens.accessTtl", self.tokens.access_ttl, 10, MAX_ACCESS_TTL)?;
         within("settings.tokens.sessionTtl", self.tokens.session_ttl, 10, YEAR)?;
-        within("settings.openidProvider.offlineTtl", self.openid_provider.offline_ttl, 1, YEAR)?;
+        self.sections.check()?;
         let audience = &self.tokens.audience;
         if audience.len() > MAX_AUDIENCE_LENGTH || audience.contains(char::is_control) {
             let rule = format!("must have at most {MAX_AUDIENCE_LENGTH} bytes on one line");
@@ -86,4 +79,13 @@ fn is_origin(text: &str) -> bool {
     let host = url.host_str().filter(|host| !host.is_empty() && !host.contains('*'));
     let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
     host.is_some_and(|host| text == format!("{}://{host}{port}", url.scheme()))
+}
+
+/// Rejects a number outside its bounds.
+pub(super) fn within(field: &str, value: u64, min: u64, max: u64) -> Result<(), RequestError> {
+    if (min..=max).contains(&value) {
+        Ok(())
+    } else {
+        Err(RequestError::field(field, format!("must be from {min} to {max}")))
+    }
 }

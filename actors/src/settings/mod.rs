@@ -1,9 +1,11 @@
 //! Settings of a tenant. They are stored as a JSON object with the differences from the
 //! deployment's configuration. Changes are JSON Merge Patches (RFC 7396).
 
+use std::cmp;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use janua_state::frame::capability::registry;
 use janua_state::frame::feature_set::Feature;
 use janua_state::identity::audit::DEFAULT_RETENTION_DAYS;
 use janua_state::identity::organizations::quota::DEFAULT_QUOTA;
@@ -13,8 +15,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 pub use self::branding::Branding;
-pub use self::openid_provider::OpenidProvider;
 pub use self::secrets::{decrypt_setting, encrypt_settings};
+pub use self::sections::Sections;
 use crate::error::{Detail, RequestError};
 
 /// Maximum size of a tenant's settings as JSON. Requests search their lists, and each change copies them.
@@ -99,8 +101,9 @@ pub struct Settings {
     pub webauthn: Webauthn,
     /// Identity providers by name.
     pub oauth: BTreeMap<String, UpstreamProvider>,
-    /// Policy for OAuth clients.
-    pub openid_provider: OpenidProvider,
+    /// The sections of extensions.
+    #[serde(flatten, skip_deserializing)]
+    pub sections: Sections,
     /// Appearance of mails.
     pub mail: Mail,
     /// Appearance of hosted pages and mails.
@@ -256,7 +259,7 @@ impl Default for Settings {
                 origins: vec!["http://localhost:3000".into()],
             },
             oauth: BTreeMap::new(),
-            openid_provider: OpenidProvider::default(),
+            sections: Sections::default(),
             mail: Mail::default(),
             branding: Branding::default(),
             sms: Sms::default(),
@@ -284,9 +287,27 @@ impl Settings {
             let rule = format!("must have at most {MAX_BYTES} bytes as JSON");
             return Err(RequestError::field("settings", rule));
         }
-        let settings: Self = serde_path_to_error::deserialize(all).map_err(not_of_type)?;
+        let settings = Self::parse(&all).map_err(|Detail { field, message, .. }| {
+            RequestError::field(&format!("settings.{field}"), message)
+        })?;
         settings.check()?;
         Ok(settings)
+    }
+
+    /// Reads complete settings. The error is about the first value of a wrong type.
+    fn parse(all: &Value) -> Result<Self, Detail> {
+        let fields = || all.as_object().into_iter().flatten();
+        let core = fields().filter(|(name, _)| registry().settings_section(name).is_none());
+        let core: Value = core.map(|(name, value)| (name.clone(), value.clone())).collect();
+        let core = serde_path_to_error::deserialize(core).map_err(|error| Detail::of_type(&error));
+        match (core, Sections::parse(all)) {
+            (Ok(core), Ok(sections)) => Ok(Self { sections, ..core }),
+            (Err(one), Err(other)) => Err(cmp::min_by_key(one, other, |detail| {
+                let section = detail.field.split(['.', '[']).next();
+                fields().take_while(|(name, _)| Some(name.as_str()) != section).count()
+            })),
+            (Err(detail), _) | (_, Err(detail)) => Err(detail),
+        }
     }
 
     /// The lockout policy for failed logins.
@@ -312,11 +333,6 @@ impl Settings {
             (configured.window.max(min_window), configured.duration.max(min_window));
         LockoutPolicy { attempts, window, duration }
     }
-}
-
-fn not_of_type(error: serde_path_to_error::Error<serde_json::Error>) -> RequestError {
-    let Detail { field, message, .. } = Detail::of_type(&error);
-    RequestError::field(&format!("settings.{field}"), message)
 }
 
 impl From<AlgorithmName> for Algorithm {
@@ -353,7 +369,7 @@ pub fn merge(target: &mut Value, patch: &Value) {
 
 mod branding;
 mod checks;
-mod openid_provider;
 mod secrets;
+mod sections;
 #[cfg(test)]
 mod tests;

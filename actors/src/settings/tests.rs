@@ -103,21 +103,3 @@ fn no_tenant_can_disable_the_lockout_of_codes() {
         assert!(u64::from(policy.attempts) * day <= 500 * closed.min(within), "{policy:?}");
     }
 }
-
-#[test]
-fn the_documentation_lists_every_setting() {
-    fn names(settings: &Value, prefix: &str) -> Vec<String> {
-        match settings {
-            Value::Object(fields) if !fields.is_empty() => fields
-                .iter()
-                .flat_map(|(name, value)| names(value, &format!("{prefix}{name}.")))
-                .collect(),
-            _ => vec![prefix.trim_end_matches('.').to_owned()],
-        }
-    }
-    let page = include_str!("../../../docs/behaviour/tenants.md");
-    let settings = serde_json::to_value(Settings::default()).expect("JSON");
-    for name in names(&settings, "") {
-        assert!(page.contains(&format!("| `{name}` |")), "docs/behaviour/tenants.md lacks {name}");
-    }
-}

@@ -199,7 +199,8 @@ pub struct OwnSessions {
 
 /// A page of a user's sessions.
 #[derive(Serialize, ToSchema)]
-pub struct Sessions {
+#[schema(as = Sessions)]
+pub struct SessionList {
     /// Sessions, oldest first.
     sessions: Vec<Session>,
     #[serde(flatten)]

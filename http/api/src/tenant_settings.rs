@@ -6,6 +6,7 @@
 use janua_actors::settings::{MAX_ACCESS_TTL, Settings, UpstreamProvider};
 use janua_http::error::{Detail, Error};
 use janua_http::fields;
+use janua_state::frame::capability::registry;
 use janua_state::frame::feature_set::Feature;
 use janua_state::identity::organizations::quota::MAX_QUOTA;
 use serde_json::{Map, Value};
@@ -91,9 +92,16 @@ fn bounds(at: &str) -> (u64, u64) {
         "passwords.minLength" => (8, 256),
         "passwords.minScore" => (0, 4),
         "lockout.attempts" => (0, 1000),
-        "lockout.window" | "lockout.duration" | "openidProvider.offlineTtl" => (1, YEAR),
-        _ => (0, u32::MAX.into()),
+        "lockout.window" | "lockout.duration" => (1, YEAR),
+        _ => registered_bounds(at).unwrap_or((0, u32::MAX.into())),
     }
+}
+
+/// Returns the bounds of a number in the section of an extension.
+fn registered_bounds(at: &str) -> Option<(u64, u64)> {
+    let (section, setting) = at.split_once('.')?;
+    let mut bounds = registry().settings_section(section)?.bounds.iter();
+    bounds.find_map(|&(name, min, max)| (name == setting).then_some((min, max)))
 }
 
 /// Returns the allowed values of an enumerated setting.

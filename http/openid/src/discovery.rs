@@ -87,11 +87,11 @@ async fn metadata(call: Call, _: Empty) -> Result<Raw, Error> {
         let member = format!("{name}_endpoint_auth_signing_alg_values_supported");
         document[member] = json!(CLIENT_ALGORITHMS);
     }
-    let settings = provider.tenant().settings().await?;
-    if settings.openid_provider.dynamic_registration {
+    let settings = provider.settings().await?;
+    if settings.dynamic_registration {
         document["registration_endpoint"] = provider.endpoint("register").into();
     }
-    if settings.openid_provider.client_metadata_documents {
+    if settings.client_metadata_documents {
         document["client_id_metadata_document_supported"] = true.into();
     }
     respond(StatusCode::OK, &document)

@@ -48,7 +48,7 @@ struct Registration<'a> {
 
 async fn register(call: Call, Metadata(metadata): Metadata) -> Result<Raw, Error> {
     let provider = protocol::provider(&call)?;
-    if !provider.tenant().settings().await?.openid_provider.dynamic_registration {
+    if !provider.settings().await?.dynamic_registration {
         let message =
             "Registration is off; enable the tenant setting openidProvider.dynamicRegistration";
         return Err(Error::new(protocol::NOT_FOUND, message));

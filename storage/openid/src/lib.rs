@@ -23,6 +23,7 @@ mod pushed;
 mod refresh;
 mod resource;
 mod rights;
+mod settings;
 mod single_use;
 #[cfg(test)]
 mod tests;
@@ -58,6 +59,7 @@ pub use self::resource::{
     same_identifier,
 };
 pub use self::rights::{Epochs, RightsHistory};
+pub use self::settings::ProviderSettings;
 pub use self::single_use::{Spend, SpentId};
 
 static SERVER_PERMISSIONS: [Permission; 2] =
@@ -119,6 +121,7 @@ pub static CAPABILITY: Capability = Capability {
         end_membership: Some(family::end_membership),
         ..Hooks::NONE
     },
+    settings: &[settings::SECTION],
     ..Capability::EMPTY
 };
 

@@ -58,11 +58,11 @@ fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
-async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<ApiKeys>, Error> {
+async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<ApiKeyList>, Error> {
     let list = ListId::new(&call, "apiKeys", &());
     let (api_keys, page) =
         list.split(ApiKeys::of(call.tenant()?).list(&list.request(page)?).await?);
-    Ok(Data(ApiKeys { api_keys, page }))
+    Ok(Data(ApiKeyList { api_keys, page }))
 }
 
 async fn create(
@@ -219,7 +219,8 @@ pub struct NewKey {
 /// A page of the tenant's API keys.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
-pub struct ApiKeys {
+#[schema(as = ApiKeys)]
+pub struct ApiKeyList {
     api_keys: Vec<ApiKey>,
     #[serde(flatten)]
     page: PageInfo,

@@ -112,12 +112,12 @@ async fn show(call: Call, _: Empty) -> Result<Tagged<Tenant>, Error> {
 async fn list(
     call: Call,
     Filtered(query, page): Filtered<TenantQuery>,
-) -> Result<Data<Tenants>, Error> {
+) -> Result<Data<TenantList>, Error> {
     let list = ListId::new(&call, "tenants", &query.search);
     let filter = TenantFilter { search: query.search, only: granted(&call) };
     let found = Tenants::of(call.app.runtime()?).list(filter, &list.request(page)?).await?;
     let (tenants, page) = list.split(found);
-    Ok(Data(Tenants { tenants, page }))
+    Ok(Data(TenantList { tenants, page }))
 }
 
 /// Returns the tenants that the caller may see; `None` for all.
@@ -347,7 +347,8 @@ pub struct TenantWithKeys {
 /// A page of tenants.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
-pub struct Tenants {
+#[schema(as = Tenants)]
+pub struct TenantList {
     tenants: Vec<Tenant>,
     #[serde(flatten)]
     page: PageInfo,

@@ -5,10 +5,12 @@
 
 mod hooks;
 mod registry;
+mod settings;
 mod types;
 
 pub use hooks::Hooks;
 pub use registry::{Registry, register, registry};
+pub use settings::SettingsSection;
 pub use types::{CommandType, EncodedReply, RecordType, TokenType};
 
 use crate::frame::event::EventType;
@@ -21,6 +23,8 @@ pub struct Capability {
     /// Payloads of one-time tokens.
     pub tokens: &'static [TokenType],
     pub events: &'static [EventType],
+    /// Sections of a tenant's settings.
+    pub settings: &'static [SettingsSection],
     /// Permissions that every tenant has.
     pub permissions: &'static [CatalogueEntry],
     /// Permissions that only servers hold.
@@ -35,6 +39,7 @@ impl Capability {
         records: &[],
         tokens: &[],
         events: &[],
+        settings: &[],
         permissions: &[],
         server_permissions: &[],
         hooks: Hooks::NONE,

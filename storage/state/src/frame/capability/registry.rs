@@ -119,6 +119,7 @@ fn check(all: &[&'static Capability]) {
     assert_unique("command", all.iter().flat_map(|one| one.commands).map(|one| one.name));
     assert_unique("kind of record", all.iter().flat_map(|one| one.records).map(|one| one.kind));
     assert_unique("token", all.iter().flat_map(|one| one.tokens).map(|one| one.name));
+    assert_unique("section", all.iter().flat_map(|one| one.settings).map(|one| one.name));
     assert_unique("permission", all.iter().flat_map(|one| one.permissions).map(|one| one.id));
     let events = all.iter().flat_map(|one| one.events);
     assert_unique("event", events.flat_map(|one| BTreeSet::from([one.audit_name, one.name])));

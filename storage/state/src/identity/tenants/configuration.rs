@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::Tenant;
 use crate::frame::administrator::Role;
 use crate::frame::authorization::Principal;
+use crate::frame::capability::registry;
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::identity::growth;
@@ -21,7 +22,6 @@ const WITHOUT_ROUTING: &[&str] = &[
     "lockout",
     "magicLinkSignup",
     "mail",
-    "openidProvider.offlineTtl",
     "organizations",
     "passwords",
     "registration",
@@ -89,10 +89,14 @@ impl Command for Configure {
 
 /// The impact of a changed setting. Each one may weaken a rule.
 fn impact_of(setting: &str) -> Impact {
-    let section = setting.split_once('.').map_or(setting, |(section, _)| section);
+    let (section, name) = setting.split_once('.').unwrap_or((setting, ""));
+    let is_without_routing = match registry().settings_section(section) {
+        Some(registered) => registered.without_routing.contains(&name),
+        None => WITHOUT_ROUTING.contains(&setting) || WITHOUT_ROUTING.contains(&section),
+    };
     if setting == "auditRetentionDays" {
         Impact::ChangeRetention
-    } else if WITHOUT_ROUTING.contains(&setting) || WITHOUT_ROUTING.contains(&section) {
+    } else if is_without_routing {
         Impact::WeakenRule
     } else {
         Impact::RouteLogins
