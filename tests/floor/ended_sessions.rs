@@ -3,6 +3,8 @@
 use http::Request;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_identity::email_verification::EmailVerification;
+use janua_identity::passkeys::Passkeys;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::PageRequest;
@@ -24,18 +26,18 @@ async fn a_session_that_has_ended_gets_neither_mails_nor_ceremonies() {
     let tenant = &caller.tenant;
     let all = PageRequest::all();
     let mails = async || runtime.stored_mails(Some(tenant), &all).await.unwrap().total;
-    tenant.send_verification(&context(), &caller).await.unwrap();
-    tenant.begin_passkey_registration(&context(), &caller, None, None).await.unwrap();
+    EmailVerification::of(tenant).send(&context(), &caller).await.unwrap();
+    Passkeys::of(tenant).begin_registration(&context(), &caller, None, None).await.unwrap();
     let before = mails().await;
     let revoke = bearing(Request::delete("/sessions"), &token(&second));
     assert_eq!(send(&server.app, revoke, "").await.status, 200);
-    let sent = tenant.send_verification(&context(), &caller).await;
+    let sent = EmailVerification::of(tenant).send(&context(), &caller).await;
     assert!(
         matches!(sent, Err(RequestError::Rejected(Rejection::SessionRevoked, _))),
         "{:?}",
         sent.err()
     );
-    let begun = tenant.begin_passkey_registration(&context(), &caller, None, None).await;
+    let begun = Passkeys::of(tenant).begin_registration(&context(), &caller, None, None).await;
     assert!(
         matches!(begun, Err(RequestError::Rejected(Rejection::SessionRevoked, _))),
         "{:?}",

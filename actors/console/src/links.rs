@@ -20,9 +20,9 @@ use janua_base::timestamp::Timestamp;
 use janua_console_state::{
     IssueFirstLink, IssueLink, Link, LoginMethod, NewLink, Operators, Redeem,
 };
-use janua_identity::mfa::Enrolment;
-use janua_identity::passkeys::{self, AttestationResponse, RegistrationOptions};
-use janua_identity::passwords::Rules;
+use janua_identity::mfa::{Enrolment, Mfa};
+use janua_identity::passkeys::{self, AttestationResponse, Passkeys, RegistrationOptions};
+use janua_identity::passwords::{Passwords, Rules};
 use janua_services::hashing::Plaintext;
 use janua_state::features::passkeys::CeremonyPurpose;
 use janua_state::frame::administrator::AdministratorId;
@@ -178,7 +178,7 @@ impl Console {
             let user = self.user_of(applicant).await?;
             let purpose = CeremonyPurpose::SetUp(applicant.token.hash());
             let names = (applicant.email.as_str(), applicant.name.as_str());
-            self.0.begin_registration(purpose, user, names, Vec::new()).await
+            Passkeys::of(&self.0).prepare_registration(purpose, user, names, Vec::new()).await
         });
         passkeys::options(&begun.await?.with_secrets()?.1)
     }
@@ -193,8 +193,9 @@ impl Console {
         self.redeem(context, &applicant.token, async {
             let user = self.user_of(applicant).await?;
             let purpose = CeremonyPurpose::SetUp(applicant.token.hash());
-            let (challenge, passkey) =
-                self.0.verify_registration(context, &purpose, user, attested).await?;
+            let (challenge, passkey) = Passkeys::of(&self.0)
+                .verify_registration(context, &purpose, user, attested)
+                .await?;
             let method = LoginMethod::Passkey { challenge, passkey: Box::new(passkey) };
             Ok((applicant.email.as_str().to_owned(), applicant.name.clone(), method))
         })
@@ -211,9 +212,11 @@ impl Console {
         let (email, name) = (applicant.email.as_str().to_owned(), applicant.name.clone());
         let settings = self.0.settings().await?;
         let rules = Rules::of(&settings.passwords, &email, [&Some(name.clone()), &None]);
-        let password_hash = self.0.hash_new_password(self.0.party(None), password, rules).await?;
-        let state = PendingState { email, name, password_hash, seed: self.0.new_seed().await? };
-        let enrolment = self.0.enrolment(&state.seed, &state.email).await?;
+        let password_hash =
+            Passwords::of(&self.0).hash_new(self.0.party(None), password, rules).await?;
+        let state =
+            PendingState { email, name, password_hash, seed: Mfa::of(&self.0).new_seed().await? };
+        let enrolment = Mfa::of(&self.0).enrolment(&state.seed, &state.email).await?;
         let (key, nonce) = (self.0.encryption_key().await?, self.0.node().clock.random());
         let encrypted = key.encrypt(nonce, &applicant.token.hash().0, &codec::encode(&state)?)?;
         Ok(PendingSetup { enrolment, state: URL_SAFE_NO_PAD.encode(codec::encode(&encrypted)?) })
@@ -227,7 +230,10 @@ impl Console {
     ) -> Result<PendingSetup, RequestError> {
         self.setup_target(token).await?;
         let PendingState { seed, email, .. } = self.decrypt(token, state).await?;
-        Ok(PendingSetup { enrolment: self.0.enrolment(&seed, &email).await?, state: state.into() })
+        Ok(PendingSetup {
+            enrolment: Mfa::of(&self.0).enrolment(&seed, &email).await?,
+            state: state.into(),
+        })
     }
 
     /// Redeems a link with the password of a pending setup and the first code of its app.
@@ -241,7 +247,7 @@ impl Console {
         self.redeem(context, token, async {
             let PendingState { email, name, password_hash: hash, seed } =
                 self.decrypt(token, state).await?;
-            let time_step = self.0.step_of(code.expose(), &seed).await?;
+            let time_step = Mfa::of(&self.0).step_of(code.expose(), &seed).await?;
             let time_step = time_step.ok_or(Rejection::InvalidMfaCode)?;
             Ok((email, name, LoginMethod::Password { hash, seed, time_step }))
         })

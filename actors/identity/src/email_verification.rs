@@ -21,6 +21,9 @@ use janua_state::identity::email_verification::{
 };
 use janua_state::identity::users::{Profile, User};
 
+use crate::passwords::Passwords;
+use crate::reauthentication::Reauthentication;
+
 /// Validity of a verification token.
 pub(crate) const TTL: Duration = Duration::from_secs(48 * 3600);
 
@@ -40,10 +43,21 @@ pub enum TokenHolder<'a> {
     Password(Plaintext),
 }
 
-impl TenantRef {
+/// The verification of email addresses in a tenant.
+#[derive(Clone, Copy)]
+pub struct EmailVerification<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> EmailVerification<'a> {
+    /// Returns the handle for a tenant.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Sends a verification mail to the caller, unless their address is verified.
-    pub async fn send_verification(
-        &self,
+    pub async fn send(
+        self,
         context: &Context,
         caller: &SessionCaller,
     ) -> Result<MailRequested, RequestError> {
@@ -52,7 +66,7 @@ impl TenantRef {
 
     /// Sends a verification mail to the caller, unless the ownership of their address is verified.
     pub async fn request_proof_of_ownership(
-        &self,
+        self,
         context: &Context,
         caller: &SessionCaller,
         post_login_redirect: &PostLoginRedirect,
@@ -61,18 +75,18 @@ impl TenantRef {
     }
 
     async fn send_to_caller(
-        &self,
+        self,
         context: &Context,
         caller: &SessionCaller,
         post_login_redirect: &PostLoginRedirect,
         proves_ownership: bool,
     ) -> Result<MailRequested, RequestError> {
         let context = &context.by(caller);
-        let requested = self.propose_with(context, async {
+        let requested = self.tenant.propose_with(context, async {
             let profile = &caller.active.user.profile;
             let (email, name) = (profile.email.as_str(), profile.first_name.as_deref());
-            let mail = self.verification(email, name, post_login_redirect).await?;
-            let limit = self.0.node.mail_limits.email_verification;
+            let mail = self.new_mail(email, name, post_login_redirect).await?;
+            let limit = self.tenant.node().mail_limits.email_verification;
             PreparedCommand::new(&Send { email: email.into(), mail, limit, proves_ownership })
         });
         Ok(requested.await?.reply)
@@ -80,28 +94,28 @@ impl TenantRef {
 
     /// Sends a verification mail for a client without a session. It is sent only if `email`
     /// belongs to an account and is not verified. The work is the same in every case.
-    pub async fn request_verification(
-        &self,
+    pub async fn request(
+        self,
         context: &Context,
         email: &EmailAddress,
         post_login_redirect: &PostLoginRedirect,
     ) -> Result<MailRequested, RequestError> {
-        let name = self.first_name(email).await?;
-        let requires_owner = self.settings().await?.require_verified_email;
+        let name = self.tenant.first_name(email).await?;
+        let requires_owner = self.tenant.settings().await?.require_verified_email;
         let (email, name) = (email.as_str(), name.as_deref());
         self.request_link(context, email, name, post_login_redirect, requires_owner).await
     }
 
     /// Sends the link that a login needs. A reached limit is no error, because the earlier links are valid.
-    pub(crate) async fn send_verification_after_login(
-        &self,
+    pub(crate) async fn send_after_login(
+        self,
         context: &Context,
         profile: &Profile,
     ) -> Result<(), RequestError> {
         let redirect = context.hosted_login.as_ref().map(|login| login.redirect.clone());
         let (name, redirect) = (profile.first_name.as_deref(), redirect.unwrap_or_default());
         let (step, requires_owner) =
-            (context.for_step(), self.settings().await?.require_verified_email);
+            (context.for_step(), self.tenant.settings().await?.require_verified_email);
         match self.request_link(&step, &profile.email, name, &redirect, requires_owner).await {
             Err(RequestError::Rejected(Rejection::LimitReached { .. }, _)) => Ok(()),
             requested => requested.map(drop),
@@ -110,19 +124,19 @@ impl TenantRef {
 
     /// Mails a link to an address that is not verified or, with `requires_owner`, not owner-verified.
     pub(crate) async fn request_link(
-        &self,
+        self,
         context: &Context,
         email: &str,
         name: Option<&str>,
         post_login_redirect: &PostLoginRedirect,
         requires_owner: bool,
     ) -> Result<MailRequested, RequestError> {
-        let requested = self.propose_with(context, async {
+        let requested = self.tenant.propose_with(context, async {
             let bucket = Bucket::VerificationByAnybody;
             PreparedCommand::new(&Request {
                 email: email.into(),
-                mail: self.verification(email, name, post_login_redirect).await?,
-                limit: ActionLimit { bucket, ..self.0.node.mail_limits.email_verification },
+                mail: self.new_mail(email, name, post_login_redirect).await?,
+                limit: ActionLimit { bucket, ..self.tenant.node().mail_limits.email_verification },
                 requires_owner,
             })
         });
@@ -131,8 +145,8 @@ impl TenantRef {
 
     /// Verifies the caller's address with the token that was sent to it. A token for another
     /// address is rejected.
-    pub async fn confirm_own_email(
-        &self,
+    pub async fn confirm_own(
+        self,
         context: &Context,
         token: &Secret,
         caller: &SessionCaller,
@@ -145,15 +159,15 @@ impl TenantRef {
     /// A session of that account proves that account and mailbox have the same owner. So does the
     /// browser in which the account was registered, and its password. A session of another account proves nothing.
     /// A new address needs a session of the account.
-    pub async fn confirm_email(
-        &self,
+    pub async fn confirm(
+        self,
         context: &Context,
         token: &Secret,
         holder: TokenHolder<'_>,
     ) -> Result<Confirmation, RequestError> {
         let user = match holder {
             TokenHolder::Session(caller) if self.was_sent_to(token, caller).await? => {
-                return self.confirm_own_email(context, token, caller).await;
+                return self.confirm_own(context, token, caller).await;
             }
             TokenHolder::Password(password) => {
                 return self.confirm_with_password(context, token, password).await;
@@ -163,7 +177,7 @@ impl TenantRef {
         };
         let proof = match user {
             Some(user) => AccountProof::User(user),
-            None if self.settings().await?.require_verified_email => AccountProof::Missing,
+            None if self.tenant.settings().await?.require_verified_email => AccountProof::Missing,
             None => AccountProof::None,
         };
         self.confirm_for(context, token, proof).await
@@ -171,11 +185,11 @@ impl TenantRef {
 
     /// Returns the account of a valid token, if the tenant requires a proof for it that `session` does not give.
     pub async fn account_to_prove(
-        &self,
+        self,
         token: &Secret,
         session: Option<&SessionCaller>,
     ) -> Result<Option<User>, RequestError> {
-        if !self.settings().await?.require_verified_email {
+        if !self.tenant.settings().await?.require_verified_email {
             return Ok(None);
         }
         let user = match self.account_of(token).await {
@@ -188,22 +202,22 @@ impl TenantRef {
     }
 
     /// Reads the account whose address a valid token verifies.
-    async fn account_of(&self, token: &Secret) -> Result<User, RequestError> {
-        let verification: Verification = self.unused_token(&token.hash()).await?;
-        let records = self.0.shard.read().await?;
-        let user = self.0.view(&records).get::<User>(verification.user)?;
+    async fn account_of(self, token: &Secret) -> Result<User, RequestError> {
+        let verification: Verification = self.tenant.unused_token(&token.hash()).await?;
+        let records = self.tenant.shard().read().await?;
+        let user = self.tenant.view(&records).get::<User>(verification.user)?;
         Ok(user.ok_or(Rejection::InvalidToken)?)
     }
 
     async fn confirm_with_password(
-        &self,
+        self,
         context: &Context,
         token: &Secret,
         password: Plaintext,
     ) -> Result<Confirmation, RequestError> {
-        let confirmed = self.propose_with(context, async {
+        let confirmed = self.tenant.propose_with(context, async {
             let user = self.account_of(token).await?;
-            let verified = self.verify_password_of(context, &user, password).await?;
+            let verified = Passwords::of(self.tenant).verify(context, &user, password).await?;
             let proof = AccountProof::Password(verified.generation);
             let confirm = Confirm { token: token.hash(), proof, undo: None };
             Ok(PreparedCommand::new(&confirm)?.with_permit(verified.permit))
@@ -212,12 +226,12 @@ impl TenantRef {
     }
 
     async fn confirm_for(
-        &self,
+        self,
         context: &Context,
         token: &Secret,
         proof: AccountProof,
     ) -> Result<Confirmation, RequestError> {
-        let confirmed = self.propose_with(context, async {
+        let confirmed = self.tenant.propose_with(context, async {
             let undo = match self.address_to_replace(token).await? {
                 Some(profile) => Some(self.email_changed(&profile).await?),
                 None => None,
@@ -228,9 +242,9 @@ impl TenantRef {
     }
 
     /// Returns the profile of a user whose address a token replaces.
-    async fn address_to_replace(&self, token: &Secret) -> Result<Option<Profile>, RequestError> {
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+    async fn address_to_replace(self, token: &Secret) -> Result<Option<Profile>, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let Some(found) = view.get::<OneTimeToken>(token.hash())? else { return Ok(None) };
         let Some(verification) = found.payload::<Verification>()? else { return Ok(None) };
         let user = view.get::<User>(verification.user)?;
@@ -238,31 +252,36 @@ impl TenantRef {
         Ok(profile.filter(|profile| profile.email != verification.email))
     }
 
-    async fn email_changed(&self, profile: &Profile) -> Result<TokenMail, RequestError> {
+    async fn email_changed(self, profile: &Profile) -> Result<TokenMail, RequestError> {
         let (kind, name) = (MailKind::EmailChanged, profile.first_name.as_deref());
         let post_login_redirect = PostLoginRedirect::default();
-        self.token_mail(kind, &profile.email, name, UNDO_TTL, &post_login_redirect).await
+        self.tenant.token_mail(kind, &profile.email, name, UNDO_TTL, &post_login_redirect).await
     }
 
     /// Requests another address for the caller. It replaces the current one when its reader confirms
     /// it. Requires a recent login or the user's password.
-    pub async fn request_email_change(
-        &self,
+    pub async fn request_change(
+        self,
         context: &Context,
         caller: &SessionCaller,
         email: &EmailAddress,
         password: Option<Plaintext>,
     ) -> Result<Profile, RequestError> {
         let context = &context.by(caller);
-        let requested = self.propose_with(context, async {
-            let permit = self.require_recent_login(context, caller, password).await?;
+        let requested = self.tenant.propose_with(context, async {
+            let permit = Reauthentication::of(self.tenant)
+                .require_recent_login(context, caller, password)
+                .await?;
             let (to, name) = (email.as_str(), caller.active.user.profile.first_name.as_deref());
             let redirect = PostLoginRedirect::default();
             let change = RequestChange {
                 email: to.into(),
-                mail: self.token_mail(MailKind::EmailChange, to, name, TTL, &redirect).await?,
+                mail: self
+                    .tenant
+                    .token_mail(MailKind::EmailChange, to, name, TTL, &redirect)
+                    .await?,
                 notice: self.already_registered(to).await?,
-                limit: self.0.node.mail_limits.email_verification,
+                limit: self.tenant.node().mail_limits.email_verification,
             };
             Ok(PreparedCommand::new(&change)?.with_permit(permit))
         });
@@ -271,62 +290,59 @@ impl TenantRef {
 
     /// True if a token was sent to the caller's address.
     async fn was_sent_to(
-        &self,
+        self,
         token: &Secret,
         caller: &SessionCaller,
     ) -> Result<bool, RequestError> {
-        let is_ours = caller.tenant.id() == self.id();
+        let is_ours = caller.tenant.id() == self.tenant.id();
         Ok(is_ours && self.user_of(token).await? == Some(caller.user()))
     }
 
     /// Finds the user whose address a token verifies.
-    async fn user_of(&self, token: &Secret) -> Result<Option<UserId>, RequestError> {
-        let records = self.0.shard.read().await?;
-        let found = self.0.view(&records).get::<OneTimeToken>(token.hash())?;
+    async fn user_of(self, token: &Secret) -> Result<Option<UserId>, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let found = self.tenant.view(&records).get::<OneTimeToken>(token.hash())?;
         let payload = found.map(|found| found.payload::<Verification>()).transpose()?;
         Ok(payload.flatten().map(|verification| verification.user))
     }
 
     /// Creates a token that verifies `email`, and the mail that contains it.
-    pub(crate) async fn verification(
-        &self,
+    pub(crate) async fn new_mail(
+        self,
         email: &str,
         name: Option<&str>,
         post_login_redirect: &PostLoginRedirect,
     ) -> Result<TokenMail, RequestError> {
-        self.token_mail(MailKind::Verification, email, name, TTL, post_login_redirect).await
+        self.tenant.token_mail(MailKind::Verification, email, name, TTL, post_login_redirect).await
     }
 
     /// Creates the mail that reports a registration attempt to the owner of an existing account.
     pub(crate) async fn already_registered(
-        &self,
+        self,
         email: &str,
     ) -> Result<OutgoingMessage, RequestError> {
         let message = MailContent {
             kind: MailKind::AlreadyRegistered,
             to: email.into(),
             name: None,
-            link: self.link("/ui/sign-in", &[("tenant", self.id().as_str())]),
+            link: self.tenant.link("/ui/sign-in", &[("tenant", self.tenant.id().as_str())]),
             valid_ms: None,
             invitation: None,
         };
-        self.outgoing_mail(&message, TTL).await
+        self.tenant.outgoing_mail(&message, TTL).await
     }
 
     /// Creates the mail that reports removed credentials to the owner of an address. Their first
     /// login removes all credentials that were set up before it.
-    pub(crate) async fn access_removed(
-        &self,
-        email: &str,
-    ) -> Result<OutgoingMessage, RequestError> {
+    pub(crate) async fn access_removed(self, email: &str) -> Result<OutgoingMessage, RequestError> {
         let message = MailContent {
             kind: MailKind::AccessRemoved,
             to: email.into(),
             name: None,
-            link: self.link("/ui/forgot", &[("tenant", self.id().as_str())]),
+            link: self.tenant.link("/ui/forgot", &[("tenant", self.tenant.id().as_str())]),
             valid_ms: None,
             invitation: None,
         };
-        self.outgoing_mail(&message, TTL).await
+        self.tenant.outgoing_mail(&message, TTL).await
     }
 }

@@ -10,6 +10,7 @@ pub mod passkeys;
 pub mod password_reset;
 pub mod passwords;
 pub mod phones;
+pub mod reauthentication;
 pub mod roles;
 pub mod sessions;
 pub mod single_sign_on;

@@ -18,6 +18,8 @@ use janua_state::features::upstream::{FlowOutcome, NextStep};
 use janua_state::frame::outbox::MailRequested;
 
 use super::mfa::LoginResult;
+use crate::email_verification::EmailVerification;
+use crate::mfa::Mfa;
 
 /// Default validity of a magic link.
 pub const USUAL_TTL: Duration = Duration::from_secs(15 * 60);
@@ -45,45 +47,58 @@ pub enum MagicLinkResult {
     Redirect(String),
 }
 
-impl TenantRef {
+/// The magic links of a tenant.
+#[derive(Clone, Copy)]
+pub struct MagicLinks<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> MagicLinks<'a> {
+    /// Returns the handle for a tenant.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Sends a magic link, if the address has an account or may register by the link. The work and
     /// the response are the same in every case.
-    pub async fn send_magic_link(
-        &self,
+    pub async fn send(
+        self,
         context: &Context,
         request: LinkRequest,
     ) -> Result<MailRequested, RequestError> {
-        let settings = self.settings().await?;
+        let settings = self.tenant.settings().await?;
         let LinkRequest { email, mut post_login_redirect, ttl } = request;
         if let Some(url) = &mut post_login_redirect.redirect_uri {
             *url = redirect::checked(&settings, "redirectUrl", url)?.as_str().to_owned();
         }
-        let requested = self.propose_with(context, async {
-            let name = self.first_name(&email).await?;
-            let (ms, random) = self.0.node.clock.id_bits();
+        let requested = self.tenant.propose_with(context, async {
+            let name = self.tenant.first_name(&email).await?;
+            let (ms, random) = self.tenant.node().clock.id_bits();
             let (kind, to) = (MailKind::MagicLink, email.as_str());
-            let mail =
-                self.token_mail(kind, to, name.as_deref(), ttl, &post_login_redirect).await?;
+            let mail = self
+                .tenant
+                .token_mail(kind, to, name.as_deref(), ttl, &post_login_redirect)
+                .await?;
             PreparedCommand::new(&Send {
                 id: MagicLinkId::new(ms, random),
                 email: to.into(),
                 may_sign_up: may_sign_up(&settings),
                 mail,
                 redirect_url: post_login_redirect.redirect_uri.clone(),
-                limit: self.0.node.mail_limits.magic_link,
+                limit: self.tenant.node().mail_limits.magic_link,
             })
         });
         Ok(requested.await?.reply)
     }
 
     /// Exchanges a magic link for a session, or for a request for a second factor.
-    pub async fn log_in_with_magic_link(
-        &self,
+    pub async fn log_in(
+        self,
         context: &Context,
         token: &Secret,
     ) -> Result<LoginResult, RequestError> {
-        let redeemed = self.propose_with(context, self.log_in_by_link(context, token));
-        match self.magic_link_result(context, redeemed.await?).await? {
+        let redeemed = self.tenant.propose_with(context, self.prepare_login(context, token));
+        match self.result(context, redeemed.await?).await? {
             MagicLinkResult::LoggedIn(login_result) => Ok(*login_result),
             MagicLinkResult::Redirect(_) => {
                 Err(RequestError::unavailable("a login has an unexpected outcome"))
@@ -94,99 +109,101 @@ impl TenantRef {
     /// Exchanges a magic link for a code, and returns `redirect_url` with that code. The page there
     /// exchanges the code for the session. With a challenge, only the client with the verifier can
     /// do so.
-    pub async fn redirect_magic_link(
-        &self,
+    pub async fn redirect(
+        self,
         context: &Context,
         token: &Secret,
         redirect_url: &str,
         challenge: Option<Challenge>,
     ) -> Result<String, RequestError> {
-        let url = redirect::checked(&*self.settings().await?, "redirect_uri", redirect_url)?;
-        let redeemed = self.propose_with(context, self.issue_code_by_link(token, url, challenge));
+        let url = redirect::checked(&*self.tenant.settings().await?, "redirect_uri", redirect_url)?;
+        let redeemed = self.tenant.propose_with(context, self.prepare_code(token, url, challenge));
         let (_, url) = redeemed.await?.with_secrets()?;
         Ok(url.expose().to_owned())
     }
 
     /// Exchanges a magic link for a code or a session. A code is issued if there is a redirect URL,
     /// in this request or in that for the link. Otherwise a session starts.
-    pub async fn open_magic_link(
-        &self,
+    pub async fn open(
+        self,
         context: &Context,
         token: &Secret,
         redirect_url: Option<&str>,
         challenge: Option<Challenge>,
     ) -> Result<MagicLinkResult, RequestError> {
-        let settings = self.settings().await?;
+        let settings = self.tenant.settings().await?;
         let check = |url: &str| redirect::checked(&settings, "redirectUri", url);
         let given = redirect_url.map(check).transpose()?;
-        let redeemed = self.propose_with(context, async {
+        let redeemed = self.tenant.propose_with(context, async {
             let url = match given {
                 Some(url) => Some(url),
                 // A page that is no longer on the tenant's list receives no code.
                 None => self.link_of(token).await?.redirect_url.and_then(|url| check(&url).ok()),
             };
             match url {
-                Some(url) => self.issue_code_by_link(token, url, challenge).await,
-                None => self.log_in_by_link(context, token).await,
+                Some(url) => self.prepare_code(token, url, challenge).await,
+                None => self.prepare_login(context, token).await,
             }
         });
-        self.magic_link_result(context, redeemed.await?).await
+        self.result(context, redeemed.await?).await
     }
 
-    async fn log_in_by_link(
-        &self,
+    async fn prepare_login(
+        self,
         context: &Context,
         token: &Secret,
     ) -> Result<PreparedCommand<FlowOutcome>, RequestError> {
-        let (new, secrets) = self.new_login(context, &DeviceInfo::default()).await?;
-        let redeem = self.redeem_link(token, NextStep::LogIn(new)).await?;
+        let (new, secrets) =
+            Mfa::of(self.tenant).new_login(context, &DeviceInfo::default()).await?;
+        let redeem = self.redeem(token, NextStep::LogIn(new)).await?;
         Ok(PreparedCommand::new(&redeem)?.with_secrets(secrets))
     }
 
     /// Prepares the exchange of a link for a code. The secret of the response is the redirect URL
     /// with the code.
-    async fn issue_code_by_link(
-        &self,
+    async fn prepare_code(
+        self,
         token: &Secret,
         url: ReturnUrl,
         challenge: Option<Challenge>,
     ) -> Result<PreparedCommand<FlowOutcome>, RequestError> {
-        let code = Secret::new(Purpose::Code, self.number(), &self.0.node.clock.random());
+        let code =
+            Secret::new(Purpose::Code, self.tenant.number(), &self.tenant.node().clock.random());
         let next = NextStep::IssueCode { code: code.hash(), challenge };
-        let redeem = self.redeem_link(token, next).await?;
+        let redeem = self.redeem(token, next).await?;
         let url = Secret::given(&url.with_parameters([("code", code.expose())]));
         Ok(PreparedCommand::new(&redeem)?.with_secrets(url))
     }
 
-    async fn redeem_link(&self, token: &Secret, next: NextStep) -> Result<Redeem, RequestError> {
-        let (ms, random) = self.0.node.clock.id_bits();
+    async fn redeem(self, token: &Secret, next: NextStep) -> Result<Redeem, RequestError> {
+        let (ms, random) = self.tenant.node().clock.id_bits();
         let email = self.link_of(token).await?.email;
         Ok(Redeem {
             token: token.hash(),
             new_user: UserId::new(ms, random),
-            may_sign_up: may_sign_up(&*self.settings().await?),
-            notice: self.access_removed(&email).await?,
+            may_sign_up: may_sign_up(&*self.tenant.settings().await?),
+            notice: EmailVerification::of(self.tenant).access_removed(&email).await?,
             next,
         })
     }
 
-    async fn magic_link_result(
-        &self,
+    async fn result(
+        self,
         context: &Context,
         redeemed: AcceptedCommand<FlowOutcome>,
     ) -> Result<MagicLinkResult, RequestError> {
         let (outcome, secrets) = redeemed.with_secrets()?;
         match outcome {
             FlowOutcome::LoggedIn { login, .. } => Ok(MagicLinkResult::LoggedIn(Box::new(
-                self.login_result(context, login, &secrets).await?,
+                Mfa::of(self.tenant).login_result(context, login, &secrets).await?,
             ))),
             _ => Ok(MagicLinkResult::Redirect(secrets.expose().to_owned())),
         }
     }
 
     /// Reads the payload of a link that is still valid. `apply` checks this again.
-    async fn link_of(&self, token: &Secret) -> Result<MagicLink, RequestError> {
-        self.unused_token(&token.hash()).await
+    async fn link_of(self, token: &Secret) -> Result<MagicLink, RequestError> {
+        self.tenant.unused_token(&token.hash()).await
     }
 }
 

@@ -19,26 +19,40 @@ use janua_state::frame::outbox::MailRequested;
 use janua_state::identity::users::User;
 
 use super::passwords::Rules;
+use crate::email_verification::EmailVerification;
+use crate::passwords::Passwords;
 
 /// Validity of a reset token.
 const TTL: Duration = Duration::from_secs(3600);
 
-impl TenantRef {
+/// The reset of passwords in a tenant.
+#[derive(Clone, Copy)]
+pub struct PasswordReset<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> PasswordReset<'a> {
+    /// Returns the handle for a tenant.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Sends a mail for a password reset, if the address has an account. The work is the same if it
     /// has none.
-    pub async fn forgot_password(
-        &self,
+    pub async fn request(
+        self,
         context: &Context,
         email: &EmailAddress,
         post_login_redirect: &PostLoginRedirect,
     ) -> Result<MailRequested, RequestError> {
-        let requested = self.propose_with(context, async {
-            let name = self.first_name(email).await?;
+        let requested = self.tenant.propose_with(context, async {
+            let name = self.tenant.first_name(email).await?;
             let (to, name) = (email.as_str(), name.as_deref());
             let mail = self
+                .tenant
                 .token_mail(MailKind::PasswordReset, to, name, TTL, post_login_redirect)
                 .await?;
-            let limit = self.0.node.mail_limits.password_reset;
+            let limit = self.tenant.node().mail_limits.password_reset;
             PreparedCommand::new(&Request { email: to.into(), mail, limit })
         });
         Ok(requested.await?.reply)
@@ -46,17 +60,19 @@ impl TenantRef {
 
     /// Sets a new password with a mailed token, and returns the number of ended sessions. If the
     /// policy rejects the password, the token remains unused.
-    pub async fn reset_password(
-        &self,
+    pub async fn complete(
+        self,
         context: &Context,
         token: &Secret,
         new: Plaintext,
     ) -> Result<u32, RequestError> {
-        let ended = self.propose_with(context, async {
+        let ended = self.tenant.propose_with(context, async {
             let user = self.owner_of(token).await?;
-            let rules = Rules::of_user(&self.settings().await?.passwords, &user);
-            let password = self.hash_new_password(self.party(None), new, rules).await?;
-            let notice = self.access_removed(&user.profile.email).await?;
+            let rules = Rules::of_user(&self.tenant.settings().await?.passwords, &user);
+            let password =
+                Passwords::of(self.tenant).hash_new(self.tenant.party(None), new, rules).await?;
+            let notice =
+                EmailVerification::of(self.tenant).access_removed(&user.profile.email).await?;
             PreparedCommand::new(&Complete { token: token.hash(), password, notice })
         });
         Ok(ended.await?.reply)
@@ -64,10 +80,10 @@ impl TenantRef {
 
     /// Finds the user whose password a token resets. This serves only to check and hash the new
     /// password: `apply` checks again.
-    async fn owner_of(&self, token: &Secret) -> Result<User, RequestError> {
-        let reset: Reset = self.unused_token(&token.hash()).await?;
-        let records = self.0.shard.read().await?;
-        let user = self.0.view(&records).get::<User>(reset.user)?;
+    async fn owner_of(self, token: &Secret) -> Result<User, RequestError> {
+        let reset: Reset = self.tenant.unused_token(&token.hash()).await?;
+        let records = self.tenant.shard().read().await?;
+        let user = self.tenant.view(&records).get::<User>(reset.user)?;
         Ok(user.filter(|user| reset.is_for(user)).ok_or(Rejection::InvalidToken)?)
     }
 }

@@ -12,7 +12,7 @@ use janua_base::ids::ConnectionId;
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_identity::single_sign_on::{ConnectionKind, ConnectionUpdate, Connections};
-use janua_identity::upstream::{FlowParams, SETUP_PAGE, StartedFlow};
+use janua_identity::upstream::{FlowParams, SETUP_PAGE, StartedFlow, UpstreamLogins};
 use janua_provisioning_state::scim::{ScimClientRequest, ScimClientRequests};
 use janua_provisioning_state::setup_links::{
     CompleteSetup, CreateSetupLink, RevokeSetupLinks, SetupToken,
@@ -208,8 +208,11 @@ impl<'a> SetupLinks<'a> {
             ..FlowParams::default()
         };
         let context = &context.for_step();
-        self.tenant
-            .started(context, self.tenant.prepare_flow(&provider, params, FlowPurpose::Test))
+        UpstreamLogins::of(self.tenant)
+            .propose_flow(
+                context,
+                UpstreamLogins::of(self.tenant).prepare_flow(&provider, params, FlowPurpose::Test),
+            )
             .await
     }
 

@@ -11,6 +11,7 @@ use janua_state::frame::view::View;
 use quick_cache::sync::Cache;
 
 use super::queue::SLOTS;
+use super::text_message;
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::mail::Rendered;
@@ -97,7 +98,7 @@ impl Deliveries {
         }
         let sent = match (message.channel, &self.mail_server) {
             (Channel::Mail, Some(server)) => self.send_mail(&tenant, &message, server).await,
-            (Channel::Sms, _) => tenant.send_text_message(&message).await,
+            (Channel::Sms, _) => text_message::send(&tenant, &message).await,
             (Channel::Mail | Channel::Stored, _) => return DeliveryResult::Gone,
         };
         match sent {

@@ -7,7 +7,9 @@ mod content;
 mod delivery;
 mod queue;
 mod sender;
+mod text_message;
 
 pub use content::{decrypt, millis};
 pub use delivery::DeliveryError;
 pub(crate) use sender::{OutboxSender, OutboxSenderMessage};
+pub use text_message::TextMessage;

@@ -11,7 +11,7 @@ use janua_http::fields::{Email, FieldValue, Password, Token};
 use janua_http::input::{Empty, Json};
 use janua_http::limits::counted::Counted;
 use janua_http::output::Done;
-use janua_identity::email_verification::TokenHolder;
+use janua_identity::email_verification::{EmailVerification, TokenHolder};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -89,14 +89,14 @@ const VERIFIED: Done = Done("Email verified successfully");
 
 async fn send(call: Call, _: Empty) -> Result<Counted<Done>, Error> {
     let caller = call.session()?;
-    let sent = caller.tenant.send_verification(&call.context(), caller).await?;
+    let sent = EmailVerification::of(&caller.tenant).send(&call.context(), caller).await?;
     Ok(Counted(Done("Verification email sent"), sent.level))
 }
 
 async fn confirm(call: Call, Json(body): Json<VerifyEmailRequest>) -> Result<Done, Error> {
     let caller = call.session()?;
     let token = body.token.value()?;
-    caller.tenant.confirm_own_email(&call.context(), &token, caller).await?;
+    EmailVerification::of(&caller.tenant).confirm_own(&call.context(), &token, caller).await?;
     Ok(VERIFIED)
 }
 
@@ -106,8 +106,9 @@ async fn send_link(
 ) -> Result<Counted<Done>, Error> {
     let email = body.email.value()?;
     let post_login_redirect = PostLoginRedirect::default();
-    let sent =
-        call.tenant()?.request_verification(&call.context(), &email, &post_login_redirect).await?;
+    let sent = EmailVerification::of(call.tenant()?)
+        .request(&call.context(), &email, &post_login_redirect)
+        .await?;
     Ok(Counted(Done("Verification email sent"), sent.level))
 }
 
@@ -122,8 +123,8 @@ async fn confirm_unsigned(
         Some(password) => TokenHolder::Password(password),
         None => session.as_ref().map_or(TokenHolder::Nothing, TokenHolder::Session),
     };
-    tenant.confirm_email(&call.context(), &token, holder).await.map_err(|error| {
-        Error::from(error).with_message_for(Code::AuthenticationRequired, PROOF_REQUIRED)
-    })?;
+    EmailVerification::of(&tenant).confirm(&call.context(), &token, holder).await.map_err(
+        |error| Error::from(error).with_message_for(Code::AuthenticationRequired, PROOF_REQUIRED),
+    )?;
     Ok(VERIFIED)
 }

@@ -23,7 +23,9 @@ use janua_http::limits::counted::Counted;
 use janua_http::output::{Data, Output, Redirect, Response};
 use janua_http::query::Query;
 use janua_http::serialize;
-use janua_identity::magic_links::{LinkRequest, MagicLinkResult, TTL_SECONDS, USUAL_TTL};
+use janua_identity::magic_links::{
+    LinkRequest, MagicLinkResult, MagicLinks, TTL_SECONDS, USUAL_TTL,
+};
 use janua_identity::mfa::LoginResult;
 use janua_state::features::magic_links::MagicLinkId;
 use janua_state::identity::users::Profile;
@@ -141,7 +143,7 @@ async fn send(
         },
         ttl: body.expires_in.map_or(USUAL_TTL, Duration::from_secs),
     };
-    let sent = call.tenant()?.send_magic_link(&call.context(), request).await?;
+    let sent = MagicLinks::of(call.tenant()?).send(&call.context(), request).await?;
     let (link_id, expires_at) = sent.link.ok_or_else(Error::internal)?;
     Ok(Counted(Data(SentLink { link_id, expires_at }), sent.level))
 }
@@ -154,11 +156,12 @@ async fn follow(call: Call, Query(query): Query<VerifyLinkQuery>) -> Result<Veri
     let context = call.context();
     match query.redirect_uri {
         Some(url) => {
-            let location = tenant.redirect_magic_link(&context, &token, &url, challenge).await?;
+            let location =
+                MagicLinks::of(&tenant).redirect(&context, &token, &url, challenge).await?;
             Ok(Verified::Redirected(Redirect { location, cookies: Vec::new() }))
         }
         None => {
-            let login_result = tenant.log_in_with_magic_link(&context, &token).await?;
+            let login_result = MagicLinks::of(&tenant).log_in(&context, &token).await?;
             Ok(Verified::LoggedIn(Data(login_result.into())))
         }
     }
@@ -170,7 +173,7 @@ async fn open(call: Call, Json(body): Json<VerifyLinkRequest>) -> Result<Data<Li
     let token = body.token.value()?;
     let tenant = call.tenant_of(&token, Purpose::MagicLink).await?;
     let url = body.redirect_uri.as_deref();
-    Ok(Data(match tenant.open_magic_link(&call.context(), &token, url, challenge).await? {
+    Ok(Data(match MagicLinks::of(&tenant).open(&call.context(), &token, url, challenge).await? {
         MagicLinkResult::LoggedIn(login_result) => (*login_result).into(),
         MagicLinkResult::Redirect(url) => {
             LinkLogIn { redirect_to: Some(url), ..LinkLogIn::default() }

@@ -16,7 +16,7 @@ use janua_http::webauthn::{
 };
 use janua_http::{json, serialize};
 use janua_identity::mfa::LoginResult;
-use janua_identity::passkeys::PasskeyOwner;
+use janua_identity::passkeys::{PasskeyOwner, Passkeys};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -121,7 +121,8 @@ async fn begin_registration(
     let name = body.display_name.value()?.filter(|name| !name.is_empty());
     let password = body.password.value()?;
     let context = call.context();
-    let begun = caller.tenant.begin_passkey_registration(&context, caller, name, password).await?;
+    let begun =
+        Passkeys::of(&caller.tenant).begin_registration(&context, caller, name, password).await?;
     Ok(Data(CreationOptions::of(begun, body.authenticator_selection.unwrap_or_default())))
 }
 
@@ -132,7 +133,8 @@ async fn register(
     let caller = call.session()?;
     let attested = body.read()?;
     let context = call.context();
-    let registering = caller.tenant.complete_passkey_registration(&context, caller, attested);
+    let registering =
+        Passkeys::of(&caller.tenant).complete_registration(&context, caller, attested);
     Ok(Created(Registered { credential_id: registering.await?, verified: true }))
 }
 
@@ -151,7 +153,7 @@ async fn begin_login(
             return Err(Error::invalid(vec![detail]));
         }
     };
-    Ok(Data(tenant.begin_passkey_login(&call.context(), owner).await?.into()))
+    Ok(Data(Passkeys::of(&tenant).begin_login(&call.context(), owner).await?.into()))
 }
 
 async fn log_in(
@@ -160,7 +162,7 @@ async fn log_in(
 ) -> Result<Data<PasskeyLogIn>, Error> {
     let signed = body.read()?;
     let device = janua_actors::context::DeviceInfo::default();
-    match call.tenant()?.log_in_with_passkey(&call.context(), &signed, &device).await? {
+    match Passkeys::of(call.tenant()?).log_in(&call.context(), &signed, &device).await? {
         LoginResult::LoggedIn(signed_in) => Ok(Data(PasskeyLogIn {
             user: PasskeyUser { id: signed_in.profile.id, email: signed_in.profile.email },
             session: signed_in.tokens.into(),
@@ -171,10 +173,10 @@ async fn log_in(
     }
 }
 
-async fn list(call: Call, _: Empty) -> Result<Data<Passkeys>, Error> {
+async fn list(call: Call, _: Empty) -> Result<Data<PasskeyList>, Error> {
     let caller = call.session()?;
-    let passkeys = caller.tenant.passkeys(caller).await?;
-    Ok(Data(Passkeys { passkeys: passkeys.into_iter().map(Passkey::from).collect() }))
+    let passkeys = Passkeys::of(&caller.tenant).list(caller).await?;
+    Ok(Data(PasskeyList { passkeys: passkeys.into_iter().map(Passkey::from).collect() }))
 }
 
 async fn rename(call: Call, Json(body): Json<RenameRequest>) -> Result<Data<Passkey>, Error> {
@@ -182,7 +184,7 @@ async fn rename(call: Call, Json(body): Json<RenameRequest>) -> Result<Data<Pass
     let id = call.parameter("credentialId")?;
     let missing = || Error::invalid(vec![Detail::missing("name")]);
     let name = body.name.value()?.ok_or_else(missing)?;
-    Ok(Data(caller.tenant.rename_passkey(&call.context(), caller, id, name).await?.into()))
+    Ok(Data(Passkeys::of(&caller.tenant).rename(&call.context(), caller, id, name).await?.into()))
 }
 
 async fn remove(
@@ -192,7 +194,7 @@ async fn remove(
     let caller = call.session()?;
     let id = call.parameter("credentialId")?;
     let password = body.password.value()?;
-    caller.tenant.remove_passkey(&call.context(), caller, id, password).await?;
+    Passkeys::of(&caller.tenant).remove(&call.context(), caller, id, password).await?;
     Ok(Done("Passkey removed successfully"))
 }
 
@@ -233,6 +235,7 @@ pub struct PasskeyUser {
 
 /// The passkeys of a user.
 #[derive(Serialize, ToSchema)]
-pub struct Passkeys {
+#[schema(as = Passkeys)]
+pub struct PasskeyList {
     pub passkeys: Vec<Passkey>,
 }

@@ -11,6 +11,7 @@ use janua_http::fields::{Email, FieldValue, Password, Token};
 use janua_http::input::Json;
 use janua_http::limits::counted::Counted;
 use janua_http::output::{Done, DoneWith};
+use janua_identity::password_reset::PasswordReset;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -64,9 +65,8 @@ async fn forgot(
     Json(body): Json<ForgotPasswordRequest>,
 ) -> Result<Counted<Done>, Error> {
     let email = body.email.value()?;
-    let sent = call
-        .tenant()?
-        .forgot_password(&call.context(), &email, &PostLoginRedirect::default())
+    let sent = PasswordReset::of(call.tenant()?)
+        .request(&call.context(), &email, &PostLoginRedirect::default())
         .await?;
     let done = Done("If the address has an account, a mail with a link is on its way");
     Ok(Counted(done, sent.level))
@@ -79,7 +79,7 @@ async fn reset(
     let token = body.token.value()?;
     let tenant = call.tenant_of(&token, Purpose::ResetToken).await?;
     let new = body.new_password.value()?;
-    let reset = tenant.reset_password(&call.context(), &token, new).await;
+    let reset = PasswordReset::of(&tenant).complete(&call.context(), &token, new).await;
     let sessions_invalidated =
         reset.map_err(|error| Error::from(error).rename_field("password", "newPassword"))?;
     let changed = PasswordChanged::of(sessions_invalidated);

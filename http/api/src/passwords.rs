@@ -15,8 +15,8 @@ use janua_http::input::Json;
 use janua_http::openapi::Tag;
 use janua_http::output::{CreatedWith, Data};
 use janua_http::{json, serialize};
-use janua_identity::passwords::Credentials;
-use janua_identity::users::{self, Registered};
+use janua_identity::passwords::{Credentials, Passwords};
+use janua_identity::users::{self, Registered, Users};
 use janua_state::identity::users::Profile;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -141,7 +141,7 @@ async fn register(
         metadata: body.metadata.unwrap_or_default().value()?,
         post_login_redirect: PostLoginRedirect::default(),
     };
-    let registered = call.tenant()?.register(&call.context(), registration).await;
+    let registered = Users::of(call.tenant()?).register(&call.context(), registration).await;
     let registered = registered.map_err(|error| {
         Error::from(error).with_message_for(Code::InsufficientPermissions, REGISTRATION_CLOSED)
     })?;
@@ -157,7 +157,7 @@ async fn log_in(call: Call, Json(body): Json<LogInRequest>) -> Result<Data<LogIn
     };
     let device_token = body.device_token.as_deref().map(SecretHash::of);
     let context = Context { device_token, ..call.context() };
-    let signed_in = call.tenant()?.log_in(&context, credentials).await;
+    let signed_in = Passwords::of(call.tenant()?).log_in(&context, credentials).await;
     let signed_in = signed_in.map_err(|error| {
         Error::from(error).with_message_for(Code::InvalidCredentials, LOGIN_FAILED)
     })?;

@@ -7,6 +7,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Json};
 use janua_http::output::Done;
+use janua_identity::phones::Phones;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -34,7 +35,7 @@ fn endpoints() -> Vec<Endpoint> {
 
 async fn send(call: Call, _: Empty) -> Result<Done, Error> {
     let caller = call.session()?;
-    let sent = caller.tenant.send_phone_code(&call.context(), caller).await;
+    let sent = Phones::of(&caller.tenant).send_code(&call.context(), caller).await;
     sent.map_err(|error| {
         Error::from(error).with_message_for(Code::InsufficientPermissions, NO_MESSAGES)
     })?;
@@ -43,7 +44,7 @@ async fn send(call: Call, _: Empty) -> Result<Done, Error> {
 
 async fn confirm(call: Call, Json(body): Json<ConfirmPhoneRequest>) -> Result<Done, Error> {
     let caller = call.session()?;
-    caller.tenant.confirm_phone(&call.context(), caller, &body.code).await?;
+    Phones::of(&caller.tenant).confirm(&call.context(), caller, &body.code).await?;
     Ok(Done("Phone number verified successfully"))
 }
 

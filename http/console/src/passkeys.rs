@@ -10,6 +10,7 @@ use janua_http::error::Error;
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Data, Raw};
 use janua_http::webauthn::{CreationOptions, Selection};
+use janua_identity::passkeys::Passkeys;
 use janua_pages::page::see_other;
 use janua_pages::passkeys::attested;
 use serde::Deserialize;
@@ -56,7 +57,8 @@ async fn challenge(
 ) -> Result<Data<CreationOptions>, Error> {
     Page::posted(&call, &form.form_token)?;
     let user = user(&call).await?;
-    let begun = user.tenant.begin_passkey_registration(&call.context(), &user, None, None).await?;
+    let begun =
+        Passkeys::of(&user.tenant).begin_registration(&call.context(), &user, None, None).await?;
     Ok(Data(CreationOptions::of(begun, Selection::default())))
 }
 
@@ -65,7 +67,9 @@ async fn add(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error> {
     let user = user(&call).await?;
     let registered = async {
         let attested = attested(&call, &form.credential)?;
-        Ok(user.tenant.complete_passkey_registration(&call.context(), &user, attested).await?)
+        Ok(Passkeys::of(&user.tenant)
+            .complete_registration(&call.context(), &user, attested)
+            .await?)
     };
     match registered.await {
         Ok(_) => see_other(&page.console()).map(Raw),

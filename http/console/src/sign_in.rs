@@ -13,9 +13,9 @@ use janua_http::fields::{self, Email, FieldValue, OneTimeCode, Password};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Data, Raw};
 use janua_http::webauthn::RequestOptions;
-use janua_identity::mfa::{Factor, LoginResult};
-use janua_identity::passkeys::PasskeyOwner;
-use janua_identity::passwords::Credentials;
+use janua_identity::mfa::{Factor, LoginResult, Mfa};
+use janua_identity::passkeys::{PasskeyOwner, Passkeys};
+use janua_identity::passwords::{Credentials, Passwords};
 use janua_pages::form_errors::FormErrors;
 use janua_pages::hosted_flow::parameter;
 use janua_pages::passkeys::signed;
@@ -93,7 +93,7 @@ async fn check_password(call: &Call, form: &SignInForm) -> Result<Secret, Error>
     let (email, password) = (form.email.value()?, form.password.value()?);
     let credentials = Credentials { email, password, device: DeviceInfo::default() };
     let console = call.app.runtime()?.console().await?;
-    match console.tenant().log_in(&login_context(call), credentials).await? {
+    match Passwords::of(console.tenant()).log_in(&login_context(call), credentials).await? {
         LoginResult::MfaRequired(challenge) => Ok(challenge.temp_token),
         // An administrator with a password always has an authenticator app.
         LoginResult::LoggedIn(_) => Err(Error::internal()),
@@ -120,7 +120,7 @@ async fn check_code(call: &Call, form: &SignInForm) -> Result<LoggedIn, Error> {
     let factor = Factor::Totp(OneTimeCode::new(form.code.trim()).checked("code")?);
     let (context, token) = (login_context(call), Secret::given(&form.first_factor));
     let (console, device) = (call.app.runtime()?.console().await?, DeviceInfo::default());
-    Ok(console.tenant().log_in_with_second_factor(&context, &token, factor, &device).await?)
+    Ok(Mfa::of(console.tenant()).log_in(&context, &token, factor, &device).await?)
 }
 
 async fn challenge(
@@ -129,7 +129,12 @@ async fn challenge(
 ) -> Result<Data<RequestOptions>, Error> {
     Page::posted(&call, &form.form_token)?;
     let console = call.app.runtime()?.console().await?;
-    Ok(Data(console.tenant().begin_passkey_login(&call.context(), PasskeyOwner::Any).await?.into()))
+    Ok(Data(
+        Passkeys::of(console.tenant())
+            .begin_login(&call.context(), PasskeyOwner::Any)
+            .await?
+            .into(),
+    ))
 }
 
 async fn with_passkey(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error> {
@@ -146,7 +151,7 @@ async fn with_passkey(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, E
 async fn check_passkey(call: &Call, form: &SignInForm) -> Result<LoggedIn, Error> {
     let (context, signed) = (login_context(call), signed(call, &form.credential)?);
     let console = call.app.runtime()?.console().await?;
-    match console.tenant().log_in_with_passkey(&context, &signed, &DeviceInfo::default()).await? {
+    match Passkeys::of(console.tenant()).log_in(&context, &signed, &DeviceInfo::default()).await? {
         LoginResult::LoggedIn(logged_in) => Ok(logged_in),
         // A passkey is two factors in one.
         LoginResult::MfaRequired(_) => Err(Error::internal()),

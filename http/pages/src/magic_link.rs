@@ -8,7 +8,7 @@ use janua_http::error::{Code, Error};
 use janua_http::fields::{Email, FieldValue};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
-use janua_identity::magic_links::{LinkRequest, USUAL_TTL};
+use janua_identity::magic_links::{LinkRequest, MagicLinks, USUAL_TTL};
 
 use super::hosted_flow::parameter;
 use super::mailed::{AddressForm, AddressPage, Confirm, TokenForm, incomplete};
@@ -63,7 +63,7 @@ async fn send_link(page: &Page, call: &Call, email: &Email) -> Result<(), Error>
         post_login_redirect: page.post_login_redirect(),
         ttl: USUAL_TTL,
     };
-    page.owner.send_magic_link(&call.context(), request).await?;
+    MagicLinks::of(&page.owner).send(&call.context(), request).await?;
     Ok(())
 }
 
@@ -74,7 +74,7 @@ async fn follow(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
         return incomplete(&page, PATH);
     }
     let token = Secret::given(&form.token);
-    match page.owner.log_in_with_magic_link(&page.login_context(&call), &token).await {
+    match MagicLinks::of(&page.owner).log_in(&page.login_context(&call), &token).await {
         Ok(login_result) => page.continue_login(&call, login_result).await,
         Err(error) => {
             let status = page.add_error(error.into())?;

@@ -13,8 +13,8 @@ use janua_http::fields::{FieldValue, OneTimeCode};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Data, Raw};
 use janua_http::webauthn::RequestOptions;
-use janua_identity::mfa::{Factor, LoginResult};
-use janua_identity::passkeys::PasskeyOwner;
+use janua_identity::mfa::{Factor, LoginResult, Mfa};
+use janua_identity::passkeys::{PasskeyOwner, Passkeys};
 use janua_state::features::mfa::SecondFactor;
 use janua_state::frame::command::Rejection;
 use serde::Deserialize;
@@ -59,7 +59,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 #[derive(Template)]
 #[template(path = "mfa.html")]
-struct Mfa<'a> {
+struct MfaPage<'a> {
     page: &'a Frame,
     method: SecondFactor,
     others: Vec<Anchor>,
@@ -139,7 +139,7 @@ async fn answer(call: Call, Form(form): Form<SecondFactorForm>) -> Result<Raw, E
 async fn disown(call: Call, Form(form): Form<SecondFactorForm>) -> Result<Raw, Error> {
     let page = Page::posted(&call, PATH, &form.form_token).await?;
     let Some(pending) = Pending::of(&call) else { return expired(&page, &call).await };
-    match page.owner.disown_second_factor(&page.login_context(&call), &pending.token).await {
+    match Mfa::of(&page.owner).disown(&page.login_context(&call), &pending.token).await {
         Ok(signed_in) => page.continue_login(&call, LoginResult::LoggedIn(signed_in)).await,
         // A code was accepted in the meantime, or the login has expired.
         Err(RequestError::Rejected(
@@ -166,8 +166,7 @@ async fn complete(
         }
     };
     let (context, device) = (page.login_context(call), DeviceInfo::default());
-    let completing =
-        page.owner.log_in_with_second_factor(&context, &pending.token, factor, &device);
+    let completing = Mfa::of(&page.owner).log_in(&context, &pending.token, factor, &device);
     Ok(LoginResult::LoggedIn(completing.await?))
 }
 
@@ -178,7 +177,7 @@ async fn begin(
     let page = Page::posted(&call, PATH, &form.form_token).await?;
     let pending = Pending::of(&call).ok_or_else(Error::invalid_token)?;
     let owner = PasskeyOwner::SecondFactor(pending.token);
-    Ok(Data(page.owner.begin_passkey_login(&call.context(), owner).await?.into()))
+    Ok(Data(Passkeys::of(&page.owner).begin_login(&call.context(), owner).await?.into()))
 }
 
 async fn render(
@@ -198,8 +197,8 @@ async fn render(
         Anchor { address, label: label.into() }
     });
     let others = others.collect();
-    let can_disown = page.owner.can_disown_second_factor(&pending.token).await?;
-    page.show(status, &Mfa { page: &page.frame, method, others, can_disown })
+    let can_disown = Mfa::of(&page.owner).can_disown(&pending.token).await?;
+    page.show(status, &MfaPage { page: &page.frame, method, others, can_disown })
 }
 
 async fn expired(page: &Page, call: &Call) -> Result<Raw, Error> {

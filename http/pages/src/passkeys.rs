@@ -15,7 +15,7 @@ use janua_http::output::{Data, Raw};
 use janua_http::webauthn::{
     AttestedCredential, CreationOptions, RequestOptions, Selection, SignedCredential,
 };
-use janua_identity::passkeys::{AssertionResponse, AttestationResponse, PasskeyOwner};
+use janua_identity::passkeys::{AssertionResponse, AttestationResponse, PasskeyOwner, Passkeys};
 use janua_state::features::passkeys::Passkey;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -73,7 +73,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 #[derive(Template)]
 #[template(path = "passkeys.html")]
-struct Passkeys<'a> {
+struct PasskeysPage<'a> {
     page: &'a Frame,
     done: Option<&'static str>,
     known: Vec<PasskeyRow>,
@@ -119,7 +119,9 @@ async fn begin_login(
 ) -> Result<Data<RequestOptions>, Error> {
     let page = Page::posted(&call, sign_in::PATH, &form.form_token).await?;
     report_origin(&page, &call);
-    Ok(Data(page.owner.begin_passkey_login(&call.context(), PasskeyOwner::Any).await?.into()))
+    Ok(Data(
+        Passkeys::of(&page.owner).begin_login(&call.context(), PasskeyOwner::Any).await?.into(),
+    ))
 }
 
 /// Logs the origin of a page at which passkeys cannot work. The script explains it to the visitor.
@@ -136,7 +138,7 @@ async fn log_in(call: Call, Form(form): Form<CredentialForm>) -> Result<Raw, Err
     let login_result = match signed(&call, &form.credential) {
         Ok(signed) => {
             let (context, device) = (page.login_context(&call), DeviceInfo::default());
-            let entering = page.owner.log_in_with_passkey(&context, &signed, &device);
+            let entering = Passkeys::of(&page.owner).log_in(&context, &signed, &device);
             entering.await.map_err(Error::from)
         }
         Err(error) => Err(error),
@@ -168,8 +170,9 @@ async fn begin(
 ) -> Result<Data<CreationOptions>, Error> {
     report_origin(&Page::posted(&call, PATH, &form.form_token).await?, &call);
     let caller = call.session()?;
-    let begun =
-        caller.tenant.begin_passkey_registration(&call.context(), caller, None, None).await?;
+    let begun = Passkeys::of(&caller.tenant)
+        .begin_registration(&call.context(), caller, None, None)
+        .await?;
     Ok(Data(CreationOptions::of(begun, Selection::default())))
 }
 
@@ -200,17 +203,19 @@ async fn change(call: &Call, form: &PasskeyForm) -> Result<(), Error> {
     let (caller, context) = (call.session()?, call.context());
     let id = form.passkey.parse().map_err(|_| Error::not_found())?;
     if form.action == "remove" {
-        return ignore_missing(caller.tenant.remove_passkey(&context, caller, id, None).await);
+        return ignore_missing(
+            Passkeys::of(&caller.tenant).remove(&context, caller, id, None).await,
+        );
     }
     let name = RequiredName::new(form.name.trim()).checked("name")?;
-    caller.tenant.rename_passkey(&context, caller, id, name).await?;
+    Passkeys::of(&caller.tenant).rename(&context, caller, id, name).await?;
     Ok(())
 }
 
 async fn register(call: &Call, credential: &str) -> Result<(), Error> {
     let caller = call.session()?;
     let attested = attested(call, credential)?;
-    caller.tenant.complete_passkey_registration(&call.context(), caller, attested).await?;
+    Passkeys::of(&caller.tenant).complete_registration(&call.context(), caller, attested).await?;
     Ok(())
 }
 
@@ -261,6 +266,6 @@ async fn render(
         created: Time(passkey.created),
         last_used: passkey.last_used.map(Time),
     };
-    let known = caller.tenant.passkeys(caller).await?.into_iter().map(row).collect();
-    page.show(status, &Passkeys { page: &page.frame, done, known })
+    let known = Passkeys::of(&caller.tenant).list(caller).await?.into_iter().map(row).collect();
+    page.show(status, &PasskeysPage { page: &page.frame, done, known })
 }

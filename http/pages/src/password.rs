@@ -11,6 +11,7 @@ use janua_http::error::{Code, Error};
 use janua_http::fields::{FieldValue, Password};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
+use janua_identity::passwords::Passwords;
 use janua_identity::sessions::RevokedSessions;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -101,7 +102,7 @@ async fn set_password(
     let empty = Password::default();
     let current = current_password(caller, form.current_password.as_ref().unwrap_or(&empty))?;
     let new = form.password.checked("password")?;
-    Ok(caller.tenant.change_password(&call.context(), caller, current, new, true).await?)
+    Ok(Passwords::of(&caller.tenant).change(&call.context(), caller, current, new, true).await?)
 }
 
 fn render(

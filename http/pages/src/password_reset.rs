@@ -10,6 +10,7 @@ use janua_http::error::{Code, Error, NEW_PASSWORD};
 use janua_http::fields::{Email, FieldValue, Password};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
+use janua_identity::password_reset::PasswordReset;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -73,7 +74,9 @@ async fn forgot(call: Call, Form(form): Form<AddressForm>) -> Result<Raw, Error>
 
 async fn send(page: &Page, call: &Call, email: &Email) -> Result<(), Error> {
     let email = email.checked("email")?;
-    page.owner.forgot_password(&call.context(), &email, &page.post_login_redirect()).await?;
+    PasswordReset::of(&page.owner)
+        .request(&call.context(), &email, &page.post_login_redirect())
+        .await?;
     Ok(())
 }
 
@@ -97,7 +100,7 @@ async fn reset(call: Call, Form(form): Form<ResetForm>) -> Result<Raw, Error> {
 
 async fn set(page: &Page, call: &Call, form: &ResetForm) -> Result<(), Error> {
     let (token, new) = (Secret::given(&form.token), form.password.checked("password")?);
-    page.owner.reset_password(&call.context(), &token, new).await?;
+    PasswordReset::of(&page.owner).complete(&call.context(), &token, new).await?;
     Ok(())
 }
 

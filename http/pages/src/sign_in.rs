@@ -16,7 +16,7 @@ use janua_http::input::{self, Empty, Form};
 use janua_http::language::Language;
 use janua_http::output::Raw;
 use janua_identity::mfa::LoginResult;
-use janua_identity::passwords::Credentials;
+use janua_identity::passwords::{Credentials, Passwords};
 use janua_identity::single_sign_on::Connections;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -118,7 +118,7 @@ async fn log_in(page: &Page, call: &Call, form: &SignInForm) -> Result<LoginResu
         password: form.password.value()?,
         device: DeviceInfo::default(),
     };
-    Ok(page.owner.log_in(&page.login_context(call), credentials).await?)
+    Ok(Passwords::of(&page.owner).log_in(&page.login_context(call), credentials).await?)
 }
 
 /// Continues to the application that sent the visitor here, with the existing session of this browser.

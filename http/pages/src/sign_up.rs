@@ -9,7 +9,7 @@ use janua_http::error::{Code, Error, NEW_PASSWORD};
 use janua_http::fields::{Email, FieldValue, Name, Password};
 use janua_http::input::{self, Empty, Form};
 use janua_http::output::Raw;
-use janua_identity::users::{Registered, Registration};
+use janua_identity::users::{Registered, Registration, Users};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -87,7 +87,7 @@ async fn register(page: &Page, call: &Call, form: &SignUpForm) -> Result<Registe
         metadata: "{}".into(),
         post_login_redirect: page.redirect_after_registration(),
     };
-    Ok(page.owner.register(&page.login_context(call), registration).await?)
+    Ok(Users::of(&page.owner).register(&page.login_context(call), registration).await?)
 }
 
 async fn render(page: &Page, status: StatusCode, fields: &SignUpForm) -> Result<Raw, Error> {

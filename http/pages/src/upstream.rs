@@ -22,7 +22,9 @@ use janua_http::flow_cookie;
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
 use janua_identity::single_sign_on::Connections;
-use janua_identity::upstream::{FlowParams, HOSTED_PAGE, ProviderInfo, ProviderLogin, StartedFlow};
+use janua_identity::upstream::{
+    FlowParams, HOSTED_PAGE, ProviderInfo, ProviderLogin, StartedFlow, UpstreamLogins,
+};
 use janua_state::frame::command::Rejection;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -91,7 +93,8 @@ impl ProviderButton {
 
 /// Returns a login button for each provider that the tenant has enabled.
 pub async fn provider_buttons(page: &Page) -> Result<Vec<ProviderButton>, Error> {
-    let (providers, label) = (page.owner.providers().await?, page.frame.t.provider_sign_in);
+    let (providers, label) =
+        (UpstreamLogins::of(&page.owner).providers().await?, page.frame.t.provider_sign_in);
     let enabled = providers.iter().filter(|provider| provider.enabled);
     Ok(enabled.map(|provider| ProviderButton::new(page, provider, label, "/ui/provider")).collect())
 }
@@ -120,7 +123,7 @@ async fn name(page: &Page, call: &Call) -> Result<String, Error> {
 /// Returns the providers that the current user can link: those of the tenant, and the connections of the user's
 /// organizations.
 pub async fn linkable(page: &Page, call: &Call) -> Result<Vec<ProviderInfo>, Error> {
-    let mut providers = page.owner.providers().await?;
+    let mut providers = UpstreamLogins::of(&page.owner).providers().await?;
     for (id, organization) in Connections::of(&page.owner).list_of_member(call.session()?).await? {
         let name = format!("{organization} ({})", page.frame.t.settings_connect);
         providers.push(ProviderInfo { id: id.to_string(), name, enabled: true, known: false });
@@ -151,7 +154,8 @@ pub async fn redirect_to_connection(
 ) -> Result<Raw, Error> {
     let start = FlowParams { login_hint: Some(email.into()), ..start(page, call) };
     let connection = connection.to_string();
-    let started = page.owner.start_oauth(&call.context(), &connection, start).await?;
+    let started =
+        UpstreamLogins::of(&page.owner).start(&call.context(), &connection, start).await?;
     redirect_to_provider(page, call, &started)
 }
 
@@ -169,7 +173,7 @@ async fn start_login(call: Call, Form(form): Form<ProviderForm>) -> Result<Raw, 
     let page = Page::posted(&call, "/ui/sign-in", &form.form_token).await?;
     let provider = provider(&page)?;
     let start = start(&page, &call);
-    let started = page.owner.start_oauth(&call.context(), &provider, start).await?;
+    let started = UpstreamLogins::of(&page.owner).start(&call.context(), &provider, start).await?;
     redirect_to_provider(&page, &call, &started)
 }
 
@@ -187,7 +191,8 @@ async fn receive_callback(call: Call, _: Empty) -> Result<Raw, Error> {
         let session = page.session(&call).await?;
         let (context, code) = (page.login_context(&call), Secret::given(&code));
         let proof = Proof::Verifier(Challenge::of(&page.verifier()));
-        let redeemed = page.owner.redeem(&context, &code, proof, session.as_ref());
+        let redeemed =
+            UpstreamLogins::of(&page.owner).redeem(&context, &code, proof, session.as_ref());
         return match redeemed.await {
             Ok(ProviderLogin::LoggedIn { login_result, .. }) => {
                 page.frame.flow.provider = None;
@@ -269,7 +274,10 @@ async fn link(call: Call, Form(form): Form<ProviderForm>) -> Result<Raw, Error> 
     let page = Page::posted(&call, LINK, &form.form_token).await?;
     let (caller, provider) = (call.session()?, provider(&page)?);
     let (context, start) = (call.context(), start(&page, &call));
-    match caller.tenant.start_link(&context, caller, &provider, start, None).await {
+    match UpstreamLogins::of(&caller.tenant)
+        .start_link(&context, caller, &provider, start, None)
+        .await
+    {
         Ok(started) => redirect_to_provider(&page, &call, &started),
         // The last login is too old to change the login methods.
         Err(RequestError::Rejected(Rejection::ReauthenticationRequired, _)) => page.sign_in_again(),

@@ -12,7 +12,7 @@ use janua_http::error::{Code, Error};
 use janua_http::fields::FieldValue;
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
-use janua_identity::email_verification::TokenHolder;
+use janua_identity::email_verification::{EmailVerification, TokenHolder};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::email_verification::Confirmation;
 use janua_state::identity::users::User;
@@ -88,7 +88,7 @@ async fn verify(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
         (_, None) => TokenHolder::Nothing,
     };
     let (token, t) = (Secret::given(&form.token), page.frame.t);
-    match page.owner.confirm_email(&call.context(), &token, holder).await {
+    match EmailVerification::of(&page.owner).confirm(&call.context(), &token, holder).await {
         Ok(Confirmation::Verified) => page.go_to("/ui/done/verified").map(Raw),
         Ok(Confirmation::Changed) => {
             let mut response = page.go_to("/ui/done/address-changed")?;
@@ -149,7 +149,7 @@ async fn account_to_prove(
         return Ok(None);
     }
     let (token, session) = (Secret::given(&form.token), page.session(call).await?);
-    Ok(page.owner.account_to_prove(&token, session.as_ref()).await?)
+    Ok(EmailVerification::of(&page.owner).account_to_prove(&token, session.as_ref()).await?)
 }
 
 async fn render(

@@ -2,7 +2,7 @@
 
 use janua_base::ids::DeviceId;
 use janua_base::timestamp::Timestamp;
-use janua_identity::users::EventsPage;
+use janua_identity::users::{EventsPage, Users};
 use janua_state::features::upstream::Identity;
 use janua_state::identity::users::Device;
 use serde::Serialize;
@@ -46,7 +46,7 @@ impl Exported {
     /// Exports the data about the current user, with one page of events.
     pub async fn of(call: &Call, page: EventsPage) -> Result<Self, Error> {
         let caller = call.session()?;
-        let export = caller.tenant.export_me(caller, page).await?;
+        let export = Users::of(&caller.tenant).export_own(caller, page).await?;
         let mut grants = Vec::new();
         for list in &call.app.grant_exports {
             grants.extend(list(call).await?);

@@ -6,7 +6,7 @@ use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::runtime::SessionCaller;
-use janua_actors::tenant::{Permit, TenantRef};
+use janua_actors::tenant::TenantRef;
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
@@ -21,7 +21,9 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::view::View;
 use zeroize::Zeroizing;
 
+use super::Mfa;
 use super::codes::{Seed, generate_backup_codes, hash_of_backup_code, letters_of, qr_code};
+use crate::reauthentication::Reauthentication;
 
 /// Context under which the seed of an app is encrypted.
 const SEED: &[u8] = b"totp seed";
@@ -48,13 +50,6 @@ pub struct Enrolment {
     pub qr_code: Secret,
 }
 
-/// Proof that a logged-in user has confirmed their identity.
-pub(crate) struct ConfirmedIdentity {
-    /// Generation of the password that was verified; `None` for a user without one.
-    pub verified: Option<u32>,
-    pub permit: Option<Permit>,
-}
-
 impl SecondFactors {
     pub(crate) fn of(view: &View<'_>, user: UserId) -> Result<Self, StorageError> {
         let factors: Factors = view.get(user)?.unwrap_or_default();
@@ -66,84 +61,26 @@ impl SecondFactors {
     }
 }
 
-impl TenantRef {
-    /// Verifies the identity of a logged-in user before the first step of a request with several
-    /// steps.
-    pub async fn verify_identity(
-        &self,
-        context: &Context,
-        caller: &SessionCaller,
-        password: Option<Plaintext>,
-    ) -> Result<(), RequestError> {
-        self.confirm(context, caller, password).await.map(drop)
-    }
-
-    /// Verifies the identity of a logged-in user by their password. Users without a password must
-    /// have logged in recently.
-    pub(crate) async fn confirm(
-        &self,
-        context: &Context,
-        caller: &SessionCaller,
-        password: Option<Plaintext>,
-    ) -> Result<ConfirmedIdentity, RequestError> {
-        match (&caller.active.user.password, password) {
-            (Some(_), Some(password)) => {
-                let shown = self.reauthenticate(context, caller, password).await?;
-                Ok(ConfirmedIdentity { verified: Some(shown.generation), permit: shown.permit })
-            }
-            (Some(_), None) => Err(RequestError::missing("password")),
-            (None, _) if self.has_just_logged_in(caller) => {
-                Ok(ConfirmedIdentity { verified: None, permit: None })
-            }
-            (None, _) => Err(Rejection::ReauthenticationRequired.into()),
-        }
-    }
-
-    fn has_just_logged_in(&self, caller: &SessionCaller) -> bool {
-        self.0.node.clock.now().distance(caller.active.session.authenticated) < VERIFICATION_TTL
-    }
-
-    /// Rejects a session without a second factor in the last quarter of an hour. Users without a
-    /// second factor are accepted. This protects actions that a stolen session must not perform.
-    pub async fn require_second_factor(&self, caller: &SessionCaller) -> Result<(), RequestError> {
-        if !caller.active.user.profile.mfa_enabled {
-            return Ok(());
-        }
-        let session = &caller.active.session;
-        let has_second_factor = session.methods.iter().any(|method| method.is_second_factor());
-        if has_second_factor && self.has_just_logged_in(caller) {
-            return Ok(());
-        }
-        let records = self.0.shard.read().await?;
-        let factors: Factors = self.0.view(&records).get(caller.user())?.unwrap_or_default();
-        if factors.has_verified(session.id, self.0.node.clock.now()) {
-            Ok(())
-        } else {
-            Err(Rejection::MfaRequired.into())
-        }
-    }
-
+impl Mfa<'_> {
     /// Returns the caller's second factors.
-    pub async fn second_factors(
-        &self,
-        caller: &SessionCaller,
-    ) -> Result<SecondFactors, RequestError> {
-        let records = self.0.shard.read().await?;
-        Ok(SecondFactors::of(&self.0.view(&records), caller.user())?)
+    pub async fn factors(self, caller: &SessionCaller) -> Result<SecondFactors, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        Ok(SecondFactors::of(&self.tenant.view(&records), caller.user())?)
     }
 
     /// Creates a seed for the caller's authenticator app. The app becomes active when it has
     /// presented a code.
     pub async fn enroll_totp(
-        &self,
+        self,
         context: &Context,
         caller: &SessionCaller,
         password: Option<Plaintext>,
     ) -> Result<Enrolment, RequestError> {
         let context = &context.by(caller);
-        let enrolled = self.propose_with(context, async {
-            self.require_second_factor(caller).await?;
-            let confirmed = self.confirm(context, caller, password).await?;
+        let enrolled = self.tenant.propose_with(context, async {
+            Reauthentication::of(self.tenant).require_second_factor(caller).await?;
+            let confirmed =
+                Reauthentication::of(self.tenant).confirm(context, caller, password).await?;
             let seed = self.new_seed().await?;
             let secret = self.decrypt_seed(&seed).await?.secret();
             let prepared = PreparedCommand::new(&Enroll { verified: confirmed.verified, seed })?;
@@ -154,22 +91,22 @@ impl TenantRef {
     }
 
     /// Creates the encrypted seed of an app.
-    pub(crate) async fn new_seed(&self) -> Result<Encrypted, RequestError> {
-        let clock = &*self.0.node.clock;
-        Ok(self.cached().await?.key.encrypt(clock.random(), SEED, &Seed::generate(clock).0)?)
+    pub async fn new_seed(self) -> Result<Encrypted, RequestError> {
+        let clock = &*self.tenant.node().clock;
+        Ok(self.tenant.cached().await?.key.encrypt(
+            clock.random(),
+            SEED,
+            &Seed::generate(clock).0,
+        )?)
     }
 
     /// Returns the forms in which the app of an address receives an encrypted seed.
-    pub(crate) async fn enrolment(
-        &self,
-        seed: &Encrypted,
-        email: &str,
-    ) -> Result<Enrolment, RequestError> {
+    pub async fn enrolment(self, seed: &Encrypted, email: &str) -> Result<Enrolment, RequestError> {
         self.describe_seed(self.decrypt_seed(seed).await?, email).await
     }
 
-    async fn describe_seed(&self, seed: Seed, email: &str) -> Result<Enrolment, RequestError> {
-        let settings = self.settings().await?;
+    async fn describe_seed(self, seed: Seed, email: &str) -> Result<Enrolment, RequestError> {
+        let settings = self.tenant.settings().await?;
         let brand = [&settings.mail.brand, &settings.webauthn.rp_name];
         let issuer = brand.into_iter().find(|name| !name.is_empty());
         let issuer = issuer.map_or("Janua", String::as_str);
@@ -180,24 +117,24 @@ impl TenantRef {
     /// Enables the authenticator app after it has presented a code. Returns the caller's backup
     /// codes, only once.
     pub async fn enable_totp(
-        &self,
+        self,
         context: &Context,
         caller: &SessionCaller,
         code: &str,
     ) -> Result<Vec<Secret>, RequestError> {
         let context = &context.by(caller);
-        let enabled = self.propose_with(context, async {
-            self.require_second_factor(caller).await?;
-            let records = self.0.shard.read().await?;
-            let factors = self.0.view(&records).get::<Factors>(caller.user())?;
+        let enabled = self.tenant.propose_with(context, async {
+            Reauthentication::of(self.tenant).require_second_factor(caller).await?;
+            let records = self.tenant.shard().read().await?;
+            let factors = self.tenant.view(&records).get::<Factors>(caller.user())?;
             let app = factors.and_then(|factors| factors.pending).ok_or(Rejection::NotFound)?;
             let time_step = self.step_of(code, &app.seed).await?;
-            let codes = generate_backup_codes(&*self.0.node.clock);
+            let codes = generate_backup_codes(&*self.tenant.node().clock);
             let enable = Enable {
                 generation: app.generation,
                 time_step,
                 backup_codes: hashes(caller, &codes),
-                policy: self.settings().await?.second_factor_policy(),
+                policy: self.tenant.settings().await?.second_factor_policy(),
             };
             Ok(PreparedCommand::new(&enable)?.with_secrets(join_codes(&codes)))
         });
@@ -207,22 +144,23 @@ impl TenantRef {
 
     /// Disables the authenticator app. The caller must present a second factor.
     pub async fn disable_totp(
-        &self,
+        self,
         context: &Context,
         caller: &SessionCaller,
         password: Option<Plaintext>,
         code: &str,
     ) -> Result<(), RequestError> {
         let context = &context.by(caller);
-        let disabled = self.propose_with(context, async {
+        let disabled = self.tenant.propose_with(context, async {
             if !caller.active.user.profile.mfa_enabled {
                 return Err(Rejection::NotFound.into());
             }
-            let confirmed = self.confirm(context, caller, password).await?;
+            let confirmed =
+                Reauthentication::of(self.tenant).confirm(context, caller, password).await?;
             let disable = Disable {
                 verified: confirmed.verified,
                 proof: self.proof_of_either(caller, code).await?,
-                policy: self.settings().await?.second_factor_policy(),
+                policy: self.tenant.settings().await?.second_factor_policy(),
             };
             Ok(PreparedCommand::new(&disable)?.with_permit(confirmed.permit))
         });
@@ -231,16 +169,17 @@ impl TenantRef {
 
     /// Replaces the caller's remaining backup codes.
     pub async fn renew_backup_codes(
-        &self,
+        self,
         context: &Context,
         caller: &SessionCaller,
         password: Option<Plaintext>,
     ) -> Result<Vec<Secret>, RequestError> {
         let context = &context.by(caller);
-        let renewed = self.propose_with(context, async {
-            let confirmed = self.confirm(context, caller, password).await?;
-            self.require_second_factor(caller).await?;
-            let codes = generate_backup_codes(&*self.0.node.clock);
+        let renewed = self.tenant.propose_with(context, async {
+            let confirmed =
+                Reauthentication::of(self.tenant).confirm(context, caller, password).await?;
+            Reauthentication::of(self.tenant).require_second_factor(caller).await?;
+            let codes = generate_backup_codes(&*self.tenant.node().clock);
             let (verified, backup_codes) = (confirmed.verified, hashes(caller, &codes));
             let prepared = PreparedCommand::new(&RenewBackupCodes { verified, backup_codes })?;
             Ok(prepared.with_secrets(join_codes(&codes)).with_permit(confirmed.permit))
@@ -252,18 +191,18 @@ impl TenantRef {
     /// Verifies a second factor again within a session, for actions that require one. Returns the
     /// time for which it remains valid.
     pub async fn step_up(
-        &self,
+        self,
         context: &Context,
         caller: &SessionCaller,
         code: &str,
     ) -> Result<Duration, RequestError> {
         let context = &context.by(caller);
-        let presented = self.propose_with(context, async {
+        let presented = self.tenant.propose_with(context, async {
             if !caller.active.user.profile.mfa_enabled {
                 return Err(Rejection::NotFound.into());
             }
             let proof = self.proof_of_either(caller, code).await?;
-            let policy = self.settings().await?.second_factor_policy();
+            let policy = self.tenant.settings().await?.second_factor_policy();
             PreparedCommand::new(&StepUp { proof, policy })
         });
         presented.await?;
@@ -272,7 +211,7 @@ impl TenantRef {
 
     /// Reads a code of either kind: those of apps have six digits, backup codes have more letters.
     async fn proof_of_either(
-        &self,
+        self,
         caller: &SessionCaller,
         code: &str,
     ) -> Result<Proof, RequestError> {
@@ -284,12 +223,12 @@ impl TenantRef {
 
     /// Verifies a code of the authenticator app of `user`, on this node.
     pub(super) async fn proof_of_totp(
-        &self,
+        self,
         user: UserId,
         code: &str,
     ) -> Result<Proof, RequestError> {
-        let records = self.0.shard.read().await?;
-        let factors = self.0.view(&records).get::<Factors>(user)?;
+        let records = self.tenant.shard().read().await?;
+        let factors = self.tenant.view(&records).get::<Factors>(user)?;
         match factors.and_then(|factors| factors.totp) {
             Some(app) => {
                 let time_step = self.step_of(code, &app.seed).await?;
@@ -300,26 +239,22 @@ impl TenantRef {
     }
 
     /// Returns the time step of a code, if it is valid for an encrypted seed.
-    pub(crate) async fn step_of(
-        &self,
-        code: &str,
-        seed: &Encrypted,
-    ) -> Result<Option<u64>, RequestError> {
-        Ok(self.decrypt_seed(seed).await?.step_of(code, self.0.node.clock.now()))
+    pub async fn step_of(self, code: &str, seed: &Encrypted) -> Result<Option<u64>, RequestError> {
+        Ok(self.decrypt_seed(seed).await?.step_of(code, self.tenant.node().clock.now()))
     }
 
-    async fn decrypt_seed(&self, seed: &Encrypted) -> Result<Seed, RequestError> {
-        Ok(Seed(Zeroizing::new(self.cached().await?.key.decrypt(SEED, seed)?)))
+    async fn decrypt_seed(self, seed: &Encrypted) -> Result<Seed, RequestError> {
+        Ok(Seed(Zeroizing::new(self.tenant.cached().await?.key.decrypt(SEED, seed)?)))
     }
 
     /// Encrypts the seed of an imported user. The nonce derives from address and seed, so that a repeated import
     /// yields the same ciphertext, and `apply` can compare it.
     pub(crate) async fn encrypt_imported_seed(
-        &self,
+        self,
         email: &str,
         seed: &Seed,
     ) -> Result<Encrypted, RequestError> {
-        let cached = self.cached().await?;
+        let cached = self.tenant.cached().await?;
         let message = Zeroizing::new([email.as_bytes(), b"\0", &seed.0].concat());
         let bits = cached.key.derive("nonce of an imported seed").mac(&message);
         Ok(cached.key.encrypt(std::array::from_fn(|at| bits[at]), SEED, &seed.0)?)

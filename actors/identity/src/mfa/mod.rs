@@ -18,6 +18,8 @@ use janua_state::frame::command::Rejection;
 use janua_state::identity::users::Profile;
 use zeroize::Zeroizing;
 
+use crate::email_verification::EmailVerification;
+
 /// Lifetime of a temporary token, in milliseconds.
 const TEMP_TOKEN_TTL_MS: u64 = 5 * 60 * 1000;
 
@@ -43,28 +45,39 @@ pub struct MfaChallenge {
     pub expires: Timestamp,
 }
 
-impl TenantRef {
+/// Multi-factor authentication in a tenant.
+#[derive(Clone, Copy)]
+pub struct Mfa<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> Mfa<'a> {
+    /// Returns the handle for a tenant.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Creates a session and a temporary token for a first factor. The client receives one of them.
     /// The secrets of both are returned in one text.
     pub(crate) async fn new_login(
-        &self,
+        self,
         context: &Context,
         device: &DeviceInfo,
     ) -> Result<(NewLogin, Secret), RequestError> {
-        let (session, seed) = self.new_session(context, device).await?;
-        let random = self.0.node.clock.random();
-        let temp_token = Secret::new(Purpose::TempToken, self.number(), &random);
+        let (session, seed) = self.tenant.new_session(context, device).await?;
+        let random = self.tenant.node().clock.random();
+        let temp_token = Secret::new(Purpose::TempToken, self.tenant.number(), &random);
         // No secret contains a space.
         let secrets = format!("{} {}", seed.expose(), temp_token.expose());
         let (temp_token, temp_ttl_ms) = (temp_token.hash(), TEMP_TOKEN_TTL_MS);
         let secrets = Secret::given(&Zeroizing::new(secrets));
-        let requires_verified_email = self.settings().await?.require_verified_email;
+        let requires_verified_email = self.tenant.settings().await?.require_verified_email;
         Ok((NewLogin { session, temp_token, temp_ttl_ms, requires_verified_email }, secrets))
     }
 
     /// Creates the response to a first factor. `secrets` are those of `new_login`.
     pub(crate) async fn login_result(
-        &self,
+        self,
         context: &Context,
         outcome: LoginOutcome,
         secrets: &Secret,
@@ -74,7 +87,7 @@ impl TenantRef {
         match outcome {
             LoginOutcome::Started(started) => {
                 let login_response =
-                    self.login_response(context, *started, Secret::given(seed)).await?;
+                    self.tenant.login_response(context, *started, Secret::given(seed)).await?;
                 Ok(LoginResult::LoggedIn(login_response))
             }
             LoginOutcome::MfaRequired(required) => Ok(LoginResult::MfaRequired(MfaChallenge {
@@ -84,7 +97,7 @@ impl TenantRef {
                 expires: required.expires,
             })),
             LoginOutcome::EmailNotVerified(profile) => {
-                self.send_verification_after_login(context, &profile).await?;
+                EmailVerification::of(self.tenant).send_after_login(context, &profile).await?;
                 Err(Rejection::EmailNotVerified.into())
             }
         }

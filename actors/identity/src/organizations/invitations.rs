@@ -32,7 +32,8 @@ use janua_state::identity::organizations::{
 use janua_state::identity::roles::RoleId;
 use janua_state::identity::users::{NewUser, Profile, User};
 
-use crate::passwords::Rules;
+use crate::passwords::{Passwords, Rules};
+use crate::users::Users;
 
 /// Validity of an invitation.
 const TTL: Duration = Duration::from_secs(7 * 24 * 3600);
@@ -322,7 +323,7 @@ impl<'a> Invitations<'a> {
         let permit = self.tenant.enter(LimitKey::Registrations(email.clone()), 1).await?;
         let NewMember { password, first_name, last_name } = new;
         // This check only avoids an unnecessary hash: `apply` decides.
-        let password = match (self.tenant.has_account(&email).await?, password) {
+        let password = match (Users::of(self.tenant).has_account(&email).await?, password) {
             (true, Some(_)) => return Err(Rejection::EmailAlreadyExists.into()),
             (true, None) => return Err(Rejection::AuthenticationRequired.into()),
             (false, None) => return Err(RequestError::missing("password")),
@@ -333,7 +334,7 @@ impl<'a> Invitations<'a> {
         }
         let rules = Rules::of(&settings.passwords, &email, [&first_name, &last_name]);
         let password =
-            self.tenant.hash_new_password(self.tenant.party(None), password, rules).await?;
+            Passwords::of(self.tenant).hash_new(self.tenant.party(None), password, rules).await?;
         let (session, seed) = self.tenant.new_session(context, &DeviceInfo::default()).await?;
         let (ms, random) = self.tenant.node().clock.id_bits();
         let user = NewUser {

@@ -3,7 +3,6 @@
 use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
-use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
 use janua_base::secret::Secret;
 use janua_state::features::passkeys::{
@@ -13,8 +12,8 @@ use janua_state::frame::command::Rejection;
 use serde::{Deserialize, Serialize};
 
 use super::relying_party::{ClientData, TIMEOUT, VerificationError, decoy_credentials};
-use super::{PendingCeremony, options};
-use crate::mfa::LoginResult;
+use super::{Passkeys, PendingCeremony, options};
+use crate::mfa::{LoginResult, Mfa};
 
 /// User whose passkey is requested.
 #[derive(Debug, Clone)]
@@ -57,20 +56,20 @@ pub struct AssertionResponse {
 /// Assertion that is verified as far as one node can verify it.
 pub(crate) struct VerifiedAssertion(pub Assertion);
 
-impl TenantRef {
+impl Passkeys<'_> {
     /// Creates a challenge for a passkey. The response does not reveal if an address has a passkey
     /// or an account.
-    pub async fn begin_passkey_login(
-        &self,
+    pub async fn begin_login(
+        self,
         context: &Context,
         owner: PasskeyOwner,
     ) -> Result<LogInOptions, RequestError> {
-        let begun = self.propose_with(context, async {
+        let begun = self.tenant.propose_with(context, async {
             let (purpose, allowed) = self.allowed(owner).await?;
             let challenge = self.relying_party().await?.begin_authentication()?;
             let options = LogInOptions {
                 challenge: challenge.challenge.clone(),
-                rp_id: self.settings().await?.webauthn.rp_id.clone(),
+                rp_id: self.tenant.settings().await?.webauthn.rp_id.clone(),
                 allowed,
                 timeout_ms: u64::try_from(TIMEOUT.as_millis()).unwrap_or(u64::MAX),
             };
@@ -82,7 +81,7 @@ impl TenantRef {
 
     /// Determines the user who may respond, and the accepted passkeys.
     async fn allowed(
-        &self,
+        self,
         owner: PasskeyOwner,
     ) -> Result<(CeremonyPurpose, Vec<Vec<u8>>), RequestError> {
         let credentials = |passkeys: Vec<Passkey>| {
@@ -91,10 +90,10 @@ impl TenantRef {
         match owner {
             PasskeyOwner::Any => Ok((CeremonyPurpose::LogIn(AllowedUser::Any), Vec::new())),
             PasskeyOwner::Address(email) => {
-                let key = self.cached().await?.key.derive("passkey decoys");
+                let key = self.tenant.cached().await?.key.derive("passkey decoys");
                 let decoy_credentials = decoy_credentials(&key, email.as_str())?;
-                let records = self.0.shard.read().await?;
-                let view = self.0.view(&records);
+                let records = self.tenant.shard().read().await?;
+                let view = self.tenant.view(&records);
                 let Some(user) = view.user_by_email(email.as_str())? else {
                     return Ok((CeremonyPurpose::LogIn(AllowedUser::None), decoy_credentials));
                 };
@@ -108,9 +107,9 @@ impl TenantRef {
             }
             PasskeyOwner::SecondFactor(token) => {
                 let token = token.hash();
-                let first = self.first_factor(&token).await?;
-                let records = self.0.shard.read().await?;
-                match credentials(self.0.view(&records).list(first.user)?) {
+                let first = Mfa::of(self.tenant).first_factor(&token).await?;
+                let records = self.tenant.shard().read().await?;
+                match credentials(self.tenant.view(&records).list(first.user)?) {
                     none if none.is_empty() => Err(Rejection::NotFound.into()),
                     some => Ok((CeremonyPurpose::SecondFactor(token), some)),
                 }
@@ -119,27 +118,27 @@ impl TenantRef {
     }
 
     /// Logs in with the assertion of a passkey.
-    pub async fn log_in_with_passkey(
-        &self,
+    pub async fn log_in(
+        self,
         context: &Context,
         signed: &AssertionResponse,
         device: &DeviceInfo,
     ) -> Result<LoginResult, RequestError> {
         let context = &context.on_device(device);
-        let logged_in = self.propose_with(context, async {
+        let logged_in = self.tenant.propose_with(context, async {
             let accepts = |purpose: &CeremonyPurpose| matches!(purpose, CeremonyPurpose::LogIn(_));
             let VerifiedAssertion(assertion) = self.verify(context, signed, accepts).await?;
-            let (new, secrets) = self.new_login(context, device).await?;
+            let (new, secrets) = Mfa::of(self.tenant).new_login(context, device).await?;
             Ok(PreparedCommand::new(&LogIn { assertion, new })?.with_secrets(secrets))
         });
         let (outcome, secrets) = logged_in.await?.with_secrets()?;
-        self.login_result(context, outcome, &secrets).await
+        Mfa::of(self.tenant).login_result(context, outcome, &secrets).await
     }
 
     /// Verifies an assertion. `accepts` checks the purpose of its challenge. An invalid
     /// assertion consumes the challenge.
     pub(crate) async fn verify(
-        &self,
+        self,
         context: &Context,
         signed: &AssertionResponse,
         accepts: impl Fn(&CeremonyPurpose) -> bool,
@@ -154,8 +153,8 @@ impl TenantRef {
         if !accepts(&ceremony.purpose) {
             return Err(Rejection::InvalidToken.into());
         }
-        let records = self.0.shard.read().await?;
-        let passkey = self.0.view(&records).passkey_by_credential(&signed.credential)?;
+        let records = self.tenant.shard().read().await?;
+        let passkey = self.tenant.view(&records).passkey_by_credential(&signed.credential)?;
         let Some(passkey) = passkey else {
             return Err(self.fail(context, ceremony.challenge, None, "unknown_passkey").await);
         };
@@ -164,7 +163,7 @@ impl TenantRef {
             Err(VerificationError::Internal(error)) => Err(error),
             Err(VerificationError::Rejected(reason)) => {
                 if reason == POSSIBLE_CLONE {
-                    tracing::warn!(tenant = %self.id(), user = %passkey.user, passkey = %passkey.id,
+                    tracing::warn!(tenant = %self.tenant.id(), user = %passkey.user, passkey = %passkey.id,
                         "a passkey's counter went back: it may have been copied");
                 }
                 Err(self.fail(context, ceremony.challenge, passkey.user.into(), reason).await)
@@ -174,7 +173,7 @@ impl TenantRef {
 
     /// Verifies an assertion, or returns a short reason for its rejection (WebAuthn §7.2).
     async fn check_assertion(
-        &self,
+        self,
         client: &ClientData,
         signed: &AssertionResponse,
         ceremony: &PendingCeremony,

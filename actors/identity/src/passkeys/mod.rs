@@ -24,6 +24,8 @@ use relying_party::{Challenge, RelyingParty};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use crate::reauthentication::Reauthentication;
+
 /// Context under which the state of a ceremony is encrypted.
 const CEREMONY: &[u8] = b"passkey ceremony";
 
@@ -36,35 +38,46 @@ struct PendingCeremony {
     _permit: Permit,
 }
 
-impl TenantRef {
+/// The passkeys of a tenant's users.
+#[derive(Clone, Copy)]
+pub struct Passkeys<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> Passkeys<'a> {
+    /// Returns the handle for a tenant.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Lists the caller's passkeys, oldest first.
-    pub async fn passkeys(&self, caller: &SessionCaller) -> Result<Vec<Passkey>, RequestError> {
-        let records = self.0.shard.read().await?;
-        Ok(self.0.view(&records).list(caller.user())?)
+    pub async fn list(self, caller: &SessionCaller) -> Result<Vec<Passkey>, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        Ok(self.tenant.view(&records).list(caller.user())?)
     }
 
     /// Renames one of the caller's passkeys.
-    pub async fn rename_passkey(
-        &self,
+    pub async fn rename(
+        self,
         context: &Context,
         caller: &SessionCaller,
         id: CredentialId,
         name: String,
     ) -> Result<Passkey, RequestError> {
-        self.propose(&context.by(caller), Rename { id, name }).await
+        self.tenant.propose(&context.by(caller), Rename { id, name }).await
     }
 
     /// Removes one of the caller's passkeys, which must not be their last login method.
-    pub async fn remove_passkey(
-        &self,
+    pub async fn remove(
+        self,
         context: &Context,
         caller: &SessionCaller,
         id: CredentialId,
         password: Option<Plaintext>,
     ) -> Result<(), RequestError> {
         let context = &context.by(caller);
-        let removed = self.propose_with(context, async {
-            let passkeys = self.passkeys(caller).await?;
+        let removed = self.tenant.propose_with(context, async {
+            let passkeys = self.list(caller).await?;
             if passkeys.iter().all(|passkey| passkey.id != id) {
                 return Err(Rejection::NotFound.into());
             }
@@ -77,32 +90,35 @@ impl TenantRef {
     /// Rejects a session whose user has not authenticated recently. Users with a second factor must
     /// have presented it. Others need their password or a recent login.
     async fn require_recent(
-        &self,
+        self,
         context: &Context,
         caller: &SessionCaller,
         password: Option<Plaintext>,
     ) -> Result<Option<Permit>, RequestError> {
         if caller.active.user.profile.mfa_enabled {
-            return self.require_second_factor(caller).await.map(|()| None);
+            return Reauthentication::of(self.tenant)
+                .require_second_factor(caller)
+                .await
+                .map(|()| None);
         }
-        self.require_recent_login(context, caller, password).await
+        Reauthentication::of(self.tenant).require_recent_login(context, caller, password).await
     }
 
-    async fn relying_party(&self) -> Result<RelyingParty, RequestError> {
-        RelyingParty::of(&self.settings().await?.webauthn)
+    async fn relying_party(self) -> Result<RelyingParty, RequestError> {
+        RelyingParty::of(&self.tenant.settings().await?.webauthn)
     }
 
     /// Stores a challenge until its response arrives, on any node. `options` are the response to
     /// the client.
     async fn begin(
-        &self,
+        self,
         purpose: CeremonyPurpose,
         challenge: &Challenge,
         options: &impl Serialize,
     ) -> Result<PreparedCommand<()>, RequestError> {
-        let nonce = self.0.node.clock.random();
+        let nonce = self.tenant.node().clock.random();
         let state =
-            self.cached().await?.key.encrypt(nonce, CEREMONY, challenge.state.as_bytes())?;
+            self.tenant.cached().await?.key.encrypt(nonce, CEREMONY, challenge.state.as_bytes())?;
         let challenge = SecretHash::of_bytes(&challenge.challenge);
         let begin = Begin { challenge, ceremony: Ceremony { purpose, state } };
         let options = serde_json::to_string(options).map_err(unreadable)?;
@@ -110,30 +126,30 @@ impl TenantRef {
     }
 
     /// Reads the ceremony of a challenge that is still valid.
-    async fn ceremony(&self, challenge: &[u8]) -> Result<PendingCeremony, RequestError> {
+    async fn ceremony(self, challenge: &[u8]) -> Result<PendingCeremony, RequestError> {
         let challenge = SecretHash::of_bytes(challenge);
-        let permit = self.enter(LimitKey::Flow(challenge), 1).await?;
-        let Ceremony { purpose, state } = self.unused_token(&challenge).await?;
-        let state = self.cached().await?.key.decrypt(CEREMONY, &state)?;
+        let permit = self.tenant.enter(LimitKey::Flow(challenge), 1).await?;
+        let Ceremony { purpose, state } = self.tenant.unused_token(&challenge).await?;
+        let state = self.tenant.cached().await?.key.decrypt(CEREMONY, &state)?;
         Ok(PendingCeremony { challenge, purpose, state, _permit: permit })
     }
 
     /// Consumes the challenge of an invalid response, and returns the error for the client.
     async fn fail(
-        &self,
+        self,
         context: &Context,
         challenge: SecretHash,
         user: Option<UserId>,
         reason: &str,
     ) -> RequestError {
-        tracing::info!(tenant = %self.id(), user = user.map(tracing::field::display), reason, "a passkey was refused");
+        tracing::info!(tenant = %self.tenant.id(), user = user.map(tracing::field::display), reason, "a passkey was refused");
         let invalid = RecordInvalidSignature { challenge, user, reason: reason.into() };
-        self.record_failure(context, &invalid).await
+        self.tenant.record_failure(context, &invalid).await
     }
 }
 
 /// Reads the options of a ceremony from the secrets of the response.
-pub(crate) fn options<T: DeserializeOwned>(secrets: &Secret) -> Result<T, RequestError> {
+pub fn options<T: DeserializeOwned>(secrets: &Secret) -> Result<T, RequestError> {
     serde_json::from_str(secrets.expose()).map_err(unreadable)
 }
 

@@ -4,7 +4,6 @@ use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::runtime::SessionCaller;
-use janua_actors::tenant::TenantRef;
 use janua_base::ids::{CredentialId, UserId};
 use janua_base::secret::SecretHash;
 use janua_services::hashing::Plaintext;
@@ -12,8 +11,8 @@ use janua_state::features::passkeys::{CeremonyPurpose, MAX_PASSKEYS, Passkey, Re
 use janua_state::frame::command::Rejection;
 use serde::{Deserialize, Serialize};
 
-use super::options;
 use super::relying_party::{ClientData, TIMEOUT, VerificationError};
+use super::{Passkeys, options};
 
 /// Options of a registration ceremony (WebAuthn §5.4).
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -53,19 +52,19 @@ pub struct AttestationResponse {
     pub name: String,
 }
 
-impl TenantRef {
+impl Passkeys<'_> {
     /// Starts the registration of a passkey for the caller.
-    pub async fn begin_passkey_registration(
-        &self,
+    pub async fn begin_registration(
+        self,
         context: &Context,
         caller: &SessionCaller,
         display_name: Option<String>,
         password: Option<Plaintext>,
     ) -> Result<RegistrationOptions, RequestError> {
         let context = &context.by(caller);
-        let begun = self.propose_with(context, async {
+        let begun = self.tenant.propose_with(context, async {
             let permit = self.require_recent(context, caller, password).await?;
-            let passkeys = self.passkeys(caller).await?;
+            let passkeys = self.list(caller).await?;
             if passkeys.len() >= MAX_PASSKEYS {
                 return Err(RequestError::field(
                     "passkeys",
@@ -77,21 +76,21 @@ impl TenantRef {
             let existing = passkeys.into_iter().map(|passkey| passkey.credential).collect();
             let (user, session) = (caller.user(), caller.session());
             let purpose = CeremonyPurpose::Register { user, session };
-            Ok(self.begin_registration(purpose, user, names, existing).await?.with_permit(permit))
+            Ok(self.prepare_registration(purpose, user, names, existing).await?.with_permit(permit))
         });
         let ((), begun) = begun.await?.with_secrets()?;
         options(&begun)
     }
 
     /// Completes the registration of a passkey for the caller.
-    pub async fn complete_passkey_registration(
-        &self,
+    pub async fn complete_registration(
+        self,
         context: &Context,
         caller: &SessionCaller,
         attested: AttestationResponse,
     ) -> Result<CredentialId, RequestError> {
         let context = &context.by(caller);
-        let registered = self.propose_with(context, async {
+        let registered = self.tenant.propose_with(context, async {
             let (user, session) = (caller.user(), caller.session());
             let purpose = CeremonyPurpose::Register { user, session };
             let (challenge, passkey) =
@@ -102,14 +101,14 @@ impl TenantRef {
     }
 
     /// Creates the challenge for a new passkey. `names` are the address and the display name of its owner.
-    pub(crate) async fn begin_registration(
-        &self,
+    pub async fn prepare_registration(
+        self,
         purpose: CeremonyPurpose,
         user: UserId,
         names: (&str, &str),
         existing: Vec<Vec<u8>>,
     ) -> Result<PreparedCommand<()>, RequestError> {
-        let settings = self.settings().await?;
+        let settings = self.tenant.settings().await?;
         let party = self.relying_party().await?;
         let (challenge, algorithms) = party.begin_registration(user, names, existing.clone())?;
         let options = RegistrationOptions {
@@ -127,8 +126,8 @@ impl TenantRef {
     }
 
     /// Verifies a new passkey, and returns it with the hash of its challenge. An invalid one consumes the challenge.
-    pub(crate) async fn verify_registration(
-        &self,
+    pub async fn verify_registration(
+        self,
         context: &Context,
         purpose: &CeremonyPurpose,
         user: UserId,
@@ -153,7 +152,7 @@ impl TenantRef {
                 return Err(self.fail(context, challenge, None, reason).await);
             }
         };
-        let (ms, random) = self.0.node.clock.id_bits();
+        let (ms, random) = self.tenant.node().clock.id_bits();
         let passkey = Passkey {
             id: CredentialId::new(ms, random),
             user,
@@ -164,7 +163,7 @@ impl TenantRef {
             backup_eligible: verified.backup_eligible,
             backed_up: verified.backed_up,
             transports: attested.transports,
-            created: self.0.node.clock.now(),
+            created: self.tenant.node().clock.now(),
             last_used: None,
         };
         Ok((challenge, passkey))

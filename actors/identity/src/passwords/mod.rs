@@ -16,11 +16,12 @@ use janua_state::identity::passwords::{
     self, LogIn, RecordFailedLogin, RecordFailedReauthentication, SetPassword,
 };
 use janua_state::identity::users::User;
-pub use policy::MAX_PASSWORD_LENGTH;
-pub(crate) use policy::Rules;
+pub use policy::{MAX_PASSWORD_LENGTH, Rules};
 
 use self::attempt::{PasswordAttempt, VerifiedPassword};
 use super::mfa::LoginResult;
+use crate::mfa::Mfa;
+use crate::reauthentication::Reauthentication;
 use crate::sessions::RevokedSessions;
 
 /// Credentials of a login with a password.
@@ -32,44 +33,55 @@ pub struct Credentials {
     pub device: DeviceInfo,
 }
 
-impl TenantRef {
+/// The passwords of a tenant's users.
+#[derive(Clone, Copy)]
+pub struct Passwords<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> Passwords<'a> {
+    /// Returns the handle for a tenant.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Logs in with a password.
     pub async fn log_in(
-        &self,
+        self,
         context: &Context,
         credentials: Credentials,
     ) -> Result<LoginResult, RequestError> {
         let Credentials { email, password, device } = credentials;
         let context = &context.on_device(&device);
-        let logged_in = self.propose_with(context, async {
+        let logged_in = self.tenant.propose_with(context, async {
             let attempt = self.login_attempt(context, &email, password).await?;
             let user = attempt.failure.user;
             let VerifiedPassword { generation, rehashed, permit } =
-                attempt.verify(self, context).await?;
+                attempt.verify(self.tenant, context).await?;
             let user = user.ok_or(Rejection::InvalidCredentials)?;
-            let (new, secrets) = self.new_login(context, &device).await?;
+            let (new, secrets) = Mfa::of(self.tenant).new_login(context, &device).await?;
             let log_in = LogIn { user, verified: generation, rehashed, new };
             Ok(PreparedCommand::new(&log_in)?.with_secrets(secrets).with_permit(permit))
         });
         let (outcome, secrets) = logged_in.await?.with_secrets()?;
-        self.login_result(context, outcome, &secrets).await
+        Mfa::of(self.tenant).login_result(context, outcome, &secrets).await
     }
 
     async fn login_attempt(
-        &self,
+        self,
         context: &Context,
         email: &EmailAddress,
         password: Plaintext,
     ) -> Result<PasswordAttempt<RecordFailedLogin>, RequestError> {
-        let policy = self.settings().await?.lockout_policy();
-        let records = self.0.shard.read().await?;
-        let (view, email) = (self.0.view(&records), email.as_str());
+        let policy = self.tenant.settings().await?.lockout_policy();
+        let records = self.tenant.shard().read().await?;
+        let (view, email) = (self.tenant.view(&records), email.as_str());
         let account = view.user_by_email(email)?;
         let user = account.as_ref().map(|account| account.profile.id);
         let device_token = context.device_token;
         Ok(PasswordAttempt {
             counter: view.login_counter(email, user, device_token)?,
-            party: self.party(None),
+            party: self.tenant.party(None),
             password,
             stored: account.and_then(|account| account.login_password().cloned()),
             failure: RecordFailedLogin { email: email.into(), user, device_token, policy },
@@ -77,42 +89,45 @@ impl TenantRef {
     }
 
     /// Verifies the password of a user who has no session. A failed attempt counts as a failed login.
-    pub(crate) async fn verify_password_of(
-        &self,
+    pub(crate) async fn verify(
+        self,
         context: &Context,
         user: &User,
         password: Plaintext,
     ) -> Result<VerifiedPassword, RequestError> {
-        let policy = self.settings().await?.lockout_policy();
+        let policy = self.tenant.settings().await?.lockout_policy();
         let (email, stored) = (user.profile.email.clone(), user.password.clone());
-        let (counter, party, user) = (email.clone(), self.party(None), Some(user.profile.id));
+        let (counter, party, user) =
+            (email.clone(), self.tenant.party(None), Some(user.profile.id));
         let failure = RecordFailedLogin { email, user, device_token: None, policy };
-        PasswordAttempt { counter, party, password, stored, failure }.verify(self, context).await
+        PasswordAttempt { counter, party, password, stored, failure }
+            .verify(self.tenant, context)
+            .await
     }
 
     /// Verifies the caller's password. Failed attempts lead to a lockout, as at a login. So a
     /// stolen session does not help to guess the password.
     pub(crate) async fn reauthenticate(
-        &self,
+        self,
         context: &Context,
         caller: &SessionCaller,
         password: Plaintext,
     ) -> Result<VerifiedPassword, RequestError> {
         let attempt = PasswordAttempt {
             counter: passwords::in_session(caller.user()),
-            party: Party::of_user(self.number(), caller.user()),
+            party: Party::of_user(self.tenant.number(), caller.user()),
             password,
             stored: caller.active.user.password.clone(),
             failure: RecordFailedReauthentication {
-                policy: self.settings().await?.lockout_policy(),
+                policy: self.tenant.settings().await?.lockout_policy(),
             },
         };
-        attempt.verify(self, &context.by(caller)).await
+        attempt.verify(self.tenant, &context.by(caller)).await
     }
 
     /// Sets a new password for the caller, or the first one, and replaces the cookie of the caller's browser.
-    pub async fn change_password(
-        &self,
+    pub async fn change(
+        self,
         context: &Context,
         caller: &SessionCaller,
         current: Option<Plaintext>,
@@ -120,12 +135,14 @@ impl TenantRef {
         log_out_others: bool,
     ) -> Result<RevokedSessions, RequestError> {
         let context = &context.by(caller);
-        let (new_cookie, cookie) = self.new_cookie(caller).await?;
-        let ended = self.propose_with(context, async {
-            let confirmed = self.confirm(context, caller, current).await?;
-            let rules = Rules::of_user(&self.settings().await?.passwords, &caller.active.user);
-            let party = Party::of_user(self.number(), caller.user());
-            let password = self.hash_new_password(party, new, rules).await?;
+        let (new_cookie, cookie) = self.tenant.new_cookie(caller).await?;
+        let ended = self.tenant.propose_with(context, async {
+            let confirmed =
+                Reauthentication::of(self.tenant).confirm(context, caller, current).await?;
+            let rules =
+                Rules::of_user(&self.tenant.settings().await?.passwords, &caller.active.user);
+            let party = Party::of_user(self.tenant.number(), caller.user());
+            let password = self.hash_new(party, new, rules).await?;
             let set = SetPassword {
                 verified: confirmed.verified,
                 password,
@@ -138,13 +155,13 @@ impl TenantRef {
     }
 
     /// Checks a new password against the policy, and hashes it.
-    pub(crate) async fn hash_new_password(
-        &self,
+    pub async fn hash_new(
+        self,
         party: Party,
         password: Plaintext,
         rules: Rules,
     ) -> Result<String, RequestError> {
-        let node = &self.0.node;
+        let node = self.tenant.node();
         let looked_up = rules.breach_check().then(|| password.clone());
         let checked = password.clone();
         node.hashing.check(party, move || rules.check(&checked)).await??;

@@ -1,7 +1,7 @@
 //! Policy for new passwords.
 
 use janua_actors::error::{Detail, Problem, RequestError};
-use janua_actors::settings::Passwords;
+use janua_actors::settings;
 use janua_services::hashing::Plaintext;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::users::User;
@@ -29,7 +29,7 @@ const SUBSTITUTES: [&str; 12] =
     ["4@", "8", "({[<", "3", "69", "1!|", "1|7", "0", "$5", "+7", "%", "2"];
 
 /// Password rules for one user (NIST SP 800-63B-4 §3.1.1.2).
-pub(crate) struct Rules {
+pub struct Rules {
     min_length: usize,
     score: u8,
     email: String,
@@ -39,17 +39,19 @@ pub(crate) struct Rules {
 }
 
 impl Rules {
-    pub fn new(settings: &Passwords, registration: &Registration) -> Self {
+    pub(crate) fn new(settings: &settings::Passwords, registration: &Registration) -> Self {
         let names = [&registration.first_name, &registration.last_name];
         Self::of(settings, registration.email.as_str(), names)
     }
 
-    pub fn of_user(settings: &Passwords, user: &User) -> Self {
+    /// Returns the rules for an existing user.
+    pub fn of_user(settings: &settings::Passwords, user: &User) -> Self {
         let profile = &user.profile;
         Self::of(settings, &profile.email, [&profile.first_name, &profile.last_name])
     }
 
-    pub fn of(settings: &Passwords, email: &str, names: [&Option<String>; 2]) -> Self {
+    /// Returns the rules for a user with this email address, given name and family name.
+    pub fn of(settings: &settings::Passwords, email: &str, names: [&Option<String>; 2]) -> Self {
         let local_part = email.rsplit_once('@').map_or(email, |(local, _)| local).to_owned();
         Self {
             min_length: settings.min_length(),

@@ -3,7 +3,6 @@
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::text;
-use janua_actors::tenant::TenantRef;
 use janua_base::secret::Secret;
 use janua_base::upstream_account::Account;
 use janua_saml::Reason;
@@ -14,7 +13,7 @@ use janua_state::identity::single_sign_on::RecordTestLogin;
 use janua_state::identity::single_sign_on::saml::{Failure, VerifiedLogin};
 
 use super::start::FlowSecrets;
-use super::{FlowProvider, ProviderResponse};
+use super::{FlowProvider, ProviderResponse, UpstreamLogins};
 
 /// Flow that was claimed by one request.
 pub(super) struct ClaimedFlow<'a> {
@@ -41,10 +40,10 @@ impl ClaimedFlow<'_> {
     }
 }
 
-impl TenantRef {
+impl UpstreamLogins<'_> {
     /// Creates the record of a test login, which contains the reason of a failure.
     pub(super) async fn test_login(
-        &self,
+        self,
         context: &Context,
         claimed: &ClaimedFlow<'_>,
         response: &ProviderResponse,
@@ -75,7 +74,7 @@ impl TenantRef {
     /// Requests the user's account from the provider. If it does not respond, the claim is
     /// released, and the browser can retry.
     pub(super) async fn fetch_account(
-        &self,
+        self,
         context: &Context,
         claimed: &ClaimedFlow<'_>,
         response: &ProviderResponse,
@@ -83,25 +82,25 @@ impl TenantRef {
         let fetched = self.fetch_account_once(claimed, response).await;
         if let Err(RequestError::Unavailable { .. } | RequestError::Overloaded { .. }) = &fetched {
             let release = Release { state: claimed.state.hash(), claim: claimed.claim };
-            self.propose(&context.for_step(), release).await?;
+            self.tenant.propose(&context.for_step(), release).await?;
         }
         fetched
     }
 
     async fn fetch_account_once(
-        &self,
+        self,
         claimed: &ClaimedFlow<'_>,
         response: &ProviderResponse,
     ) -> Result<Account, RequestError> {
         let ProviderResponse::Code(code) = response else {
             return Err(Rejection::InvalidCredentials.into());
         };
-        let upstream = &self.0.node.upstream;
+        let upstream = &self.tenant.node().upstream;
         let ClaimedFlow { provider: FlowProvider::OAuth(provider), flow, .. } = claimed else {
             let login = claimed.saml_login().and_then(|login| login.as_ref().ok());
             return Ok(login.ok_or(Rejection::InvalidCredentials)?.account.clone());
         };
-        let party = self.party(provider.organization());
+        let party = self.tenant.party(provider.organization());
         // The settings may have changed since the flow started.
         if upstream.issuer(party, provider).await? != flow.issuer {
             return Err(Rejection::InvalidToken.into());
@@ -114,17 +113,13 @@ impl TenantRef {
     }
 
     /// Decrypts the secrets of a flow.
-    pub(super) async fn secrets(
-        &self,
-        state: &Secret,
-        flow: &Flow,
-    ) -> Result<Secret, RequestError> {
-        text(self.cached().await?.key.decrypt(&state.hash().0, &flow.secrets)?)
+    pub(super) async fn secrets(self, state: &Secret, flow: &Flow) -> Result<Secret, RequestError> {
+        text(self.tenant.cached().await?.key.decrypt(&state.hash().0, &flow.secrets)?)
     }
 
     /// Reads the demand for a new login of a flow.
     pub(crate) async fn login_demand(
-        &self,
+        self,
         state: &Secret,
         flow: &Flow,
     ) -> Result<Option<LoginDemand>, RequestError> {

@@ -11,7 +11,6 @@ use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::redirect::ReturnUrl;
 use janua_actors::runtime::SessionCaller;
-use janua_actors::tenant::TenantRef;
 use janua_base::pkce::Proof;
 use janua_base::secret::{self, Secret};
 use janua_services::upstream::Provider;
@@ -24,7 +23,8 @@ use sha2::{Digest, Sha256};
 
 use super::account::ClaimedFlow;
 use super::start::{FlowSecrets, flow_name};
-use super::{FlowProvider, ProviderLogin};
+use super::{FlowProvider, ProviderLogin, UpstreamLogins};
+use crate::mfa::Mfa;
 
 /// Parameters of a callback.
 #[derive(Debug, Clone)]
@@ -85,16 +85,16 @@ impl CallbackParams {
     }
 }
 
-impl TenantRef {
+impl UpstreamLogins<'_> {
     /// Completes a flow for the page that the provider redirected the browser to.
-    pub async fn complete_oauth(
-        &self,
+    pub async fn complete(
+        self,
         context: &Context,
         provider: &str,
         callback: &CallbackParams,
         by: &FlowOwner,
     ) -> Result<ProviderLogin, RequestError> {
-        let ended = self.propose_with(context, async {
+        let ended = self.tenant.propose_with(context, async {
             let provider = self.provider(provider).await?;
             // A SAML provider redirects to no page, so its flow always needs the cookie.
             if let FlowProvider::Saml(_) = provider {
@@ -117,8 +117,9 @@ impl TenantRef {
             let account = self.fetch_account(context, &claimed, &callback.response).await?;
             match claimed.flow.purpose {
                 Purpose::LogIn => {
-                    let (new, secrets) = self.new_login(context, &DeviceInfo::default()).await?;
-                    let login = self.provider_login(account, NextStep::LogIn(new)).await?;
+                    let (new, secrets) =
+                        Mfa::of(self.tenant).new_login(context, &DeviceInfo::default()).await?;
+                    let login = self.prepare_login(account, NextStep::LogIn(new)).await?;
                     Ok(login.with_secrets(secrets))
                 }
                 Purpose::Link { user, session } => {
@@ -129,14 +130,14 @@ impl TenantRef {
                 Purpose::Test => Err(Rejection::InvalidToken.into()),
             }
         });
-        self.provider_login_result(context, ended.await?).await
+        self.result(context, ended.await?).await
     }
 
     /// Completes a flow for a browser that the provider redirected to this server. Returns the
     /// redirect to the page that started the flow. After an error there is no redirect, because
     /// that page is not known.
     pub async fn complete_redirect_flow(
-        &self,
+        self,
         context: &Context,
         provider: &str,
         callback: &CallbackParams,
@@ -171,7 +172,7 @@ impl TenantRef {
     }
 
     async fn outcome(
-        &self,
+        self,
         context: &Context,
         claimed: &ClaimedFlow<'_>,
         response: &ProviderResponse,
@@ -182,21 +183,21 @@ impl TenantRef {
                 let test = self.test_login(context, claimed, response).await?;
                 Ok(PreparedCommand::new(&test)?.forward_if_not_leader())
             };
-            return self.propose_with(context, record).await.map(|_| Outcome::Tested);
+            return self.tenant.propose_with(context, record).await.map(|_| Outcome::Tested);
         }
         if let Some(error) = claimed.denial(response) {
             return Ok(Outcome::Denied(error.into()));
         }
-        let done = self.propose_with(context, async {
+        let done = self.tenant.propose_with(context, async {
             let account = self.fetch_account(context, claimed, response).await?;
-            let random = self.0.node.clock.random();
-            let code = Secret::new(secret::Purpose::Code, self.number(), &random);
+            let random = self.tenant.node().clock.random();
+            let code = Secret::new(secret::Purpose::Code, self.tenant.number(), &random);
             let prepared = match claimed.flow.purpose {
                 Purpose::LogIn => {
                     let secrets = self.secrets(claimed.state, &claimed.flow).await?;
                     let challenge = FlowSecrets::of(secrets.expose())?.challenge;
                     let next = NextStep::IssueCode { code: code.hash(), challenge };
-                    self.provider_login(account, next).await?
+                    self.prepare_login(account, next).await?
                 }
                 Purpose::Link { user, session } if known => {
                     PreparedCommand::new(&LinkIdentity { account })?
@@ -223,19 +224,19 @@ impl TenantRef {
     /// Reads the flow of this `state`. It must be unused, or claimed by an earlier attempt of the
     /// same request.
     async fn flow(
-        &self,
+        self,
         provider: &FlowProvider,
         callback: &CallbackParams,
         claim: &[u8; 16],
     ) -> Result<Flow, RequestError> {
-        let records = self.0.shard.read().await?;
-        let found = self.0.view(&records).get::<OneTimeToken>(callback.state.hash())?;
+        let records = self.tenant.shard().read().await?;
+        let found = self.tenant.view(&records).get::<OneTimeToken>(callback.state.hash())?;
         let mut found = found.ok_or(Rejection::InvalidToken)?;
         let flow: Flow = found.payload()?.ok_or(Rejection::InvalidToken)?;
         if flow.claim == Some(*claim) {
             found.used = None;
         }
-        found.unused(self.0.node.clock.now())?;
+        found.unused(self.tenant.node().clock.now())?;
         // Mix-up attack: only the provider of the flow may complete it, and only with its own
         // issuer.
         let is_own = match (provider, &flow.response, &callback.response) {
@@ -259,18 +260,18 @@ impl TenantRef {
     ///
     /// Invariant: such a provider has not issued a response without `iss`.
     async fn requires_issuer(
-        &self,
+        self,
         provider: &Provider,
         back: &CallbackParams,
     ) -> Result<(), RequestError> {
-        let party = self.party(provider.organization());
-        let must =
-            back.issuer.is_none() && self.0.node.upstream.requires_issuer(party, provider).await?;
+        let party = self.tenant.party(provider.organization());
+        let must = back.issuer.is_none()
+            && self.tenant.node().upstream.requires_issuer(party, provider).await?;
         if must { Err(Rejection::InvalidToken.into()) } else { Ok(()) }
     }
 
     /// Generates the id of a claim. A retried request gets the same id.
-    fn claim_of(&self, context: &Context) -> [u8; 16] {
+    fn claim_of(self, context: &Context) -> [u8; 16] {
         match &context.operation {
             Some(operation) => {
                 let digest =
@@ -279,17 +280,13 @@ impl TenantRef {
                 claim.copy_from_slice(&digest[..16]);
                 claim
             }
-            None => self.0.node.clock.random(),
+            None => self.tenant.node().clock.random(),
         }
     }
 
-    async fn claim(
-        &self,
-        context: &Context,
-        claimed: &ClaimedFlow<'_>,
-    ) -> Result<(), RequestError> {
+    async fn claim(self, context: &Context, claimed: &ClaimedFlow<'_>) -> Result<(), RequestError> {
         let ClaimedFlow { provider, state, claim, .. } = claimed;
         let claim = Claim { state: state.hash(), provider: provider.name(), claim: *claim };
-        self.propose(&context.for_step(), claim).await
+        self.tenant.propose(&context.for_step(), claim).await
     }
 }

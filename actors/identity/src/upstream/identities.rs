@@ -4,34 +4,38 @@ use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::runtime::SessionCaller;
-use janua_actors::tenant::TenantRef;
 use janua_services::hashing::Plaintext;
 use janua_state::features::upstream::{Identity, Unlink};
 use janua_state::frame::command::Rejection;
 
-impl TenantRef {
+use super::UpstreamLogins;
+use crate::reauthentication::Reauthentication;
+
+impl UpstreamLogins<'_> {
     /// Lists the caller's identities, by provider.
-    pub async fn identities(&self, caller: &SessionCaller) -> Result<Vec<Identity>, RequestError> {
-        let records = self.0.shard.read().await?;
-        Ok(self.0.view(&records).identities_of(caller.user())?)
+    pub async fn identities(self, caller: &SessionCaller) -> Result<Vec<Identity>, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        Ok(self.tenant.view(&records).identities_of(caller.user())?)
     }
 
     /// Removes one of the caller's identities, which must not be the last login method. Requires a
     /// recent login or the user's password.
     pub async fn unlink(
-        &self,
+        self,
         context: &Context,
         caller: &SessionCaller,
         provider: &str,
         password: Option<Plaintext>,
     ) -> Result<(), RequestError> {
         let context = &context.by(caller);
-        let unlinked = self.propose_with(context, async {
+        let unlinked = self.tenant.propose_with(context, async {
             let linked = self.identities(caller).await?;
             if linked.iter().all(|identity| identity.account.provider != provider) {
                 return Err(Rejection::NotFound.into());
             }
-            let permit = self.require_recent_login(context, caller, password).await?;
+            let permit = Reauthentication::of(self.tenant)
+                .require_recent_login(context, caller, password)
+                .await?;
             Ok(PreparedCommand::new(&Unlink { provider: provider.into() })?.with_permit(permit))
         });
         unlinked.await.map(|accepted| accepted.reply)

@@ -5,7 +5,6 @@ use janua_actors::error::RequestError;
 use janua_actors::proposal::{AcceptedCommand, PreparedCommand};
 use janua_actors::runtime::SessionCaller;
 use janua_actors::settings::Registration;
-use janua_actors::tenant::TenantRef;
 use janua_base::ids::UserId;
 use janua_base::pkce::Proof;
 use janua_base::secret::Secret;
@@ -18,7 +17,9 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::one_time_token::OneTimeToken;
 use janua_state::identity::users::Profile;
 
-use crate::mfa::LoginResult;
+use super::UpstreamLogins;
+use crate::email_verification::EmailVerification;
+use crate::mfa::{LoginResult, Mfa};
 
 /// Result of a completed provider flow.
 #[derive(Debug, Clone)]
@@ -38,19 +39,19 @@ pub enum ProviderLogin {
     },
 }
 
-impl TenantRef {
+impl UpstreamLogins<'_> {
     /// Exchanges a code for a login, if the client presents the proof. A code for a link is valid
     /// only in the session that requested the link.
     pub async fn redeem(
-        &self,
+        self,
         context: &Context,
         code: &Secret,
         proof: Proof,
         caller: Option<&SessionCaller>,
     ) -> Result<ProviderLogin, RequestError> {
-        let redeemed = self.propose_with(context, async {
-            let records = self.0.shard.read().await?;
-            let token = self.0.view(&records).get::<OneTimeToken>(code.hash())?;
+        let redeemed = self.tenant.propose_with(context, async {
+            let records = self.tenant.shard().read().await?;
+            let token = self.tenant.view(&records).get::<OneTimeToken>(code.hash())?;
             // An unknown code causes no log entry.
             let token = token.ok_or(Rejection::InvalidToken)?;
             // A link is bound to its session, regardless of other parameters in the request.
@@ -59,33 +60,36 @@ impl TenantRef {
                 let link = PreparedCommand::new(&CompleteLink { code: code.hash() })?;
                 return Ok(link.in_session(caller.user(), caller.session()));
             }
-            let (new, secrets) = self.new_login(context, &DeviceInfo::default()).await?;
+            let (new, secrets) =
+                Mfa::of(self.tenant).new_login(context, &DeviceInfo::default()).await?;
             let redeem = RedeemCode { code: code.hash(), proof, new };
             Ok(PreparedCommand::new(&redeem)?.with_secrets(secrets))
         });
-        self.provider_login_result(context, redeemed.await?).await
+        self.result(context, redeemed.await?).await
     }
 
     /// Prepares a login with an account at a provider.
-    pub(super) async fn provider_login(
-        &self,
+    pub(super) async fn prepare_login(
+        self,
         account: Account,
         next: NextStep,
     ) -> Result<PreparedCommand<FlowOutcome>, RequestError> {
-        let complete = self.complete_provider_login(account, next).await?;
+        let complete = self.login_command(account, next).await?;
         Ok(PreparedCommand::new(&complete)?.forward_if_not_leader())
     }
 
     /// Creates the command of such a login, with the rules of the tenant.
-    pub(crate) async fn complete_provider_login(
-        &self,
+    pub(crate) async fn login_command(
+        self,
         account: Account,
         next: NextStep,
     ) -> Result<CompleteProviderLogin, RequestError> {
-        let settings = self.settings().await?;
-        let (ms, random) = self.0.node.clock.id_bits();
+        let settings = self.tenant.settings().await?;
+        let (ms, random) = self.tenant.node().clock.id_bits();
         // Without an address, no existing account matches, and the mail is not sent.
-        let notice = self.access_removed(account.email.as_deref().unwrap_or_default()).await?;
+        let notice = EmailVerification::of(self.tenant)
+            .access_removed(account.email.as_deref().unwrap_or_default())
+            .await?;
         Ok(CompleteProviderLogin {
             new_user: UserId::new(ms, random),
             may_register: match settings.registration {
@@ -101,8 +105,8 @@ impl TenantRef {
         })
     }
 
-    pub(super) async fn provider_login_result(
-        &self,
+    pub(super) async fn result(
+        self,
         context: &Context,
         accepted: AcceptedCommand<FlowOutcome>,
     ) -> Result<ProviderLogin, RequestError> {
@@ -113,7 +117,9 @@ impl TenantRef {
         match accepted.with_secrets()? {
             (FlowOutcome::LoggedIn { login, is_new_user }, secrets) => {
                 Ok(ProviderLogin::LoggedIn {
-                    login_result: self.login_result(context, login, &secrets).await?,
+                    login_result: Mfa::of(self.tenant)
+                        .login_result(context, login, &secrets)
+                        .await?,
                     is_new_user,
                 })
             }

@@ -20,7 +20,7 @@ use janua_base::ids::ConnectionId;
 use janua_services::upstream::{KNOWN, Provider, TenantProvider, TokenPolicy, name_of};
 use janua_state::frame::command::Rejection;
 pub use login::ProviderLogin;
-pub(crate) use provider::FlowProvider;
+pub use provider::FlowProvider;
 pub use start::{FLOW_SECONDS, FlowParams, HOSTED_PAGE, SETUP_PAGE, StartedFlow};
 
 use crate::single_sign_on::Connections;
@@ -60,10 +60,21 @@ pub enum ProviderSource {
     Tenant,
 }
 
-impl TenantRef {
+/// The logins of a tenant's users through external providers.
+#[derive(Clone, Copy)]
+pub struct UpstreamLogins<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> UpstreamLogins<'a> {
+    /// Returns the handle for a tenant.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Lists the built-in providers, then the tenant's other ones.
-    pub async fn providers(&self) -> Result<Vec<ProviderInfo>, RequestError> {
-        let settings = self.settings().await?;
+    pub async fn providers(self) -> Result<Vec<ProviderInfo>, RequestError> {
+        let settings = self.tenant.settings().await?;
         let mut listed = Vec::new();
         for id in self.provider_ids(&settings) {
             let enabled = self.find_provider(id).await?.is_some();
@@ -78,7 +89,7 @@ impl TenantRef {
     /// Returns the issuer of a provider whose identities can be imported, or an empty text if the provider is not
     /// configured or not reachable. Returns `None` for an unknown name, and for the connection of an organization.
     pub(crate) async fn issuer_for_import(
-        &self,
+        self,
         name: &str,
     ) -> Result<Option<String>, RequestError> {
         if name.parse::<ConnectionId>().is_ok() {
@@ -87,13 +98,13 @@ impl TenantRef {
         let Some(provider) = self.find_provider(name).await? else {
             return Ok(KNOWN.contains(&name).then(String::new));
         };
-        let issuer = self.0.node.upstream.issuer(self.party(None), &provider).await;
+        let issuer = self.tenant.node().upstream.issuer(self.tenant.party(None), &provider).await;
         Ok(Some(issuer.unwrap_or_default()))
     }
 
     /// Lists the built-in providers, then all others that the deployment or the tenant has configured.
-    pub async fn provider_setups(&self) -> Result<Vec<ProviderSetup>, RequestError> {
-        let (node, settings) = (&self.0.node, self.settings().await?);
+    pub async fn provider_setups(self) -> Result<Vec<ProviderSetup>, RequestError> {
+        let (node, settings) = (self.tenant.node(), self.tenant.settings().await?);
         let mut listed = Vec::new();
         for id in self.provider_ids(&settings) {
             let configured = node.upstream.configured.get(id);
@@ -117,33 +128,33 @@ impl TenantRef {
         Ok(listed)
     }
 
-    fn provider_ids<'a>(&'a self, settings: &'a Settings) -> Vec<&'a str> {
-        let configured = self.0.node.upstream.configured.keys();
+    fn provider_ids(self, settings: &'a Settings) -> Vec<&'a str> {
+        let configured = self.tenant.node().upstream.configured.keys();
         let others: BTreeSet<&String> = configured.chain(settings.oauth.keys()).collect();
         let others = others.into_iter().map(String::as_str).filter(|name| !KNOWN.contains(name));
         KNOWN.into_iter().chain(others).collect()
     }
 
     /// Finds a provider of the tenant or a connection by name. A disabled connection can be tested.
-    async fn provider(&self, name: &str) -> Result<FlowProvider, RequestError> {
+    async fn provider(self, name: &str) -> Result<FlowProvider, RequestError> {
         let found = match name.parse() {
-            Ok(connection) => Connections::of(self).provider(connection).await?,
+            Ok(connection) => Connections::of(self.tenant).provider(connection).await?,
             Err(_) => self.find_provider(name).await?.map(|one| FlowProvider::OAuth(one.into())),
         };
         found.ok_or(Rejection::NotFound.into())
     }
 
     /// Finds a provider with which users can sign in.
-    async fn enabled_provider(&self, name: &str) -> Result<FlowProvider, RequestError> {
+    async fn enabled_provider(self, name: &str) -> Result<FlowProvider, RequestError> {
         let found = Some(self.provider(name).await?).filter(FlowProvider::is_enabled);
         found.ok_or(Rejection::NotFound.into())
     }
 
     /// Finds a provider of the cluster or the tenant.
-    async fn find_provider(&self, name: &str) -> Result<Option<Provider>, RequestError> {
-        let cached = self.cached().await?;
+    async fn find_provider(self, name: &str) -> Result<Option<Provider>, RequestError> {
+        let cached = self.tenant.cached().await?;
         let own = cached.settings.oauth.get(name).map(|own| tenant_provider(&cached, own));
-        let configured = self.0.node.upstream.configured.get(name);
+        let configured = self.tenant.node().upstream.configured.get(name);
         Ok(Provider::find(name, configured, own.transpose()?.as_ref()))
     }
 }

@@ -4,7 +4,7 @@ use janua_services::upstream::Provider;
 use janua_state::identity::single_sign_on::Connection;
 
 /// A provider to which users can be sent.
-pub(crate) enum FlowProvider {
+pub enum FlowProvider {
     /// OAuth 2.0 or OpenID Connect: the callback exchanges a code.
     OAuth(Box<Provider>),
     /// SAML: the response arrives before the callback.

@@ -8,17 +8,17 @@ use janua_actors::pkce;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::redirect::{ReturnUrl, not_listed};
 use janua_actors::runtime::SessionCaller;
-use janua_actors::tenant::{Permit, TenantRef};
+use janua_actors::tenant::TenantRef;
 use janua_base::pkce::Challenge;
 use janua_base::secret::{self, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_services::hashing::Plaintext;
 use janua_services::upstream::{AuthorizationRequest, LoginDemand, Provider};
 use janua_state::features::upstream::{Begin, Flow, Purpose};
-use janua_state::frame::command::Rejection;
 use zeroize::Zeroizing;
 
-use super::FlowProvider;
+use super::{FlowProvider, UpstreamLogins};
+use crate::reauthentication::Reauthentication;
 use crate::single_sign_on::{Connections, Saml};
 
 /// Maximum duration of a flow, in seconds.
@@ -72,23 +72,23 @@ pub(super) fn flow_name(state: &Secret) -> String {
     state.hash().0[..6].iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-impl TenantRef {
+impl UpstreamLogins<'_> {
     /// Starts a login at `provider` (RFC 6749 §4.1.1).
-    pub async fn start_oauth(
-        &self,
+    pub async fn start(
+        self,
         context: &Context,
         provider: &str,
         start: FlowParams,
     ) -> Result<StartedFlow, RequestError> {
         let provider = self.enabled_provider(provider).await?;
         let context = &context.for_step();
-        self.started(context, self.prepare_flow(&provider, start, Purpose::LogIn)).await
+        self.propose_flow(context, self.prepare_flow(&provider, start, Purpose::LogIn)).await
     }
 
     /// Starts a flow that links `provider` to the caller's account. Requires a recent login or the
     /// user's password.
     pub async fn start_link(
-        &self,
+        self,
         context: &Context,
         caller: &SessionCaller,
         provider: &str,
@@ -98,43 +98,29 @@ impl TenantRef {
         let provider = self.enabled_provider(provider).await?;
         let context = &context.by(caller);
         let departing = async {
-            Connections::of(self).require_linkable(&provider.name(), caller.user()).await?;
-            let permit = self.require_recent_login(context, caller, password).await?;
+            Connections::of(self.tenant).require_linkable(&provider.name(), caller.user()).await?;
+            let permit = Reauthentication::of(self.tenant)
+                .require_recent_login(context, caller, password)
+                .await?;
             let purpose = Purpose::Link { user: caller.user(), session: caller.session() };
             Ok(self.prepare_flow(&provider, start, purpose).await?.with_permit(permit))
         };
-        self.started(context, departing).await
+        self.propose_flow(context, departing).await
     }
 
-    pub(crate) async fn started(
-        &self,
+    /// Stores a flow that `prepare_flow` creates, and returns its redirect.
+    pub async fn propose_flow(
+        self,
         context: &Context,
         departing: impl Future<Output = Result<PreparedCommand<()>, RequestError>>,
     ) -> Result<StartedFlow, RequestError> {
-        let ((), started) = self.propose_with(context, departing).await?.with_secrets()?;
+        let ((), started) = self.tenant.propose_with(context, departing).await?.with_secrets()?;
         StartedFlow::of_secret(&started)
     }
 
-    /// Rejects a session without a recent login, unless the request contains the user's password.
-    pub(crate) async fn require_recent_login(
-        &self,
-        context: &Context,
-        caller: &SessionCaller,
-        password: Option<Plaintext>,
-    ) -> Result<Option<Permit>, RequestError> {
-        if let Some(password) = password.filter(|_| caller.active.user.password.is_some()) {
-            return Ok(self.reauthenticate(context, caller, password).await?.permit);
-        }
-        let age = self.0.node.clock.now().distance(caller.active.session.authenticated);
-        if age < self.0.node.fresh_for {
-            Ok(None)
-        } else {
-            Err(Rejection::ReauthenticationRequired.into())
-        }
-    }
-
-    pub(crate) async fn prepare_flow(
-        &self,
+    /// Creates the command that starts a flow, with its secrets and the URL at the provider.
+    pub async fn prepare_flow(
+        self,
         provider: &FlowProvider,
         start: FlowParams,
         purpose: Purpose,
@@ -142,15 +128,15 @@ impl TenantRef {
         let page = self.page(provider, start.redirect_uri.as_deref()).await?;
         let page_state = short(start.page_state, "state", MAX_PAGE_STATE_LENGTH)?;
         let scopes = short(start.scope, "scope", MAX_SCOPE_LENGTH)?.map(scopes).transpose()?;
-        let node = &self.0.node;
-        let state = Secret::new(secret::Purpose::State, self.number(), &node.clock.random());
+        let node = self.tenant.node();
+        let state = Secret::new(secret::Purpose::State, self.tenant.number(), &node.clock.random());
         let browser = Secret::given(&URL_SAFE_NO_PAD.encode(node.clock.random::<32>()));
         let nonce = URL_SAFE_NO_PAD.encode(node.clock.random::<32>());
         let verifier = Secret::given(&URL_SAFE_NO_PAD.encode(node.clock.random::<32>()));
         let login_hint = short(start.login_hint, "login_hint", MAX_HINT_LENGTH)?;
         let (issuer, redirect_uri, location) = match provider {
             FlowProvider::OAuth(provider) => {
-                let party = self.party(provider.organization());
+                let party = self.tenant.party(provider.organization());
                 let issuer = node.upstream.issuer(party, provider).await?;
                 let redirect_uri = select_redirect_uri(provider, &page, &node.issuer);
                 let authorization = AuthorizationRequest {
@@ -166,9 +152,14 @@ impl TenantRef {
                 (issuer, redirect_uri, url.into())
             }
             FlowProvider::Saml(connection) => {
-                let url =
-                    Saml::of(self).login_url(connection, &state, start.reauthenticate).await?;
-                (connection.issuer().into(), Connections::of(self).callback_url(connection.id), url)
+                let url = Saml::of(self.tenant)
+                    .login_url(connection, &state, start.reauthenticate)
+                    .await?;
+                (
+                    connection.issuer().into(),
+                    Connections::of(self.tenant).callback_url(connection.id),
+                    url,
+                )
             }
         };
         let demand = start.reauthenticate.then(|| LoginDemand(node.clock.now()));
@@ -179,7 +170,7 @@ impl TenantRef {
             challenge: start.challenge,
         };
         let kept = kept.to_text();
-        let secrets = self.cached().await?.key.encrypt(
+        let secrets = self.tenant.cached().await?.key.encrypt(
             node.clock.random(),
             &state.hash().0,
             kept.as_bytes(),
@@ -204,12 +195,13 @@ impl TenantRef {
     /// Validates the page that receives the browser after the flow. It must be listed by the
     /// tenant, registered with the provider, or the hosted one.
     pub(super) async fn page(
-        &self,
+        self,
         provider: &FlowProvider,
         given: Option<&str>,
     ) -> Result<ReturnUrl, RequestError> {
-        let settings = self.settings().await?;
-        let hosted = [HOSTED_PAGE, SETUP_PAGE].map(|page| format!("{}{page}", self.0.node.issuer));
+        let settings = self.tenant.settings().await?;
+        let hosted =
+            [HOSTED_PAGE, SETUP_PAGE].map(|page| format!("{}{page}", self.tenant.node().issuer));
         let listed = settings.redirect_urls.iter().chain(provider.redirect_uris());
         let listed = listed.chain(&hosted);
         let given = given.ok_or_else(|| RequestError::missing("redirect_uri"))?;

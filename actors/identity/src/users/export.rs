@@ -4,7 +4,6 @@ use std::ops::ControlFlow;
 
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
-use janua_actors::tenant::TenantRef;
 use janua_services::fair::Party;
 use janua_state::features::passkeys::Passkey;
 use janua_state::features::upstream::Identity;
@@ -16,7 +15,8 @@ use janua_state::identity::sessions::Session;
 use janua_state::identity::users::{Device, ManagedUser, User};
 use serde_json::Value;
 
-use crate::mfa::SecondFactors;
+use super::Users;
+use crate::mfa::{Mfa, SecondFactors};
 
 /// Maximum number of events in one response.
 pub const MAX_EVENTS: u32 = 1000;
@@ -50,24 +50,25 @@ pub struct Export {
     pub next: Option<u64>,
 }
 
-impl TenantRef {
+impl Users<'_> {
     /// Exports all data about the caller, with one page of events.
-    pub async fn export_me(
-        &self,
+    pub async fn export_own(
+        self,
         caller: &SessionCaller,
         page: EventsPage,
     ) -> Result<Export, RequestError> {
-        let (tenant, id) = (self.0.clone(), caller.user());
-        let sessions = self.sessions(id, &PageRequest::all()).await?.items;
-        let factors = self.second_factors(caller).await?;
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+        let (tenant, id) = (self.tenant.clone(), caller.user());
+        let sessions = self.tenant.sessions(id, &PageRequest::all()).await?.items;
+        let factors = Mfa::of(self.tenant).factors(caller).await?;
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let user = view.get::<User>(id)?.ok_or(Rejection::SessionRevoked)?;
         let devices = user.devices.clone();
-        let user = ManagedUser::new(&view, user, self.0.node.clock.now())?;
+        let user = ManagedUser::new(&view, user, self.tenant.node().clock.now())?;
         let (passkeys, identities) = (view.list(id)?, view.list(id)?);
         let (events, next) = self
-            .scan(Party::of_user(self.number(), id), move || {
+            .tenant
+            .scan(Party::of_user(self.tenant.number(), id), move || {
                 let (mut found, mut next) = (Vec::new(), None);
                 tenant.view(&records).events_of(id, page.after, |event| {
                     if found.len() == page.limit {

@@ -28,7 +28,9 @@ use janua_services::hashing;
 use janua_state::identity::users as storage;
 use janua_state::identity::users::{Changes, Import, ImportOutcome, ImportResult};
 
-use crate::mfa::Seed;
+use super::Users;
+use crate::mfa::{Mfa, Seed};
+use crate::upstream::UpstreamLogins;
 
 /// Maximum number of users in one command.
 pub const BATCH: usize = 100;
@@ -105,10 +107,10 @@ enum Mode {
     DryRun(HashMap<SecretHash, Option<SecretHash>>),
 }
 
-impl TenantRef {
+impl Users<'_> {
     /// Starts an import, unless its idempotency key was used before.
-    pub async fn begin_import(&self, context: &Context) -> Result<ImportStart, RequestError> {
-        match self.attempt::<Vec<ImportOutcome>>(context).await? {
+    pub async fn begin_import(self, context: &Context) -> Result<ImportStart, RequestError> {
+        match self.tenant.attempt::<Vec<ImportOutcome>>(context).await? {
             IdempotencyCheck::Replay(import) => Ok(ImportStart::Replay(import.with_secrets()?.1)),
             IdempotencyCheck::New(first) => {
                 Ok(ImportStart::New(self.running_import(first.digest(), Mode::Write(first))))
@@ -117,15 +119,21 @@ impl TenantRef {
     }
 
     /// Starts an import that writes nothing.
-    pub async fn begin_dry_run(&self) -> Result<RunningImport, RequestError> {
+    pub async fn begin_dry_run(self) -> Result<RunningImport, RequestError> {
         // A request can move to the leader only before its body is read.
-        self.0.shard.read().await?;
+        self.tenant.shard().read().await?;
         Ok(self.running_import(None, Mode::DryRun(HashMap::new())))
     }
 
-    fn running_import(&self, key: Option<[u8; 32]>, mode: Mode) -> RunningImport {
-        let key = key.unwrap_or_else(|| self.0.node.clock.random());
-        RunningImport { tenant: self.clone(), key, mode, step: MIN_STEP, issuers: HashMap::new() }
+    fn running_import(self, key: Option<[u8; 32]>, mode: Mode) -> RunningImport {
+        let key = key.unwrap_or_else(|| self.tenant.node().clock.random());
+        RunningImport {
+            tenant: self.tenant.clone(),
+            key,
+            mode,
+            step: MIN_STEP,
+            issuers: HashMap::new(),
+        }
     }
 }
 
@@ -166,7 +174,7 @@ impl RunningImport {
         context: &Context,
         users: &[storage::ImportedUser],
     ) -> Result<Vec<ImportOutcome>, RequestError> {
-        let (node, tenant) = (&self.tenant.0.node, self.tenant.number());
+        let (node, tenant) = (self.tenant.node(), self.tenant.number());
         let Mode::DryRun(created) = &mut self.mode else {
             let import = Import { users: users.iter().take(self.step).cloned().collect() };
             let started = Instant::now();
@@ -178,7 +186,7 @@ impl RunningImport {
             return outcomes;
         };
         let import = Import { users: users.to_vec() };
-        let (records, now) = (self.tenant.0.shard.read().await?, node.clock.now());
+        let (records, now) = (self.tenant.shard().read().await?, node.clock.now());
         let authorization = context.authorization.clone();
         let dry_run = move || Ok(import.dry_run(&records, tenant, now, &authorization));
         let mut outcomes = self.tenant.scan(self.tenant.party(None), dry_run).await??;
@@ -213,13 +221,13 @@ impl RunningImport {
         }
         let email = user.email.as_str();
         let totp_seed = match &user.totp_seed {
-            Some(seed) => Some(self.tenant.encrypt_imported_seed(email, seed).await?),
+            Some(seed) => Some(Mfa::of(&self.tenant).encrypt_imported_seed(email, seed).await?),
             None => None,
         };
         let bits = mac(&self.key, format!("{} {email}", user.line).as_bytes());
         let random = bits[..10].iter().fold(0_u128, |bits, byte| bits << 8 | u128::from(*byte));
         // Ids are in the order of creation, which searches rely on.
-        let created = user.created.unwrap_or_else(|| self.tenant.0.node.clock.now());
+        let created = user.created.unwrap_or_else(|| self.tenant.node().clock.now());
         Ok(storage::ImportedUser {
             id: UserId::new(created.0, random),
             kept_id: user.kept_id,
@@ -240,7 +248,8 @@ impl RunningImport {
 
     async fn issuer(&mut self, provider: &str) -> Result<Option<String>, RequestError> {
         if !self.issuers.contains_key(provider)
-            && let Some(issuer) = self.tenant.issuer_for_import(provider).await?
+            && let Some(issuer) =
+                UpstreamLogins::of(&self.tenant).issuer_for_import(provider).await?
         {
             self.issuers.insert(provider.into(), issuer);
         }

@@ -4,7 +4,7 @@ use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::phone::PhoneNumber;
 use janua_actors::proposal::PreparedCommand;
-use janua_actors::tenant::{LimitKey, TenantRef};
+use janua_actors::tenant::LimitKey;
 use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
 use janua_services::hashing::Plaintext;
@@ -14,7 +14,8 @@ use janua_state::identity::users::{
     Action, Changes, Create, Delete, EndSessions, Manage, ManagedUser, UpdateAccount, User,
 };
 
-use crate::passwords::Rules;
+use super::Users;
+use crate::passwords::{Passwords, Rules};
 
 /// Account that an administrator creates.
 #[derive(Debug, Clone)]
@@ -60,30 +61,31 @@ pub struct UserUpdate {
     pub password: Option<Plaintext>,
 }
 
-impl TenantRef {
+impl Users<'_> {
     /// Creates an account for another person.
-    pub async fn create_user(
-        &self,
+    pub async fn create(
+        self,
         context: &Context,
         new: NewUser,
     ) -> Result<ManagedUser, RequestError> {
-        let created = self.propose_with(context, async {
+        let created = self.tenant.propose_with(context, async {
             let email = new.email.as_str();
-            let permit = self.enter(LimitKey::Registrations(email.into()), 1).await?;
+            let permit = self.tenant.enter(LimitKey::Registrations(email.into()), 1).await?;
             // This check only avoids an unnecessary hash: `apply` decides.
             if context.idempotency.is_none() && self.has_account(email).await? {
                 return Err(Rejection::EmailAlreadyExists.into());
             }
-            let policy = &self.settings().await?.passwords;
+            let policy = &self.tenant.settings().await?.passwords;
             let rules = Rules::of(policy, email, [&new.first_name, &new.last_name]);
             let password = match new.password {
                 Some(password) => Some(
-                    self.hash_new_password(self.party(None).in_background(), password, rules)
+                    Passwords::of(self.tenant)
+                        .hash_new(self.tenant.party(None).in_background(), password, rules)
                         .await?,
                 ),
                 None => None,
             };
-            let (ms, random) = self.0.node.clock.id_bits();
+            let (ms, random) = self.tenant.node().clock.id_bits();
             let user = storage::NewUser {
                 email_verified: new.email_verified,
                 first_name: new.first_name,
@@ -103,21 +105,21 @@ impl TenantRef {
     }
 
     /// Returns a user, as administrators see them.
-    pub async fn user(&self, user: UserId) -> Result<ManagedUser, RequestError> {
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+    pub async fn get(self, user: UserId) -> Result<ManagedUser, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let user = view.get::<User>(user)?.ok_or(Rejection::NotFound)?;
-        Ok(ManagedUser::new(&view, user, self.0.node.clock.now())?)
+        Ok(ManagedUser::new(&view, user, self.tenant.node().clock.now())?)
     }
 
     /// Updates the account of another person.
-    pub async fn update_user(
-        &self,
+    pub async fn update(
+        self,
         context: &Context,
         user: UserId,
         update: UserUpdate,
     ) -> Result<ManagedUser, RequestError> {
-        let amended = self.propose_with(context, async {
+        let amended = self.tenant.propose_with(context, async {
             let UserUpdate {
                 changes,
                 email,
@@ -129,15 +131,16 @@ impl TenantRef {
             } = update;
             let password = match password {
                 Some(password) => {
-                    let profile = self.user(user).await?.profile;
+                    let profile = self.get(user).await?.profile;
                     let email = email.as_ref().map_or(&*profile.email, |to| to.as_str());
                     let names = [
                         changes.first_name.as_ref().unwrap_or(&profile.first_name),
                         changes.last_name.as_ref().unwrap_or(&profile.last_name),
                     ];
-                    let rules = Rules::of(&self.settings().await?.passwords, email, names);
+                    let rules = Rules::of(&self.tenant.settings().await?.passwords, email, names);
                     Some(
-                        self.hash_new_password(self.party(None).in_background(), password, rules)
+                        Passwords::of(self.tenant)
+                            .hash_new(self.tenant.party(None).in_background(), password, rules)
                             .await?,
                     )
                 }
@@ -159,26 +162,22 @@ impl TenantRef {
     }
 
     /// Applies an action of an administrator to a user.
-    pub async fn manage_user(
-        &self,
+    pub async fn manage(
+        self,
         context: &Context,
         user: UserId,
         action: Action,
     ) -> Result<ManagedUser, RequestError> {
-        self.propose(context, Manage { user, action }).await
+        self.tenant.propose(context, Manage { user, action }).await
     }
 
     /// Ends every session of a user, and returns their number.
-    pub async fn end_sessions_of(
-        &self,
-        context: &Context,
-        user: UserId,
-    ) -> Result<u32, RequestError> {
-        self.propose(context, EndSessions { user }).await
+    pub async fn end_sessions(self, context: &Context, user: UserId) -> Result<u32, RequestError> {
+        self.tenant.propose(context, EndSessions { user }).await
     }
 
     /// Deletes the account of a user.
-    pub async fn remove_user(&self, context: &Context, user: UserId) -> Result<(), RequestError> {
-        self.propose(context, Delete { user }).await
+    pub async fn delete(self, context: &Context, user: UserId) -> Result<(), RequestError> {
+        self.tenant.propose(context, Delete { user }).await
     }
 }

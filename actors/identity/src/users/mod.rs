@@ -29,6 +29,9 @@ pub use search::Search;
 pub use support::{LoginFailures, LoginMethods, SupportMail};
 
 use super::passwords;
+use crate::email_verification::EmailVerification;
+use crate::passwords::Passwords;
+use crate::reauthentication::Reauthentication;
 
 /// Registration of a new user.
 #[derive(Debug, Clone)]
@@ -65,36 +68,50 @@ pub struct Registered {
     pub cookie: Option<SessionCookie>,
 }
 
-impl TenantRef {
+/// The accounts of a tenant.
+#[derive(Clone, Copy)]
+pub struct Users<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> Users<'a> {
+    /// Returns the handle for a tenant.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
     /// Creates an account with a password, and a session for it.
     pub async fn register(
-        &self,
+        self,
         context: &Context,
         registration: Registration,
     ) -> Result<Registered, RequestError> {
-        let settings = self.settings().await?;
+        let settings = self.tenant.settings().await?;
         if settings.registration != Admission::Open {
             return Err(Rejection::InsufficientPermissions.into());
         }
         let hidden = settings.hide_existing_accounts;
-        let registered = self.propose_with(context, async {
+        let registered = self.tenant.propose_with(context, async {
             let email = registration.email.as_str();
-            let permit = self.enter(LimitKey::Registrations(email.into()), 1).await?;
+            let permit = self.tenant.enter(LimitKey::Registrations(email.into()), 1).await?;
             // This check only avoids an unnecessary hash: `apply` decides. If accounts are hidden,
             // the work is the same for every address.
             if !hidden && context.idempotency.is_none() && self.has_account(email).await? {
                 return Err(Rejection::EmailAlreadyExists.into());
             }
             let rules = passwords::Rules::new(&settings.passwords, &registration);
-            let password =
-                self.hash_new_password(self.party(None), registration.password, rules).await?;
-            let (session, seed) = self.new_session(context, &DeviceInfo::default()).await?;
-            let (ms, random) = self.0.node.clock.id_bits();
+            let password = Passwords::of(self.tenant)
+                .hash_new(self.tenant.party(None), registration.password, rules)
+                .await?;
+            let (session, seed) = self.tenant.new_session(context, &DeviceInfo::default()).await?;
+            let (ms, random) = self.tenant.node().clock.id_bits();
             let (name, post_login_redirect) =
                 (registration.first_name.as_deref(), &registration.post_login_redirect);
             let register = Register {
-                verification: self.verification(email, name, post_login_redirect).await?,
-                notice: self.already_registered(email).await?,
+                verification: EmailVerification::of(self.tenant)
+                    .new_mail(email, name, post_login_redirect)
+                    .await?,
+                notice: EmailVerification::of(self.tenant).already_registered(email).await?,
                 registration: storage::Registration {
                     user: storage::NewUser {
                         first_name: registration.first_name,
@@ -106,7 +123,7 @@ impl TenantRef {
                     session: (!hidden && !settings.require_verified_email).then_some(session),
                     hides_accounts: hidden,
                 },
-                limit: self.0.node.mail_limits.registration,
+                limit: self.tenant.node().mail_limits.registration,
             };
             Ok(PreparedCommand::new(&register)?.with_secrets(seed).with_permit(Some(permit)))
         });
@@ -116,18 +133,18 @@ impl TenantRef {
             return Ok(Registered { profile, tokens: None, device_token: None, cookie: None });
         };
         let LoggedIn { profile, tokens, device_token, cookie, .. } =
-            self.login_response(context, session, seed).await?;
+            self.tenant.login_response(context, session, seed).await?;
         Ok(Registered { profile, tokens: Some(tokens), device_token, cookie })
     }
 
-    pub(crate) async fn has_account(&self, email: &str) -> Result<bool, RequestError> {
-        let records = self.0.shard.read().await?;
-        Ok(self.0.view(&records).user_by_email(email)?.is_some())
+    pub(crate) async fn has_account(self, email: &str) -> Result<bool, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        Ok(self.tenant.view(&records).user_by_email(email)?.is_some())
     }
 
     /// Changes the caller's profile. Another address only becomes pending.
-    pub async fn update_me(
-        &self,
+    pub async fn update_own(
+        self,
         context: &Context,
         caller: &SessionCaller,
         changes: Changes,
@@ -139,21 +156,24 @@ impl TenantRef {
         {
             // The first of two commands. A retry sends the mail again.
             let context = &context.for_step();
-            self.request_email_change(context, caller, &address, password).await?;
+            EmailVerification::of(self.tenant)
+                .request_change(context, caller, &address, password)
+                .await?;
         }
-        self.propose(&context.by(caller), Update { changes }).await
+        self.tenant.propose(&context.by(caller), Update { changes }).await
     }
 
     /// Deletes the caller's account, after they have confirmed their identity.
-    pub async fn delete_me(
-        &self,
+    pub async fn delete_own(
+        self,
         context: &Context,
         caller: &SessionCaller,
         password: Option<Plaintext>,
     ) -> Result<(), RequestError> {
         let context = &context.by(caller);
-        let deleted = self.propose_with(context, async {
-            let confirmed = self.confirm(context, caller, password).await?;
+        let deleted = self.tenant.propose_with(context, async {
+            let confirmed =
+                Reauthentication::of(self.tenant).confirm(context, caller, password).await?;
             let delete = DeleteOwnAccount { verified: confirmed.verified };
             Ok(PreparedCommand::new(&delete)?.with_permit(confirmed.permit))
         });

@@ -5,7 +5,6 @@
 use std::ops::ControlFlow;
 
 use janua_actors::error::RequestError;
-use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
@@ -14,6 +13,8 @@ use janua_state::frame::pagination::{Cursor, MAX_RECORDS_READ, Page, PageBuilder
 use janua_state::frame::view::View;
 use janua_state::identity::users::{ManagedUser, Order, Status, User};
 use unicode_normalization::UnicodeNormalization;
+
+use super::Users;
 
 /// Maximum difference between the time in a user's id and the time of creation.
 const SLACK_MS: u64 = 60_000;
@@ -46,10 +47,10 @@ pub struct Search {
     pub order: Order,
 }
 
-impl TenantRef {
+impl Users<'_> {
     /// Searches for users.
-    pub async fn search_users(
-        &self,
+    pub async fn search(
+        self,
         mut search: Search,
         request: PageRequest,
     ) -> Result<Page<ManagedUser>, RequestError> {
@@ -59,20 +60,21 @@ impl TenantRef {
         if search.text.is_none() {
             search.text = search.prefix.take_if(|prefix| prefix.parse::<UserId>().is_ok());
         }
-        let records = self.0.shard.read().await?;
-        let (tenant, now) = (self.0.clone(), self.0.node.clock.now());
+        let records = self.tenant.shard().read().await?;
+        let (tenant, now) = (self.tenant.clone(), self.tenant.node().clock.now());
         {
             let view = tenant.view(&records);
             if let Some(page) = search.by_key(&view, &request)? {
                 return page.try_filter_map(|user| Ok(Some(ManagedUser::new(&view, user, now)?)));
             }
         }
-        self.scan(self.party(None), move || {
-            let view = tenant.view(&records);
-            let page = search.page(&view, &request)?;
-            page.try_filter_map(|user| Ok(Some(ManagedUser::new(&view, user, now)?)))
-        })
-        .await
+        self.tenant
+            .scan(self.tenant.party(None), move || {
+                let view = tenant.view(&records);
+                let page = search.page(&view, &request)?;
+                page.try_filter_map(|user| Ok(Some(ManagedUser::new(&view, user, now)?)))
+            })
+            .await
     }
 }
 

@@ -3,7 +3,6 @@
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::mail::PostLoginRedirect;
-use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
@@ -16,8 +15,11 @@ use janua_state::identity::audit::EventFilter;
 use janua_state::identity::sessions::LOGIN_FAILED;
 use janua_state::identity::users::{Credential, RemoveCredential, Status, User};
 
-use crate::magic_links::{LinkRequest, USUAL_TTL};
+use super::Users;
+use crate::email_verification::EmailVerification;
+use crate::magic_links::{LinkRequest, MagicLinks, USUAL_TTL};
 use crate::mfa::SecondFactors;
+use crate::password_reset::PasswordReset;
 
 /// The login methods of a user besides password and mail.
 #[derive(Debug)]
@@ -46,11 +48,11 @@ pub enum SupportMail {
     MagicLink,
 }
 
-impl TenantRef {
+impl Users<'_> {
     /// Reads the login methods of a user.
-    pub async fn login_methods(&self, user: UserId) -> Result<LoginMethods, RequestError> {
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+    pub async fn login_methods(self, user: UserId) -> Result<LoginMethods, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         view.get::<User>(user)?.ok_or(Rejection::NotFound)?;
         Ok(LoginMethods {
             factors: SecondFactors::of(&view, user)?,
@@ -60,9 +62,9 @@ impl TenantRef {
     }
 
     /// Reads the failed logins of a user.
-    pub async fn login_failures(&self, user: UserId) -> Result<LoginFailures, RequestError> {
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+    pub async fn login_failures(self, user: UserId) -> Result<LoginFailures, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let types = vec![LOGIN_FAILED];
         Ok(LoginFailures {
             last: view.last_event(&EventFilter {
@@ -70,31 +72,31 @@ impl TenantRef {
                 types,
                 ..Default::default()
             })?,
-            codes_locked_until: view.codes_locked_until(user, self.0.node.clock.now())?,
+            codes_locked_until: view.codes_locked_until(user, self.tenant.node().clock.now())?,
         })
     }
 
     /// Removes a login method of another person, or ends one of their sessions.
     pub async fn remove_credential(
-        &self,
+        self,
         context: &Context,
         user: UserId,
         credential: Credential,
     ) -> Result<(), RequestError> {
-        self.propose(context, RemoveCredential { user, credential }).await
+        self.tenant.propose(context, RemoveCredential { user, credential }).await
     }
 
     /// Sends a mail to a user, within the limits of the address. Unlike the public endpoints, it reports a mail that
     /// would not be sent.
     pub async fn send_support_mail(
-        &self,
+        self,
         context: &Context,
         user: UserId,
         mail: SupportMail,
     ) -> Result<MailRequested, RequestError> {
         let user = {
-            let records = self.0.shard.read().await?;
-            self.0.view(&records).get::<User>(user)?.ok_or(Rejection::NotFound)?
+            let records = self.tenant.shard().read().await?;
+            self.tenant.view(&records).get::<User>(user)?.ok_or(Rejection::NotFound)?
         };
         if user.status == Status::Suspended {
             let reason = "a suspended user receives no mail; reactivate the user first";
@@ -108,15 +110,17 @@ impl TenantRef {
         let post_login_redirect = PostLoginRedirect::default();
         match mail {
             SupportMail::PasswordReset => {
-                self.forgot_password(context, &email, &post_login_redirect).await
+                PasswordReset::of(self.tenant).request(context, &email, &post_login_redirect).await
             }
             SupportMail::Verification => {
                 let name = user.profile.first_name.as_deref();
-                self.request_link(context, email.as_str(), name, &post_login_redirect, true).await
+                EmailVerification::of(self.tenant)
+                    .request_link(context, email.as_str(), name, &post_login_redirect, true)
+                    .await
             }
             SupportMail::MagicLink => {
                 let request = LinkRequest { email, post_login_redirect, ttl: USUAL_TTL };
-                self.send_magic_link(context, request).await
+                MagicLinks::of(self.tenant).send(context, request).await
             }
         }
     }

@@ -2,7 +2,7 @@
 
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_identity::passwords::Rules;
+use janua_identity::passwords::{Passwords, Rules};
 use janua_scim::path::{self, Attributes};
 use janua_scim::schema::ResourceType;
 use janua_services::hashing::Plaintext;
@@ -47,7 +47,7 @@ pub async fn hash(
     let rules = Rules::of(&tenant.settings().await?.passwords, &email, names.each_ref());
     let Some(password) = Plaintext::new(&password) else { return Ok(None) };
     // Invariant: the work is the same for the present password and for any other, so its duration reveals nothing.
-    let hash = match tenant.hash_new_password(party, password.clone(), rules).await {
+    let hash = match Passwords::of(tenant).hash_new(party, password.clone(), rules).await {
         Err(RequestError::Rejected(..)) => return Ok(None),
         hash => hash?,
     };

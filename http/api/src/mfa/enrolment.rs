@@ -10,7 +10,7 @@ use janua_http::input::{Empty, Json, OptionalJson};
 use janua_http::output::{Data, Done};
 use janua_http::resources::SecondFactorStatus;
 use janua_http::serialize;
-use janua_identity::mfa::Enrolment;
+use janua_identity::mfa::{Enrolment, Mfa};
 use serde::{Deserialize, Serialize, Serializer};
 use utoipa::ToSchema;
 
@@ -76,7 +76,7 @@ pub struct PasswordAndCodeRequest {
 
 async fn show(call: Call, _: Empty) -> Result<Data<SecondFactorStatus>, Error> {
     let caller = call.session()?;
-    Ok(Data(caller.tenant.second_factors(caller).await?.into()))
+    Ok(Data(Mfa::of(&caller.tenant).factors(caller).await?.into()))
 }
 
 async fn enroll(
@@ -85,13 +85,13 @@ async fn enroll(
 ) -> Result<Data<TotpEnrolment>, Error> {
     let caller = call.session()?;
     let password = body.password.value()?;
-    Ok(Data(caller.tenant.enroll_totp(&call.context(), caller, password).await?.into()))
+    Ok(Data(Mfa::of(&caller.tenant).enroll_totp(&call.context(), caller, password).await?.into()))
 }
 
 async fn verify(call: Call, Json(body): Json<CodeRequest>) -> Result<Data<BackupCodes>, Error> {
     let caller = call.session()?;
     let code = body.code.value()?;
-    let codes = caller.tenant.enable_totp(&call.context(), caller, code.expose()).await;
+    let codes = Mfa::of(&caller.tenant).enable_totp(&call.context(), caller, code.expose()).await;
     let codes = codes.map_err(explain_lock)?;
     Ok(Data(BackupCodes { backup_codes: codes }))
 }
@@ -100,7 +100,7 @@ async fn remove(call: Call, Json(body): Json<PasswordAndCodeRequest>) -> Result<
     let caller = call.session()?;
     let password = body.password.value()?;
     let code = body.code.value()?;
-    caller.tenant.disable_totp(&call.context(), caller, password, code.expose()).await?;
+    Mfa::of(&caller.tenant).disable_totp(&call.context(), caller, password, code.expose()).await?;
     Ok(Done("Multi-factor authentication switched off"))
 }
 
@@ -110,14 +110,15 @@ async fn renew(
 ) -> Result<Data<BackupCodes>, Error> {
     let caller = call.session()?;
     let password = body.password.value()?;
-    let codes = caller.tenant.renew_backup_codes(&call.context(), caller, password).await?;
+    let codes =
+        Mfa::of(&caller.tenant).renew_backup_codes(&call.context(), caller, password).await?;
     Ok(Data(BackupCodes { backup_codes: codes }))
 }
 
 async fn step_up(call: Call, Json(body): Json<CodeRequest>) -> Result<Data<SteppedUp>, Error> {
     let caller = call.session()?;
     let code = body.code.value()?;
-    let counts = caller.tenant.step_up(&call.context(), caller, code.expose()).await;
+    let counts = Mfa::of(&caller.tenant).step_up(&call.context(), caller, code.expose()).await;
     let counts = counts.map_err(explain_lock)?;
     Ok(Data(SteppedUp { valid_for: counts.as_secs() }))
 }

@@ -18,7 +18,7 @@ use janua_http::input::Json;
 use janua_http::output::Data;
 use janua_http::webauthn::SignedCredential;
 use janua_http::{json, serialize, validation};
-use janua_identity::mfa::{Factor, LoginResult, MfaChallenge};
+use janua_identity::mfa::{Factor, LoginResult, Mfa, MfaChallenge};
 use janua_state::identity::users::Profile;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -137,7 +137,7 @@ async fn log_in(
     let device = body.device_info.unwrap_or_default().into();
     let tenant = call.tenant_of(&token, Purpose::TempToken).await?;
     let context = call.context();
-    let signing_in = tenant.log_in_with_second_factor(&context, &token, factor, &device);
+    let signing_in = Mfa::of(&tenant).log_in(&context, &token, factor, &device);
     Ok(Data(signing_in.await.map_err(explain_lock)?.into()))
 }
 
@@ -152,7 +152,7 @@ async fn disown(
 ) -> Result<Data<CompletedLogIn>, Error> {
     let token = body.temp_token.value()?;
     let tenant = call.tenant_of(&token, Purpose::TempToken).await?;
-    Ok(Data(tenant.disown_second_factor(&call.context(), &token).await?.into()))
+    Ok(Data(Mfa::of(&tenant).disown(&call.context(), &token).await?.into()))
 }
 
 /// A login that its second factor completed.

@@ -12,7 +12,7 @@ use janua_http::output::{Data, Tagged};
 use janua_http::query::Query;
 use janua_identity::statistics::Statistics;
 use janua_identity::tenants::{TenantConfiguration, TenantInfo};
-use janua_identity::upstream::{self, ProviderSetup};
+use janua_identity::upstream::{self, ProviderSetup, UpstreamLogins};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::statistics::{DayCounts, KEPT_DAYS};
 use serde::{Deserialize, Serialize};
@@ -106,7 +106,7 @@ pub struct CurrentTenant {
 impl CurrentTenant {
     async fn of(call: &Call, info: TenantInfo) -> Result<Tagged<Self>, Error> {
         let tenant = call.tenant()?;
-        let providers = tenant.provider_setups().await?;
+        let providers = UpstreamLogins::of(tenant).provider_setups().await?;
         let mail_server = match call.app.runtime()?.is_mail_server_working() {
             None => MailServerState::None,
             Some(true) => MailServerState::Working,

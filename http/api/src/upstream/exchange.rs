@@ -11,6 +11,7 @@ use janua_http::fields::{FieldValue, Token};
 use janua_http::input::Json;
 use janua_http::limits::payer::Payer;
 use janua_http::output::Data;
+use janua_identity::upstream::UpstreamLogins;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -65,5 +66,10 @@ async fn exchange(
     let tenant = call.tenant_of(&code, Purpose::Code).await?;
     let caller = call.optional_session().await?;
     let proof = pkce::proof(body.code_verifier.as_deref());
-    Ok(Data(tenant.redeem(&call.context(), &code, proof, caller.as_ref()).await?.into()))
+    Ok(Data(
+        UpstreamLogins::of(&tenant)
+            .redeem(&call.context(), &code, proof, caller.as_ref())
+            .await?
+            .into(),
+    ))
 }

@@ -8,7 +8,7 @@ use janua_http::fields::{FieldValue, Password};
 use janua_http::flow_cookie;
 use janua_http::input::{Empty, Json, OptionalJson};
 use janua_http::output::{Data, Done, WithCookies};
-use janua_identity::upstream::FlowParams;
+use janua_identity::upstream::{FlowParams, UpstreamLogins};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -92,7 +92,9 @@ async fn link(
     };
     let password = body.password.value()?;
     let context = call.context();
-    let started = caller.tenant.start_link(&context, caller, &provider, start, password).await;
+    let started = UpstreamLogins::of(&caller.tenant)
+        .start_link(&context, caller, &provider, start, password)
+        .await;
     let started =
         started.map_err(|error| Error::from(error).rename_field("redirect_uri", "redirectUri"))?;
     let cookies = vec![flow_cookie::set(&call, &started)?];
@@ -101,7 +103,7 @@ async fn link(
 
 async fn list(call: Call, _: Empty) -> Result<Data<IdentityList>, Error> {
     let caller = call.session()?;
-    let identities = caller.tenant.identities(caller).await?;
+    let identities = UpstreamLogins::of(&caller.tenant).identities(caller).await?;
     Ok(Data(IdentityList { identities: identities.into_iter().map(Into::into).collect() }))
 }
 
@@ -112,6 +114,6 @@ async fn unlink(
     let caller = call.session()?;
     let provider: String = call.parameter("provider")?;
     let password = body.password.value()?;
-    caller.tenant.unlink(&call.context(), caller, &provider, password).await?;
+    UpstreamLogins::of(&caller.tenant).unlink(&call.context(), caller, &provider, password).await?;
     Ok(Done("Provider unlinked successfully"))
 }

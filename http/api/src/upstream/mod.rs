@@ -22,6 +22,7 @@ use janua_http::query::Query;
 use janua_http::{cookies, flow_cookie};
 use janua_identity::upstream::{
     CallbackParams, CallbackRedirect, FlowOwner, FlowParams, Outcome, ProviderResponse,
+    UpstreamLogins,
 };
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -178,7 +179,7 @@ pub struct ListedProvider {
 }
 
 async fn providers(call: Call, _: Empty) -> Result<Data<ProviderList>, Error> {
-    let listed = call.tenant()?.providers().await?.into_iter();
+    let listed = UpstreamLogins::of(call.tenant()?).providers().await?.into_iter();
     let providers = listed.map(|provider| ListedProvider {
         icon: provider.known.then(|| format!("https://cdn.janua.dev/icons/{}.svg", provider.id)),
         id: provider.id,
@@ -209,7 +210,7 @@ pub(crate) async fn start_login(
         login_hint: query.login_hint,
         reauthenticate: false,
     };
-    let started = tenant.start_oauth(&call.context(), provider, start).await?;
+    let started = UpstreamLogins::of(&tenant).start(&call.context(), provider, start).await?;
     let cookies = vec![flow_cookie::set(call, &started)?];
     Ok(Redirect { location: started.location, cookies })
 }
@@ -237,7 +238,8 @@ async fn end(call: Call, callback: PostedCallback) -> Result<CallbackResponse, E
         proof: pkce::proof(body.code_verifier.as_deref()),
         caller: call.optional_session().await?,
     };
-    let login = tenant.complete_oauth(&call.context(), &provider, &returned, &by).await?;
+    let login =
+        UpstreamLogins::of(&tenant).complete(&call.context(), &provider, &returned, &by).await?;
     Ok(CallbackResponse::LoggedIn(Box::new(Data(login.into()))))
 }
 
@@ -255,7 +257,7 @@ async fn redirect_callback(
     let tenant = call.tenant_of(&returned.state, Purpose::State).await?;
     let cookie = flow_cookie::name(&call, &returned.flow());
     let browser = cookies::get(&call.headers, &cookie).map(Secret::given);
-    let redirect = tenant
+    let redirect = UpstreamLogins::of(&tenant)
         .complete_redirect_flow(&call.context(), &provider, &returned, browser.as_ref())
         .await?;
     let forget = cookies::set(&cookie, "", 0, call.app.settings.is_https());

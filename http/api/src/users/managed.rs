@@ -14,7 +14,7 @@ use janua_http::pagination::{Filtered, ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::resources::{ManagedUser, UserStatus};
 use janua_identity::sessions::Sessions;
-use janua_identity::users::{NewUser, Search, UserUpdate};
+use janua_identity::users::{NewUser, Search, UserUpdate, Users};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::users::{Action, Changes, Order, Status};
 use serde::{Deserialize, Serialize};
@@ -66,11 +66,11 @@ pub fn admin_endpoints() -> Vec<Endpoint> {
 async fn list(
     call: Call,
     Filtered(query, page): Filtered<UserQuery>,
-) -> Result<Data<Users>, Error> {
+) -> Result<Data<UserList>, Error> {
     let list = ListId::new(&call, "users", &query);
-    let found = call.tenant()?.search_users(query.try_into()?, list.request(page)?).await?;
+    let found = Users::of(call.tenant()?).search(query.try_into()?, list.request(page)?).await?;
     let (users, page) = list.split(found);
-    Ok(Data(Users { users, page }))
+    Ok(Data(UserList { users, page }))
 }
 
 async fn create(
@@ -90,12 +90,12 @@ async fn create(
         metadata: body.metadata.unwrap_or_default().value()?,
         app_metadata: body.app_metadata.unwrap_or_default().value()?,
     };
-    let user = call.tenant()?.create_user(&call.context(), new).await?;
+    let user = Users::of(call.tenant()?).create(&call.context(), new).await?;
     Ok(Created(ManagedUser(user)))
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error> {
-    let user = call.tenant()?.user(call.parameter("userId")?).await?;
+    let user = Users::of(call.tenant()?).get(call.parameter("userId")?).await?;
     Ok(Data(ManagedUser(user)))
 }
 
@@ -106,13 +106,13 @@ async fn update(
     let user = call.parameter("userId")?;
     let user_update = body.try_into()?;
     let context = call.context();
-    let user = call.tenant()?.update_user(&context, user, user_update).await?;
+    let user = Users::of(call.tenant()?).update(&context, user, user_update).await?;
     Ok(Data(ManagedUser(user)))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
     let user = call.parameter("userId")?;
-    call.tenant()?.remove_user(&call.context(), user).await?;
+    Users::of(call.tenant()?).delete(&call.context(), user).await?;
     Ok(Done("User deleted successfully"))
 }
 
@@ -134,14 +134,14 @@ async fn reset_mfa(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error> {
 
 async fn manage(call: &Call, action: Action) -> Result<Data<ManagedUser>, Error> {
     let user = call.parameter("userId")?;
-    let managed = call.tenant()?.manage_user(&call.context(), user, action).await?;
+    let managed = Users::of(call.tenant()?).manage(&call.context(), user, action).await?;
     Ok(Data(ManagedUser(managed)))
 }
 
 async fn sessions(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Sessions>, Error> {
     let (tenant, user) = (call.tenant()?, call.parameter("userId")?);
     // An unknown user is an error.
-    tenant.user(user).await?;
+    Users::of(tenant).get(user).await?;
     let list = ListId::new(&call, "sessions", &user);
     let sessions = Sessions::of(tenant).list(user, &list.request(page)?).await?;
     Sessions::of(&call, &list, sessions).map(Data)
@@ -149,7 +149,7 @@ async fn sessions(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Sess
 
 async fn end_sessions(call: Call, _: Empty) -> Result<Data<Revoked>, Error> {
     let user = call.parameter("userId")?;
-    let ended = call.tenant()?.end_sessions_of(&call.context(), user).await?;
+    let ended = Users::of(call.tenant()?).end_sessions(&call.context(), user).await?;
     Ok(Data(Revoked { revoked_count: ended }))
 }
 
@@ -330,7 +330,8 @@ impl TryFrom<UpdateUserRequest> for UserUpdate {
 /// A page of users.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
-pub struct Users {
+#[schema(as = Users)]
+pub struct UserList {
     users: Vec<ManagedUser>,
     #[serde(flatten)]
     page: PageInfo,

@@ -25,7 +25,8 @@ use janua_http::openapi::Tag;
 use janua_http::output::{Data, Done, DoneWith};
 use janua_http::resources::Profile;
 use janua_http::{json, serialize};
-use janua_identity::users::NewEmail;
+use janua_identity::passwords::Passwords;
+use janua_identity::users::{NewEmail, Users};
 use janua_state::identity::users::{self, Changes};
 use serde::{Deserialize, Serialize, Serializer};
 use utoipa::openapi::{RefOr, Schema};
@@ -83,14 +84,15 @@ async fn update(
     let password = body.current_password.value()?;
     let email = body.email.value()?.map(|address| NewEmail { address, password });
     let context = call.context();
-    let profile = caller.tenant.update_me(&context, caller, body.try_into()?, email).await?;
+    let profile =
+        Users::of(&caller.tenant).update_own(&context, caller, body.try_into()?, email).await?;
     Ok(Data(UpdatedProfile::of(profile, call.app.services.clock.now())))
 }
 
 async fn remove(call: Call, Json(body): Json<DeleteRequest>) -> Result<Done, Error> {
     let caller = call.session()?;
     let password = body.password.value()?;
-    caller.tenant.delete_me(&call.context(), caller, password).await?;
+    Users::of(&caller.tenant).delete_own(&call.context(), caller, password).await?;
     Ok(Done("Account deleted successfully"))
 }
 
@@ -109,7 +111,7 @@ async fn change_password(
     // Reason for the default: a stolen password is the usual reason to change it.
     let others = body.logout_other_sessions.unwrap_or(true);
     let context = call.context();
-    let changing = caller.tenant.change_password(&context, caller, current, new, others);
+    let changing = Passwords::of(&caller.tenant).change(&context, caller, current, new, others);
     let revoked = changing
         .await
         .map_err(|error| Error::from(error).rename_field("password", "newPassword"))?;

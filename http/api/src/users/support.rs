@@ -15,7 +15,7 @@ use janua_http::resources::{ManagedUser, Passkey, SecondFactorStatus, Session};
 use janua_http::serialize;
 use janua_identity::organizations::{OrganizationFilter, OrganizationInfo, Organizations};
 use janua_identity::sessions::Sessions;
-use janua_identity::users::SupportMail;
+use janua_identity::users::{SupportMail, Users};
 use janua_state::frame::event::Event;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::identity::users::Credential;
@@ -57,9 +57,9 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 async fn overview(call: Call, _: Empty) -> Result<Data<UserOverview>, Error> {
     let (tenant, id) = (call.tenant()?, call.parameter("userId")?);
-    let user = tenant.user(id).await?;
-    let methods = tenant.login_methods(id).await?;
-    let failures = tenant.login_failures(id).await?;
+    let user = Users::of(tenant).get(id).await?;
+    let methods = Users::of(tenant).login_methods(id).await?;
+    let failures = Users::of(tenant).login_failures(id).await?;
     let sessions = Sessions::of(tenant).list(id, &PageRequest::all()).await?;
     let sessions = sessions.try_filter_map(|one| Session::of(&call, one, None).map(Some))?;
     let organizations = organizations_of(&call, id, PageRequest::all()).await?;
@@ -76,17 +76,17 @@ async fn overview(call: Call, _: Empty) -> Result<Data<UserOverview>, Error> {
 }
 
 async fn second_factors(call: Call, _: Empty) -> Result<Data<SecondFactorStatus>, Error> {
-    let methods = call.tenant()?.login_methods(call.parameter("userId")?).await?;
+    let methods = Users::of(call.tenant()?).login_methods(call.parameter("userId")?).await?;
     Ok(Data(methods.factors.into()))
 }
 
 async fn passkeys(call: Call, _: Empty) -> Result<Data<Passkeys>, Error> {
-    let methods = call.tenant()?.login_methods(call.parameter("userId")?).await?;
+    let methods = Users::of(call.tenant()?).login_methods(call.parameter("userId")?).await?;
     Ok(Data(Passkeys { passkeys: methods.passkeys.into_iter().map(Into::into).collect() }))
 }
 
 async fn identities(call: Call, _: Empty) -> Result<Data<IdentityList>, Error> {
-    let methods = call.tenant()?.login_methods(call.parameter("userId")?).await?;
+    let methods = Users::of(call.tenant()?).login_methods(call.parameter("userId")?).await?;
     Ok(Data(IdentityList { identities: methods.identities.into_iter().map(Into::into).collect() }))
 }
 
@@ -96,7 +96,7 @@ async fn organizations(
 ) -> Result<Data<OrganizationList>, Error> {
     let user = call.parameter("userId")?;
     // An unknown user is an error.
-    call.tenant()?.user(user).await?;
+    Users::of(call.tenant()?).get(user).await?;
     let list = ListId::new(&call, "organizations", &user);
     let (organizations, page) =
         list.split(organizations_of(&call, user, list.request(page)?).await?);
@@ -129,7 +129,7 @@ async fn revoke_session(call: Call, _: Empty) -> Result<Done, Error> {
 
 async fn remove(call: &Call, credential: Credential) -> Result<(), Error> {
     let user = call.parameter("userId")?;
-    Ok(call.tenant()?.remove_credential(&call.context(), user, credential).await?)
+    Ok(Users::of(call.tenant()?).remove_credential(&call.context(), user, credential).await?)
 }
 
 async fn send_mail(
@@ -142,7 +142,7 @@ async fn send_mail(
         UserMailKind::MagicLink => SupportMail::MagicLink,
     };
     let user = call.parameter("userId")?;
-    let sent = call.tenant()?.send_support_mail(&call.context(), user, mail).await?;
+    let sent = Users::of(call.tenant()?).send_support_mail(&call.context(), user, mail).await?;
     Ok(Counted(Accepted("The mail is on its way"), sent.level))
 }
 

@@ -10,6 +10,7 @@ use janua_http::error::{Code, Error};
 use janua_http::input::Empty;
 use janua_http::output::{Data, Done, WithCookies};
 use janua_http::resources::{Passkey, Session};
+use janua_identity::passkeys::Passkeys;
 use janua_identity::sessions::Sessions;
 
 use super::types::Administrator;
@@ -61,7 +62,7 @@ async fn revoke_session(call: Call, _: Empty) -> Result<Done, Error> {
 
 async fn passkeys(call: Call, _: Empty) -> Result<Data<Passkeys>, Error> {
     let user = user(&call).await?;
-    let passkeys = user.tenant.passkeys(&user).await?;
+    let passkeys = Passkeys::of(&user.tenant).list(&user).await?;
     Ok(Data(Passkeys { passkeys: passkeys.into_iter().map(Passkey::from).collect() }))
 }
 

@@ -10,6 +10,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
+use janua_identity::email_verification::EmailVerification;
 use janua_openid_actors::{
     AuthorizationRequest, Completion, ErrorCode, OAuthError, Provider, Step, Target,
 };
@@ -208,7 +209,10 @@ impl Interaction<'_> {
     async fn send_verification(mut self) -> Result<Raw, Error> {
         let caller = self.caller.as_ref().ok_or_else(Error::internal)?;
         let (context, redirect) = (self.call.context(), self.page.post_login_redirect());
-        match caller.tenant.request_proof_of_ownership(&context, caller, &redirect).await {
+        match EmailVerification::of(&caller.tenant)
+            .request_proof_of_ownership(&context, caller, &redirect)
+            .await
+        {
             Ok(_) => self.page.go_to_with(PATH, "sent=1").map(Raw),
             Err(error) => {
                 self.page.add_error(error.into())?;

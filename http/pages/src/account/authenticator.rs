@@ -10,7 +10,8 @@ use janua_http::error::{Code, Error};
 use janua_http::fields::{FieldValue, OneTimeCode, Password};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
-use janua_identity::mfa::Enrolment;
+use janua_identity::mfa::{Enrolment, Mfa};
+use janua_identity::reauthentication::Reauthentication;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -98,26 +99,28 @@ async fn change(page: &mut Page, call: &Call, form: &AuthenticatorForm) -> Resul
     let codes = match form.action.as_str() {
         "enroll" => {
             let password = current_password(caller, &form.current_password)?;
-            let enrolment = tenant.enroll_totp(&context, caller, password).await?;
+            let enrolment = Mfa::of(tenant).enroll_totp(&context, caller, password).await?;
             page.frame.path = None;
             return render(page, call, StatusCode::OK, true, Some(enrolment)).await;
         }
         "enable" => {
             let code = code.checked("code")?;
-            tenant.enable_totp(&context, caller, code.expose()).await?
+            Mfa::of(tenant).enable_totp(&context, caller, code.expose()).await?
         }
         "renew" => {
             let password = current_password(caller, &form.current_password)?;
             let code = code.checked("code")?;
             // A wrong password must not consume the code.
-            tenant.verify_identity(&context, caller, password.clone()).await?;
-            tenant.step_up(&context.for_step(), caller, code.expose()).await?;
-            tenant.renew_backup_codes(&context, caller, password).await?
+            Reauthentication::of(tenant)
+                .verify_identity(&context, caller, password.clone())
+                .await?;
+            Mfa::of(tenant).step_up(&context.for_step(), caller, code.expose()).await?;
+            Mfa::of(tenant).renew_backup_codes(&context, caller, password).await?
         }
         "disable" => {
             let password = current_password(caller, &form.current_password)?;
             let code = code.checked("code")?;
-            tenant.disable_totp(&context, caller, password, code.expose()).await?;
+            Mfa::of(tenant).disable_totp(&context, caller, password, code.expose()).await?;
             return page.go_to_with(PATH, "done=1").map(Raw);
         }
         _ => return Err(Error::not_found()),
@@ -135,7 +138,7 @@ async fn render(
     enrolment: Option<Enrolment>,
 ) -> Result<Raw, Error> {
     let caller = call.session()?;
-    let factors = caller.tenant.second_factors(caller).await?;
+    let factors = Mfa::of(&caller.tenant).factors(caller).await?;
     let active = factors
         .totp
         .map(|_| fill(page.frame.t.app_on, "number", &factors.backup_codes.to_string()));

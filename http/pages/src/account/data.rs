@@ -11,7 +11,7 @@ use janua_http::fields::{Confirmation, FieldValue, Password};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, json};
 use janua_http::resources::Exported;
-use janua_identity::users::{EventsPage, MAX_EVENTS};
+use janua_identity::users::{EventsPage, MAX_EVENTS, Users};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -101,7 +101,7 @@ async fn delete_account(call: &Call, form: &DeleteAccountForm) -> Result<(), Err
     let caller = call.session()?;
     let password = current_password(caller, &form.current_password)?;
     form.confirmation.checked("confirmation")?;
-    caller.tenant.delete_me(&call.context(), caller, password).await?;
+    Users::of(&caller.tenant).delete_own(&call.context(), caller, password).await?;
     Ok(())
 }
 

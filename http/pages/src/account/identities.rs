@@ -9,6 +9,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
+use janua_identity::upstream::UpstreamLogins;
 use janua_state::features::upstream::Identity;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -71,7 +72,8 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 async fn unlink(call: Call, Form(form): Form<IdentityForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
     let (caller, context) = (call.session()?, call.context());
-    let unlinked = caller.tenant.unlink(&context, caller, &form.identity, None).await;
+    let unlinked =
+        UpstreamLogins::of(&caller.tenant).unlink(&context, caller, &form.identity, None).await;
     match ignore_missing(unlinked) {
         Ok(()) => page.go_to_with(PATH, "done=1").map(Raw),
         Err(error) if needs_login(&error) => page.sign_in_again(),
@@ -90,7 +92,7 @@ async fn render(
 ) -> Result<Raw, Error> {
     let (caller, t) = (call.session()?, page.frame.t);
     let providers = crate::upstream::linkable(page, call).await?;
-    let identities = caller.tenant.identities(caller).await?;
+    let identities = UpstreamLogins::of(&caller.tenant).identities(caller).await?;
     let is_linked = |id: &str| identities.iter().any(|one| one.account.provider == id);
     let links = providers.iter().filter(|provider| provider.enabled && !is_linked(&provider.id));
     let links = links.map(|provider| ProviderButton::new(page, provider, t.link_title, "/ui/link"));

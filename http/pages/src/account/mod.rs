@@ -22,7 +22,9 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, Redirect};
+use janua_identity::mfa::Mfa;
 use janua_identity::sessions::Sessions;
+use janua_identity::upstream::UpstreamLogins;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -168,8 +170,8 @@ async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Err
 
 /// Reads the state of each login method.
 async fn methods(caller: &SessionCaller, t: &Texts) -> Result<[MethodRow; 4], Error> {
-    let factors = caller.tenant.second_factors(caller).await?;
-    let identities = caller.tenant.identities(caller).await?.len();
+    let factors = Mfa::of(&caller.tenant).factors(caller).await?;
+    let identities = UpstreamLogins::of(&caller.tenant).identities(caller).await?.len();
     let password = caller.active.user.password.as_ref().map(|_| t.state_set.to_owned());
     let app = factors.totp.map(|_| t.state_on.to_owned());
     let counted = |text, number: usize| (number > 0).then(|| count(text, number));

@@ -9,7 +9,9 @@ use janua_http::error::{Code, Error};
 use janua_http::fields::{self, Email, FieldValue, HttpsUrl, Name, OneTimeCode, Phone};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
-use janua_identity::users::NewEmail;
+use janua_identity::email_verification::EmailVerification;
+use janua_identity::phones::Phones;
+use janua_identity::users::{NewEmail, Users};
 use janua_state::identity::users::{Changes, Profile};
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -95,7 +97,7 @@ async fn change(call: &Call, form: &ProfileForm) -> Result<&'static str, Error> 
     match form.action.as_str() {
         "save" => {
             let email = None;
-            caller.tenant.update_me(&context, caller, form.changes()?, email).await?;
+            Users::of(&caller.tenant).update_own(&context, caller, form.changes()?, email).await?;
             Ok("saved")
         }
         "change-email" => {
@@ -104,23 +106,24 @@ async fn change(call: &Call, form: &ProfileForm) -> Result<&'static str, Error> 
                 return Ok("unchanged");
             }
             let email = Some(NewEmail { address, password: None });
-            caller.tenant.update_me(&context, caller, Changes::default(), email).await?;
+            Users::of(&caller.tenant)
+                .update_own(&context, caller, Changes::default(), email)
+                .await?;
             Ok("email")
         }
         "verify-email" => {
-            caller.tenant.send_verification(&context, caller).await?;
+            EmailVerification::of(&caller.tenant).send(&context, caller).await?;
             Ok("verification")
         }
         "send-code" => {
-            caller.tenant.send_phone_code(&context, caller).await?;
+            Phones::of(&caller.tenant).send_code(&context, caller).await?;
             Ok("phone")
         }
         "verify-phone" => {
             let code = form.code.replace(|character: char| !character.is_ascii_digit(), "");
             let code = OneTimeCode::new(code).checked("code")?;
-            match caller
-                .tenant
-                .confirm_phone(&context, caller, code.expose())
+            match Phones::of(&caller.tenant)
+                .confirm(&context, caller, code.expose())
                 .await
                 .map_err(Error::from)
             {

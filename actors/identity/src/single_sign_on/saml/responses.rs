@@ -26,7 +26,7 @@ use url::form_urlencoded::Serializer;
 
 use super::{Saml, request_id};
 use crate::single_sign_on::Connections;
-use crate::upstream::{CallbackRedirect, Outcome};
+use crate::upstream::{CallbackRedirect, Outcome, UpstreamLogins};
 
 /// The form that a browser posts for an identity provider (SAML Bindings §3.5).
 #[derive(Clone)]
@@ -135,7 +135,8 @@ impl Saml<'_> {
         }
         if let (Verdict::Valid(assertion), Some(flow)) = (&verdict, &flow)
             && !assertion.is_unsolicited
-            && let Some(demand) = self.tenant.login_demand(&posted.relay_state, flow).await?
+            && let Some(demand) =
+                UpstreamLogins::of(self.tenant).login_demand(&posted.relay_state, flow).await?
             && demand.is_ignored(assertion.authenticated_at)
         {
             let message =
@@ -153,7 +154,7 @@ impl Saml<'_> {
                 let url = Secret::given(&page.with_parameters([("code", code.expose())]));
                 let VerifiedLogin { assertion, account, .. } = verified(connection, assertion);
                 let next = NextStep::IssueCode { code: code.hash(), challenge: None };
-                let login = self.tenant.complete_provider_login(account, next).await?;
+                let login = UpstreamLogins::of(self.tenant).login_command(account, next).await?;
                 return Ok(
                     PreparedCommand::new(&LogInUnsolicited { assertion, login })?.with_secrets(url)
                 );

@@ -11,7 +11,7 @@ use janua_http::input::{Input, Schemas};
 use janua_http::lines::{Line, Lines};
 use janua_http::output::Data;
 use janua_http::query::Query;
-use janua_identity::users::{BATCH, ImportStart, ImportedUser, RunningImport};
+use janua_identity::users::{BATCH, ImportStart, ImportedUser, RunningImport, Users};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
@@ -72,9 +72,9 @@ pub async fn import(
 ) -> Result<Data<Imported>, Error> {
     let (context, tenant) = (call.context(), call.tenant()?);
     let start = if query.dry_run {
-        ImportStart::New(tenant.begin_dry_run().await?)
+        ImportStart::New(Users::of(tenant).begin_dry_run().await?)
     } else {
-        tenant.begin_import(&context).await?
+        Users::of(tenant).begin_import(&context).await?
     };
     match start {
         ImportStart::New(import) => import_lines(&context, import, lines, &query).await.map(Data),
