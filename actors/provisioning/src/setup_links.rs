@@ -208,11 +208,9 @@ impl<'a> SetupLinks<'a> {
             ..FlowParams::default()
         };
         let context = &context.for_step();
-        UpstreamLogins::of(self.tenant)
-            .propose_flow(
-                context,
-                UpstreamLogins::of(self.tenant).prepare_flow(&provider, params, FlowPurpose::Test),
-            )
+        let logins = UpstreamLogins::of(self.tenant);
+        logins
+            .propose_flow(context, logins.prepare_flow(&provider, params, FlowPurpose::Test))
             .await
     }
 

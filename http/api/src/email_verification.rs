@@ -123,8 +123,9 @@ async fn confirm_unsigned(
         Some(password) => TokenHolder::Password(password),
         None => session.as_ref().map_or(TokenHolder::Nothing, TokenHolder::Session),
     };
-    EmailVerification::of(&tenant).confirm(&call.context(), &token, holder).await.map_err(
-        |error| Error::from(error).with_message_for(Code::AuthenticationRequired, PROOF_REQUIRED),
-    )?;
+    let confirmed = EmailVerification::of(&tenant).confirm(&call.context(), &token, holder).await;
+    confirmed.map_err(|error| {
+        Error::from(error).with_message_for(Code::AuthenticationRequired, PROOF_REQUIRED)
+    })?;
     Ok(VERIFIED)
 }

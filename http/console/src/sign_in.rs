@@ -129,12 +129,9 @@ async fn challenge(
 ) -> Result<Data<RequestOptions>, Error> {
     Page::posted(&call, &form.form_token)?;
     let console = call.app.runtime()?.console().await?;
-    Ok(Data(
-        Passkeys::of(console.tenant())
-            .begin_login(&call.context(), PasskeyOwner::Any)
-            .await?
-            .into(),
-    ))
+    let options =
+        Passkeys::of(console.tenant()).begin_login(&call.context(), PasskeyOwner::Any).await?;
+    Ok(Data(options.into()))
 }
 
 async fn with_passkey(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error> {

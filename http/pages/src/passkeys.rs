@@ -119,9 +119,8 @@ async fn begin_login(
 ) -> Result<Data<RequestOptions>, Error> {
     let page = Page::posted(&call, sign_in::PATH, &form.form_token).await?;
     report_origin(&page, &call);
-    Ok(Data(
-        Passkeys::of(&page.owner).begin_login(&call.context(), PasskeyOwner::Any).await?.into(),
-    ))
+    let options = Passkeys::of(&page.owner).begin_login(&call.context(), PasskeyOwner::Any).await?;
+    Ok(Data(options.into()))
 }
 
 /// Logs the origin of a page at which passkeys cannot work. The script explains it to the visitor.

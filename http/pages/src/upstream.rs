@@ -93,8 +93,8 @@ impl ProviderButton {
 
 /// Returns a login button for each provider that the tenant has enabled.
 pub async fn provider_buttons(page: &Page) -> Result<Vec<ProviderButton>, Error> {
-    let (providers, label) =
-        (UpstreamLogins::of(&page.owner).providers().await?, page.frame.t.provider_sign_in);
+    let providers = UpstreamLogins::of(&page.owner).providers().await?;
+    let label = page.frame.t.provider_sign_in;
     let enabled = providers.iter().filter(|provider| provider.enabled);
     Ok(enabled.map(|provider| ProviderButton::new(page, provider, label, "/ui/provider")).collect())
 }
@@ -274,10 +274,8 @@ async fn link(call: Call, Form(form): Form<ProviderForm>) -> Result<Raw, Error> 
     let page = Page::posted(&call, LINK, &form.form_token).await?;
     let (caller, provider) = (call.session()?, provider(&page)?);
     let (context, start) = (call.context(), start(&page, &call));
-    match UpstreamLogins::of(&caller.tenant)
-        .start_link(&context, caller, &provider, start, None)
-        .await
-    {
+    let logins = UpstreamLogins::of(&caller.tenant);
+    match logins.start_link(&context, caller, &provider, start, None).await {
         Ok(started) => redirect_to_provider(&page, &call, &started),
         // The last login is too old to change the login methods.
         Err(RequestError::Rejected(Rejection::ReauthenticationRequired, _)) => page.sign_in_again(),

@@ -66,10 +66,7 @@ async fn exchange(
     let tenant = call.tenant_of(&code, Purpose::Code).await?;
     let caller = call.optional_session().await?;
     let proof = pkce::proof(body.code_verifier.as_deref());
-    Ok(Data(
-        UpstreamLogins::of(&tenant)
-            .redeem(&call.context(), &code, proof, caller.as_ref())
-            .await?
-            .into(),
-    ))
+    let login =
+        UpstreamLogins::of(&tenant).redeem(&call.context(), &code, proof, caller.as_ref()).await?;
+    Ok(Data(login.into()))
 }

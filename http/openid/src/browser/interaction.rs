@@ -209,10 +209,8 @@ impl Interaction<'_> {
     async fn send_verification(mut self) -> Result<Raw, Error> {
         let caller = self.caller.as_ref().ok_or_else(Error::internal)?;
         let (context, redirect) = (self.call.context(), self.page.post_login_redirect());
-        match EmailVerification::of(&caller.tenant)
-            .request_proof_of_ownership(&context, caller, &redirect)
-            .await
-        {
+        let verification = EmailVerification::of(&caller.tenant);
+        match verification.request_proof_of_ownership(&context, caller, &redirect).await {
             Ok(_) => self.page.go_to_with(PATH, "sent=1").map(Raw),
             Err(error) => {
                 self.page.add_error(error.into())?;

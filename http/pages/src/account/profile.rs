@@ -122,11 +122,8 @@ async fn change(call: &Call, form: &ProfileForm) -> Result<&'static str, Error> 
         "verify-phone" => {
             let code = form.code.replace(|character: char| !character.is_ascii_digit(), "");
             let code = OneTimeCode::new(code).checked("code")?;
-            match Phones::of(&caller.tenant)
-                .confirm(&context, caller, code.expose())
-                .await
-                .map_err(Error::from)
-            {
+            let phones = Phones::of(&caller.tenant);
+            match phones.confirm(&context, caller, code.expose()).await.map_err(Error::from) {
                 // The text of these codes is about links.
                 Err(error) if matches!(error.code(), Code::InvalidToken | Code::TokenUsed) => {
                     Err(Code::InvalidMfaCode.into())
