@@ -328,7 +328,7 @@ impl Webhooks {
     }
 
     async fn check_url(&self, context: &Context, url: &str) -> Result<(), RequestError> {
-        Organizations::of(self.tenant).features(context).await?.require(Feature::EventDelivery)?;
+        Organizations::of(&self.tenant).features(context).await?.require(Feature::EventDelivery)?;
         let party = self.tenant.party(context.authorization.organization);
         let _slot = self.tenant.node().outbound.slot(party).await?;
         let source = context.authorization.principal.url_source();
