@@ -11,8 +11,10 @@ use crate::test_server::TestServer;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_logout_with_a_forged_token_causes_no_proposal() {
     let server = TestServer::new().await;
-    let registered = server.register("alice@example.com").await;
-    let token = Secret::given(registered["tokens"]["refreshToken"].as_str().unwrap());
+    server.register("alice@example.com").await;
+    let token = Secret::given(
+        server.log_in("alice@example.com").await["session"]["refreshToken"].as_str().unwrap(),
+    );
     let mut forged = RefreshToken::parse(&token).unwrap();
     forged.secrets = TokenSecrets::first(&token);
     let tenant =

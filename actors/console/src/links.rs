@@ -11,6 +11,7 @@ use janua_actors::outbox::millis;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::runtime::{LocalNode, Runtime};
 use janua_actors::session::LoggedIn;
+use janua_actors::webauthn::{AttestationResponse, RegistrationOptions};
 use janua_base::codec;
 use janua_base::email::EmailAddress;
 use janua_base::encryption::Encrypted;
@@ -21,7 +22,8 @@ use janua_console_state::{
     IssueFirstLink, IssueLink, Link, LoginMethod, NewLink, Operators, Redeem,
 };
 use janua_identity::mfa::{Enrolment, Mfa};
-use janua_identity::passkeys::{self, AttestationResponse, Passkeys, RegistrationOptions};
+use janua_identity::passkeys;
+use janua_identity::passkeys::Passkeys;
 use janua_identity::passwords::{Passwords, Rules};
 use janua_services::hashing::Plaintext;
 use janua_state::features::passkeys::CeremonyPurpose;

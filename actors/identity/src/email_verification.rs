@@ -25,7 +25,7 @@ use crate::passwords::Passwords;
 use crate::reauthentication::Reauthentication;
 
 /// Validity of a verification token.
-pub(crate) const TTL: Duration = Duration::from_secs(48 * 3600);
+pub const TTL: Duration = Duration::from_secs(48 * 3600);
 
 /// Time in which the reader of an old address can undo its change.
 const UNDO_TTL: Duration = Duration::from_secs(7 * 24 * 3600);

@@ -1,6 +1,6 @@
 //! A sample mail, for the preview of a tenant's branding.
 
-use janua_identity::email_verification::TTL;
+use std::time::Duration;
 
 use super::message::{MailContent, MailKind};
 use super::render::render;
@@ -11,13 +11,13 @@ use crate::tenant::TenantRef;
 
 impl TenantRef {
     /// Renders the HTML of a verification mail with these settings. Its link contains no token.
-    pub fn sample_mail(&self, settings: &Settings) -> Result<String, RequestError> {
+    pub fn sample_mail(&self, settings: &Settings, ttl: Duration) -> Result<String, RequestError> {
         let content = MailContent {
             kind: MailKind::Verification,
             to: "alice@example.com".into(),
             name: Some("Alice".into()),
             link: self.link("/ui/verify", &[]),
-            valid_ms: Some(millis(TTL)),
+            valid_ms: Some(millis(ttl)),
             invitation: None,
         };
         Ok(render(content, settings)?.html)

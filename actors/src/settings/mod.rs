@@ -17,6 +17,7 @@ use serde_json::{Map, Value};
 pub use self::branding::Branding;
 pub use self::secrets::{decrypt_setting, encrypt_settings};
 pub use self::sections::Sections;
+pub use self::webauthn::Webauthn;
 use crate::error::{Detail, RequestError};
 
 /// Maximum size of a tenant's settings as JSON. Requests search their lists, and each change copies them.
@@ -160,18 +161,6 @@ pub struct Lockout {
     /// Time within which the failures are counted.
     pub window: u64,
     pub duration: u64,
-}
-
-/// Configuration of passkeys (WebAuthn Level 3 §4).
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct Webauthn {
-    /// Relying party id, which is a domain.
-    pub rp_id: String,
-    /// Name that authenticators display.
-    pub rp_name: String,
-    /// Origins that may perform ceremonies.
-    pub origins: Vec<String>,
 }
 
 /// An identity provider.
@@ -373,3 +362,4 @@ mod secrets;
 mod sections;
 #[cfg(test)]
 mod tests;
+mod webauthn;

@@ -207,7 +207,7 @@ pub struct SessionList {
     page: PageInfo,
 }
 
-impl Sessions {
+impl SessionList {
     /// Converts a page of sessions.
     pub fn of(call: &Call, list: &ListId, page: Page<sessions::Session>) -> Result<Self, Error> {
         let page = page.try_filter_map(|session| Session::of(call, session, None).map(Some))?;

@@ -13,6 +13,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get};
 use janua_http::error::{Detail, Error};
 use janua_http::output::{Raw, Response};
 use janua_http::query::Query;
+use janua_identity::email_verification;
 use janua_pages::sign_in;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -96,7 +97,10 @@ async fn show(call: Call, Query(query): Query<PreviewQuery>) -> Result<Raw, Erro
             let settings = query.settings(&tenant).await?;
             sign_in::preview(&call, tenant, &settings, query.lang.as_deref(), scheme).await?
         }
-        Content::Mail => in_scheme(tenant.sample_mail(&query.settings(&tenant).await?)?, scheme),
+        Content::Mail => in_scheme(
+            tenant.sample_mail(&query.settings(&tenant).await?, email_verification::TTL)?,
+            scheme,
+        ),
         Content::Outbox => {
             // A stored mail contains a link that signs in as its recipient.
             if !call.administrator()?.account.is_operator() {

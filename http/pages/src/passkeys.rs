@@ -6,6 +6,7 @@ use http::StatusCode;
 use http::header::ORIGIN;
 use janua_actors::context::DeviceInfo;
 use janua_actors::unlisted;
+use janua_actors::webauthn::{AssertionResponse, AttestationResponse};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
@@ -15,7 +16,7 @@ use janua_http::output::{Data, Raw};
 use janua_http::webauthn::{
     AttestedCredential, CreationOptions, RequestOptions, Selection, SignedCredential,
 };
-use janua_identity::passkeys::{AssertionResponse, AttestationResponse, PasskeyOwner, Passkeys};
+use janua_identity::passkeys::{PasskeyOwner, Passkeys};
 use janua_state::features::passkeys::Passkey;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;

@@ -23,7 +23,7 @@ use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
 use janua_identity::single_sign_on::Connections;
 use janua_identity::upstream::{
-    FlowParams, HOSTED_PAGE, ProviderInfo, ProviderLogin, StartedFlow, UpstreamLogins,
+    FLOW_SECONDS, FlowParams, HOSTED_PAGE, ProviderInfo, ProviderLogin, StartedFlow, UpstreamLogins,
 };
 use janua_state::frame::command::Rejection;
 use serde::Deserialize;
@@ -165,7 +165,9 @@ pub fn redirect_to_provider(page: &Page, call: &Call, started: &StartedFlow) -> 
     let left =
         page.redirect_to_site(t.departing_title, t.departing_lead, site, started.location.clone());
     let Raw(mut response) = left?;
-    response.headers_mut().append(SET_COOKIE, flow_cookie::set(call, started)?);
+    response
+        .headers_mut()
+        .append(SET_COOKIE, flow_cookie::set(call, &started.flow, &started.browser, FLOW_SECONDS)?);
     Ok(Raw(response))
 }
 

@@ -1,8 +1,8 @@
 //! Export of all personal data that is stored about a user.
 
+use janua_actors::personal_data::Export;
 use janua_base::ids::DeviceId;
 use janua_base::timestamp::Timestamp;
-use janua_identity::users::{EventsPage, Users};
 use janua_state::features::upstream::Identity;
 use janua_state::identity::users::Device;
 use serde::Serialize;
@@ -43,10 +43,9 @@ pub struct Exported {
 }
 
 impl Exported {
-    /// Exports the data about the current user, with one page of events.
-    pub async fn of(call: &Call, page: EventsPage) -> Result<Self, Error> {
+    /// Converts the data about the current user, and adds that of the extensions.
+    pub async fn of(call: &Call, export: Export) -> Result<Self, Error> {
         let caller = call.session()?;
-        let export = Users::of(&caller.tenant).export_own(caller, page).await?;
         let mut grants = Vec::new();
         for list in &call.app.grant_exports {
             grants.extend(list(call).await?);

@@ -1,7 +1,7 @@
 //! Representation of the second factors of a user.
 
+use janua_actors::personal_data::SecondFactors;
 use janua_base::timestamp::Timestamp;
-use janua_identity::mfa::SecondFactors;
 use janua_state::features::mfa::SecondFactor;
 use serde::Serialize;
 use utoipa::ToSchema;

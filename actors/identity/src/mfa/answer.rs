@@ -4,6 +4,7 @@ use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::session::LoggedIn;
+use janua_actors::webauthn::AssertionResponse;
 use janua_base::ids::UserId;
 use janua_base::secret::{Secret, SecretHash};
 use janua_state::features::mfa::{Disown, Factors, FirstFactor, Proof, VerifySecondFactor};
@@ -12,7 +13,7 @@ use janua_state::frame::command::Rejection;
 
 use super::Mfa;
 use super::codes::hash_of_backup_code;
-use crate::passkeys::{AssertionResponse, Passkeys, VerifiedAssertion};
+use crate::passkeys::{Passkeys, VerifiedAssertion};
 
 /// Second factor that a client presents.
 #[derive(Debug, Clone)]

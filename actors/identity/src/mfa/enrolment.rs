@@ -4,21 +4,17 @@ use std::time::Duration;
 
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::personal_data::SecondFactors;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::runtime::SessionCaller;
-use janua_actors::tenant::TenantRef;
 use janua_base::encryption::Encrypted;
-use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::secret::{Secret, SecretHash};
-use janua_base::timestamp::Timestamp;
 use janua_services::hashing::Plaintext;
 use janua_state::features::mfa::{
     Disable, Enable, Enroll, Factors, Proof, RenewBackupCodes, StepUp, VERIFICATION_TTL,
 };
-use janua_state::features::passkeys::Passkey;
 use janua_state::frame::command::Rejection;
-use janua_state::frame::view::View;
 use zeroize::Zeroizing;
 
 use super::Mfa;
@@ -27,17 +23,6 @@ use crate::reauthentication::Reauthentication;
 
 /// Context under which the seed of an app is encrypted.
 const SEED: &[u8] = b"totp seed";
-
-/// Second factors of a user.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SecondFactors {
-    /// Time since which codes of an app are required; `None` without an app.
-    pub totp: Option<Timestamp>,
-    /// Number of unused backup codes.
-    pub backup_codes: usize,
-    /// Number of passkeys.
-    pub passkeys: usize,
-}
 
 /// Secret for an authenticator app, in three forms.
 #[derive(Debug, Clone)]
@@ -48,17 +33,6 @@ pub struct Enrolment {
     pub uri: Secret,
     /// QR code to scan, as the source of an image.
     pub qr_code: Secret,
-}
-
-impl SecondFactors {
-    pub(crate) fn of(view: &View<'_>, user: UserId) -> Result<Self, StorageError> {
-        let factors: Factors = view.get(user)?.unwrap_or_default();
-        Ok(Self {
-            totp: factors.totp.map(|app| app.enrolled),
-            backup_codes: factors.backup_codes.len(),
-            passkeys: view.list::<Passkey>(user)?.len(),
-        })
-    }
 }
 
 impl Mfa<'_> {

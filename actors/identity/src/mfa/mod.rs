@@ -6,7 +6,7 @@ mod enrolment;
 
 pub use answer::Factor;
 pub use codes::{InvalidSeed, Seed};
-pub use enrolment::{Enrolment, SecondFactors};
+pub use enrolment::Enrolment;
 use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::session::LoggedIn;

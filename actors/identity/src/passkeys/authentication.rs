@@ -3,13 +3,13 @@
 use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
+use janua_actors::webauthn::{AssertionResponse, LogInOptions};
 use janua_base::email::EmailAddress;
 use janua_base::secret::Secret;
 use janua_state::features::passkeys::{
     AllowedUser, Assertion, CeremonyPurpose, LogIn, POSSIBLE_CLONE, Passkey,
 };
 use janua_state::frame::command::Rejection;
-use serde::{Deserialize, Serialize};
 
 use super::relying_party::{ClientData, TIMEOUT, VerificationError, decoy_credentials};
 use super::{Passkeys, PendingCeremony, options};
@@ -24,33 +24,6 @@ pub enum PasskeyOwner {
     Address(EmailAddress),
     /// The user who presented the first factor of this temporary token.
     SecondFactor(Secret),
-}
-
-/// Options of an authentication ceremony (WebAuthn §5.5).
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct LogInOptions {
-    /// Challenge to sign.
-    pub challenge: Vec<u8>,
-    /// Id of the relying party.
-    pub rp_id: String,
-    /// Credential ids of the accepted passkeys; empty if any passkey is accepted.
-    pub allowed: Vec<Vec<u8>>,
-    /// Timeout in milliseconds.
-    pub timeout_ms: u64,
-}
-
-/// Assertion of an authenticator (WebAuthn §5.2.2).
-#[derive(Debug, Clone)]
-pub struct AssertionResponse {
-    /// Credential id.
-    pub credential: Vec<u8>,
-    /// Client data, as JSON.
-    pub client_data: Vec<u8>,
-    pub authenticator_data: Vec<u8>,
-    /// Signature over authenticator data and client data.
-    pub signature: Vec<u8>,
-    /// User handle: the claimed owner of the passkey.
-    pub user_handle: Option<Vec<u8>>,
 }
 
 /// Assertion that is verified as far as one node can verify it.

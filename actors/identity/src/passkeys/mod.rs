@@ -4,8 +4,8 @@ mod authentication;
 mod registration;
 mod relying_party;
 
+pub use authentication::PasskeyOwner;
 pub(crate) use authentication::VerifiedAssertion;
-pub use authentication::{AssertionResponse, LogInOptions, PasskeyOwner};
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
@@ -18,8 +18,6 @@ use janua_state::features::passkeys::{
     Begin, Ceremony, CeremonyPurpose, Passkey, RecordInvalidSignature, Remove, Rename,
 };
 use janua_state::frame::command::Rejection;
-pub use registration::{AttestationResponse, RegistrationOptions};
-pub(crate) use relying_party::check;
 use relying_party::{Challenge, RelyingParty};
 use serde::Serialize;
 use serde::de::DeserializeOwned;

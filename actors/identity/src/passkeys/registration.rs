@@ -4,53 +4,15 @@ use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::runtime::SessionCaller;
+use janua_actors::webauthn::{AttestationResponse, RegistrationOptions};
 use janua_base::ids::{CredentialId, UserId};
 use janua_base::secret::SecretHash;
 use janua_services::hashing::Plaintext;
 use janua_state::features::passkeys::{CeremonyPurpose, MAX_PASSKEYS, Passkey, Register};
 use janua_state::frame::command::Rejection;
-use serde::{Deserialize, Serialize};
 
 use super::relying_party::{ClientData, TIMEOUT, VerificationError};
 use super::{Passkeys, options};
-
-/// Options of a registration ceremony (WebAuthn §5.4).
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct RegistrationOptions {
-    /// Challenge to sign.
-    pub challenge: Vec<u8>,
-    /// Id of the relying party.
-    pub rp_id: String,
-    /// Display name of the relying party.
-    pub rp_name: String,
-    /// Owner of the new passkey.
-    pub user: UserId,
-    /// Email address of the owner.
-    pub email: String,
-    /// Display name of the owner.
-    pub display_name: String,
-    /// Accepted signature algorithms (RFC 9053), best first.
-    pub algorithms: Vec<i64>,
-    /// Credential ids of the owner's passkeys. Their authenticators create no second one.
-    pub existing: Vec<Vec<u8>>,
-    /// Timeout in milliseconds.
-    pub timeout_ms: u64,
-}
-
-/// Attestation of a new passkey (WebAuthn §5.2.1).
-#[derive(Debug, Clone)]
-pub struct AttestationResponse {
-    /// Credential id.
-    pub credential: Vec<u8>,
-    /// Client data, as JSON.
-    pub client_data: Vec<u8>,
-    /// Attestation object, as CBOR.
-    pub attestation_object: Vec<u8>,
-    /// Transports of the authenticator.
-    pub transports: Vec<String>,
-    /// Name that the owner has chosen.
-    pub name: String,
-}
 
 impl Passkeys<'_> {
     /// Starts the registration of a passkey for the caller.

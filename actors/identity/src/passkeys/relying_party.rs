@@ -9,19 +9,18 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_actors::error::RequestError;
 use janua_actors::settings::Webauthn;
+use janua_actors::webauthn::{AssertionResponse, AttestationResponse};
 use janua_base::encryption::Key;
 use janua_base::ids::UserId;
 use janua_state::features::passkeys::{POSSIBLE_CLONE, Passkey};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use url::Url;
 use webauthn_rs::fake::{FakePasskeyDistribution, WebauthnFakeCredentialGenerator};
+use webauthn_rs::prelude as webauthn;
 use webauthn_rs::prelude::{
-    self as webauthn, DiscoverableAuthentication, PasskeyRegistration, PublicKeyCredential,
+    DiscoverableAuthentication, PasskeyRegistration, PublicKeyCredential,
     RegisterPublicKeyCredential, Uuid, WebauthnBuilder, WebauthnError,
 };
-
-use super::{AssertionResponse, AttestationResponse};
 
 /// Timeout for an authenticator, as its client receives it.
 pub(super) const TIMEOUT: Duration = Duration::from_millis(60_000);
@@ -89,9 +88,10 @@ impl ClientData {
 impl RelyingParty {
     /// Creates the relying party from the settings.
     pub fn of(settings: &Webauthn) -> Result<Self, RequestError> {
-        let origins = origins(settings).map_err(RequestError::unavailable)?;
-        let (first, others) =
-            origins.split_first().ok_or_else(|| RequestError::unavailable(RULE))?;
+        let origins = settings.parse_origins().map_err(RequestError::unavailable)?;
+        let (first, others) = origins
+            .split_first()
+            .ok_or_else(|| RequestError::unavailable("a relying party has no origin"))?;
         let mut party = WebauthnBuilder::new(&settings.rp_id, first)
             .map_err(internal_error)?
             .rp_name(&settings.rp_name)
@@ -239,40 +239,6 @@ pub(super) fn decoy_credentials(key: &Key, address: &str) -> Result<Vec<Vec<u8>>
     Err(RequestError::unavailable("no decoy credential was generated"))
 }
 
-const RULE: &str =
-    "must be at or below webauthn.rpId, one at least, such as https://login.example.com";
-
-/// Validates the settings of a relying party.
-pub(crate) fn check(settings: &Webauthn) -> Result<(), RequestError> {
-    origins(settings)
-        .map(drop)
-        .map_err(|rule| RequestError::field("settings.webauthn.origins", rule))
-}
-
-/// Parses the origins that an authenticator may sign for. Each is a web origin at or below the
-/// relying party's id, or an Android app (its key's hash).
-fn origins(settings: &Webauthn) -> Result<Vec<Url>, &'static str> {
-    let id = &settings.rp_id;
-    let mut origins = Vec::new();
-    for origin in &settings.origins {
-        let url = Url::parse(origin).map_err(|_| RULE)?;
-        match url.domain() {
-            Some(domain)
-                if matches!(url.scheme(), "http" | "https")
-                    && (domain == id || domain.ends_with(&format!(".{id}"))) =>
-            {
-                origins.insert(0, url);
-            }
-            None if origin.starts_with("android:apk-key-hash:") => origins.push(url),
-            _ => return Err(RULE),
-        }
-    }
-    match origins.first() {
-        Some(first) if first.domain().is_some() => Ok(origins),
-        _ => Err(RULE),
-    }
-}
-
 /// Returns a short reason for a failed verification, for the audit log.
 fn short_reason(error: &WebauthnError) -> &'static str {
     match error {
@@ -323,7 +289,7 @@ mod tests {
             settings("localhost", &["http://localhost:3000/"]),
             settings("example.com", &["android:apk-key-hash:abc", "https://example.com"]),
         ] {
-            assert!(check(&good).is_ok() && RelyingParty::of(&good).is_ok(), "{good:?}");
+            assert!(good.parse_origins().is_ok() && RelyingParty::of(&good).is_ok(), "{good:?}");
         }
         for bad in [
             settings("example.com", &[]),
@@ -333,7 +299,7 @@ mod tests {
             settings("example.com", &["ftp://example.com"]),
             settings("", &["https://example.com"]),
         ] {
-            assert!(check(&bad).is_err(), "{bad:?}");
+            assert!(bad.parse_origins().is_err(), "{bad:?}");
         }
     }
 

@@ -3,20 +3,19 @@
 use std::ops::ControlFlow;
 
 use janua_actors::error::RequestError;
+use janua_actors::personal_data::Export;
 use janua_actors::runtime::SessionCaller;
 use janua_services::fair::Party;
-use janua_state::features::passkeys::Passkey;
-use janua_state::features::upstream::Identity;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::event::{ACTOR, Event};
 use janua_state::frame::pagination::PageRequest;
 use janua_state::identity::audit;
-use janua_state::identity::sessions::Session;
-use janua_state::identity::users::{Device, ManagedUser, User};
+use janua_state::identity::users::{ManagedUser, User};
 use serde_json::Value;
 
 use super::Users;
-use crate::mfa::{Mfa, SecondFactors};
+use crate::mfa::Mfa;
+use crate::sessions::Sessions;
 
 /// Maximum number of events in one response.
 pub const MAX_EVENTS: u32 = 1000;
@@ -30,26 +29,6 @@ pub struct EventsPage {
     pub limit: usize,
 }
 
-/// All data about a user.
-#[derive(Debug)]
-pub struct Export {
-    /// The user, as administrators see them.
-    pub user: ManagedUser,
-    /// Devices from which the user logged in.
-    pub devices: Vec<Device>,
-    pub factors: SecondFactors,
-    /// Passkeys, oldest first.
-    pub passkeys: Vec<Passkey>,
-    /// Accounts at providers that are login methods of the user.
-    pub identities: Vec<Identity>,
-    /// Active sessions, oldest first.
-    pub sessions: Vec<Session>,
-    /// Events about the user, as in the audit log, oldest first.
-    pub events: Vec<Value>,
-    /// Sequence number after which the next page of events starts, if there is one.
-    pub next: Option<u64>,
-}
-
 impl Users<'_> {
     /// Exports all data about the caller, with one page of events.
     pub async fn export_own(
@@ -58,7 +37,7 @@ impl Users<'_> {
         page: EventsPage,
     ) -> Result<Export, RequestError> {
         let (tenant, id) = (self.tenant.clone(), caller.user());
-        let sessions = self.tenant.sessions(id, &PageRequest::all()).await?.items;
+        let sessions = Sessions::of(self.tenant).list(id, &PageRequest::all()).await?.items;
         let factors = Mfa::of(self.tenant).factors(caller).await?;
         let records = self.tenant.shard().read().await?;
         let view = self.tenant.view(&records);

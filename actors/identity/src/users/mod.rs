@@ -6,7 +6,7 @@ mod managed;
 mod search;
 mod support;
 
-pub use export::{EventsPage, Export, MAX_EVENTS};
+pub use export::{EventsPage, MAX_EVENTS};
 pub use import::{BATCH, ForeignHash, ImportStart, ImportedUser, RunningImport};
 use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;

@@ -3,6 +3,7 @@
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::mail::PostLoginRedirect;
+use janua_actors::personal_data::SecondFactors;
 use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
@@ -18,7 +19,6 @@ use janua_state::identity::users::{Credential, RemoveCredential, Status, User};
 use super::Users;
 use crate::email_verification::EmailVerification;
 use crate::magic_links::{LinkRequest, MagicLinks, USUAL_TTL};
-use crate::mfa::SecondFactors;
 use crate::password_reset::PasswordReset;
 
 /// The login methods of a user besides password and mail.

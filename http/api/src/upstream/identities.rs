@@ -8,7 +8,7 @@ use janua_http::fields::{FieldValue, Password};
 use janua_http::flow_cookie;
 use janua_http::input::{Empty, Json, OptionalJson};
 use janua_http::output::{Data, Done, WithCookies};
-use janua_identity::upstream::{FlowParams, UpstreamLogins};
+use janua_identity::upstream::{FLOW_SECONDS, FlowParams, UpstreamLogins};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -97,7 +97,7 @@ async fn link(
         .await;
     let started =
         started.map_err(|error| Error::from(error).rename_field("redirect_uri", "redirectUri"))?;
-    let cookies = vec![flow_cookie::set(&call, &started)?];
+    let cookies = vec![flow_cookie::set(&call, &started.flow, &started.browser, FLOW_SECONDS)?];
     Ok(WithCookies(Data(StartedLink { authorization_url: started.location }), cookies))
 }
 

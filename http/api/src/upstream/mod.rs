@@ -21,8 +21,8 @@ use janua_http::output::{Data, Redirect};
 use janua_http::query::Query;
 use janua_http::{cookies, flow_cookie};
 use janua_identity::upstream::{
-    CallbackParams, CallbackRedirect, FlowOwner, FlowParams, Outcome, ProviderResponse,
-    UpstreamLogins,
+    CallbackParams, CallbackRedirect, FLOW_SECONDS, FlowOwner, FlowParams, Outcome,
+    ProviderResponse, UpstreamLogins,
 };
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -211,7 +211,7 @@ pub(crate) async fn start_login(
         reauthenticate: false,
     };
     let started = UpstreamLogins::of(&tenant).start(&call.context(), provider, start).await?;
-    let cookies = vec![flow_cookie::set(call, &started)?];
+    let cookies = vec![flow_cookie::set(call, &started.flow, &started.browser, FLOW_SECONDS)?];
     Ok(Redirect { location: started.location, cookies })
 }
 

@@ -6,7 +6,7 @@ use janua_http::error::Error;
 use janua_http::output::Data;
 use janua_http::query::Query;
 use janua_http::resources::Exported;
-use janua_identity::users::{EventsPage, MAX_EVENTS};
+use janua_identity::users::{EventsPage, MAX_EVENTS, Users};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -30,5 +30,7 @@ pub async fn export(call: Call, Query(query): Query<ExportQuery>) -> Result<Data
         after: query.after.unwrap_or_default(),
         limit: query.limit.unwrap_or(MAX_EVENTS) as usize,
     };
-    Ok(Data(Exported::of(&call, page).await?))
+    let caller = call.session()?;
+    let export = Users::of(&caller.tenant).export_own(caller, page).await?;
+    Ok(Data(Exported::of(&call, export).await?))
 }

@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::import;
-use crate::sessions::{Revoked, Sessions};
+use crate::sessions::{Revoked, SessionList};
 
 pub(super) const READ: Access = Access::Permission(&Permission::new("users:read"));
 pub(super) const SUPPORT: Access = Access::Permission(&Permission::new("users:support"));
@@ -138,13 +138,13 @@ async fn manage(call: &Call, action: Action) -> Result<Data<ManagedUser>, Error>
     Ok(Data(ManagedUser(managed)))
 }
 
-async fn sessions(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Sessions>, Error> {
+async fn sessions(call: Call, Query(page): Query<PageQuery>) -> Result<Data<SessionList>, Error> {
     let (tenant, user) = (call.tenant()?, call.parameter("userId")?);
     // An unknown user is an error.
     Users::of(tenant).get(user).await?;
     let list = ListId::new(&call, "sessions", &user);
     let sessions = Sessions::of(tenant).list(user, &list.request(page)?).await?;
-    Sessions::of(&call, &list, sessions).map(Data)
+    SessionList::of(&call, &list, sessions).map(Data)
 }
 
 async fn end_sessions(call: Call, _: Empty) -> Result<Data<Revoked>, Error> {

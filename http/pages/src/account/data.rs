@@ -7,7 +7,7 @@ use http::{HeaderValue, StatusCode};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
-use janua_http::fields::{Confirmation, FieldValue, Password};
+use janua_http::fields::{Confirmation, Password};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, json};
 use janua_http::resources::Exported;
@@ -68,12 +68,14 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 }
 
 async fn export(call: Call, _: Empty) -> Result<Raw, Error> {
+    let caller = call.session()?;
+    let users = Users::of(&caller.tenant);
     let mut page = EventsPage { after: 0, limit: MAX_EVENTS as usize };
-    let mut export = Exported::of(&call, page).await?;
+    let mut export = Exported::of(&call, users.export_own(caller, page).await?).await?;
     for _ in 1..MAX_PARTS {
         let Some(after) = export.next() else { break };
         page.after = after;
-        export.append(Exported::of(&call, page).await?);
+        export.append(Exported::of(&call, users.export_own(caller, page).await?).await?);
     }
     let mut response = json(&export)?;
     let file = HeaderValue::from_static("attachment; filename=\"account.json\"");

@@ -1,1 +1,0 @@
-//! Capabilities, each with the same file name in every crate.
