@@ -118,6 +118,16 @@ tests:
         eval_time: 5m
         exp_samples: [{ labels: '{alertname="JanuaStorageStopped"}', value: 1 }]
 
+  - name: replicas differ
+    interval: 1m
+    input_series:
+      - { series: 'janua_replicas_differing{job="janua", instance="a"}', values: 0x4 1x60 }
+      - { series: 'up{job="janua", instance="a"}', values: 1x70 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{alertname="JanuaReplicasDiffer"}', value: 1 }]
+
   - name: state is damaged
     interval: 1m
     input_series:
@@ -252,6 +262,7 @@ tests:
       - { series: 'janua_cluster_shards_without_quorum{job="janua", instance="a"}', values: 0x82 16 0x10 }
       - { series: 'janua_shard_leader{job="janua", instance="a", shard="0"}', values: 1x82 0 1x10 }
       - { series: 'janua_replicas_behind{job="janua", instance="a"}', values: 0x95 }
+      - { series: 'janua_replicas_differing{job="janua", instance="a"}', values: 0x95 }
       - { series: 'janua_raft_elections_total{job="janua", instance="a"}', values: 16x82 0 16x10 }
       - { series: 'janua_storage_poisoned_total{job="janua", instance="a"}', values: 0x95 }
       - { series: 'janua_storage_stopped_total{job="janua", instance="a"}', values: 0x95 }

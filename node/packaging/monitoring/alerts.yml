@@ -88,6 +88,13 @@ groups:
           summary: "{{ $labels.instance }} has found damaged state"
           description: The node rebuilds the state. Check its disk.
 
+      - alert: JanuaReplicasDiffer
+        expr: janua_replicas_differing > 0
+        labels: { severity: critical }
+        annotations:
+          summary: Replicas of {{ $labels.instance }} differ from those of another node
+          description: "`janua cluster status` names the nodes. Replace the one that differs from the majority."
+
       - alert: JanuaDiskAlmostFull
         expr: janua_disk_free_bytes / janua_disk_capacity_bytes < 0.1
         for: 5m

@@ -73,6 +73,8 @@ fn update_shards(shards: &Shards) {
     gauge!("janua_disk_bytes", "part" => "state").set(state as f64);
     let behind = shards.iter().filter(|shard| shard.is_member() && !shard.has_caught_up());
     gauge!("janua_replicas_behind").set(behind.count() as f64);
+    let differing = shards.iter().filter(|shard| !shard.differing_nodes().is_empty());
+    gauge!("janua_replicas_differing").set(differing.count() as f64);
     gauge!("janua_kept_bytes").set(shards.kept_bytes() as f64);
     for shard in shards.iter() {
         let id = shard.id().to_string();

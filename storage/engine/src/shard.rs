@@ -283,6 +283,13 @@ impl Shard {
         !*self.placed_here.borrow() || self.is_led_elsewhere()
     }
 
+    /// Returns the connected nodes whose replicas differ from this one at the same log position.
+    pub fn differing_nodes(&self) -> Vec<u64> {
+        let Ok(tree) = self.core.tree() else { return Vec::new() };
+        let comparison = tree.comparison.lock();
+        comparison.verdicts().filter(|(_, verdict)| verdict.differs).map(|(node, _)| node).collect()
+    }
+
     /// Subscribes to the leadership of the shard.
     pub fn leadership(&self) -> watch::Receiver<Leadership> {
         self.leadership.subscribe()

@@ -101,6 +101,7 @@ const GAUGES: &[(&str, &str)] = &[
     ("janua_ready", "1 if the node is ready for requests"),
     ("janua_mail_failing", "1 while the mail server accepts no mail, else 0"),
     ("janua_replicas_behind", "Replicas on this node that have not caught up with a leader"),
+    ("janua_replicas_differing", "Replicas on this node whose digest differs on another node"),
     (
         "janua_shard_lag_entries",
         "Log entries that the slowest replica lacks, as known by the leader",

@@ -10,6 +10,7 @@ use janua_base::ids::ShardId;
 use serde::{Deserialize, Serialize};
 
 use super::Link;
+use super::digests::{DigestReports, PONGS_PER_REPORT};
 use super::probation::{Probations, ReportedProbation};
 use crate::shard::Shard;
 
@@ -28,6 +29,8 @@ pub struct Condition {
     /// Usual duration of a write to the log.
     sync_time: Duration,
     probations: Vec<ReportedProbation>,
+    /// Digests of the replicas; only some pongs contain them.
+    digests: Option<DigestReports>,
 }
 
 /// Conditions of the nodes, as known by this one.
@@ -83,10 +86,11 @@ impl Link {
         times.max().unwrap_or_default().min(MAX_EXCHANGE_TIME)
     }
 
-    /// Returns the condition of this node.
-    pub(super) fn condition(&self) -> Box<Condition> {
+    /// Returns the condition of this node, for the pong with this number on its connection.
+    pub(super) fn condition(&self, pong: u64) -> Box<Condition> {
         let mut condition = Box::new(self.speed());
         condition.probations = self.conditions.lock().probations.report();
+        condition.digests = pong.is_multiple_of(PONGS_PER_REPORT).then(|| self.digests());
         for shard in self.all_shards().filter(|shard| shard.has_caught_up()) {
             condition.caught_up.push(shard.id());
             let term = shard.leadership.borrow().term;
@@ -103,6 +107,9 @@ impl Link {
                 shard.record_leader_position(*term, *position);
             }
         }
+        if let Some(digests) = &condition.digests {
+            self.compare_digests(node, digests);
+        }
         {
             let mut conditions = self.conditions.lock();
             conditions.probations.adopt(&condition.probations);
@@ -114,6 +121,8 @@ impl Link {
 
     /// Records the start or the end of the connection to a node.
     pub(super) fn record_connection(&self, node: u64, is_up: bool) {
+        // The node may return with other replicas.
+        self.compare_digests(node, &DigestReports::new());
         let nodes = self.peers.lock().len() + 1;
         let mut conditions = self.conditions.lock();
         if is_up {
@@ -132,7 +141,7 @@ impl Link {
         Condition { round_trips, sync_time: self.conditions.lock().sync_time, ..Default::default() }
     }
 
-    fn all_shards(&self) -> impl Iterator<Item = Arc<Shard>> {
+    pub(super) fn all_shards(&self) -> impl Iterator<Item = Arc<Shard>> {
         self.shards.get().into_iter().flatten().filter_map(Weak::upgrade)
     }
 }

@@ -48,6 +48,7 @@ async fn read_all(
     let gone = |_| io::Error::from(io::ErrorKind::BrokenPipe);
     let mut under_way = FuturesUnordered::new();
     let run = link.seen.connected_run(from);
+    let mut pongs = 0;
     loop {
         tokio::select! {
             biased;
@@ -62,7 +63,8 @@ async fn read_all(
                 Read::Understood(Outgoing::Ping { leaving, leads, writes }) => {
                     link.record_leaders(from, leaving, &leads);
                     link.seen.record_writes(from, run, writes);
-                    let (time, condition) = (link.clock().system_time(), link.condition());
+                    let (time, condition) = (link.clock().system_time(), link.condition(pongs));
+                    pongs += 1;
                     answers.send(Incoming::Pong { time, condition }).await.map_err(gone)?;
                 }
                 Read::Understood(Outgoing::Request { id, request: Request::Transfer(_), .. })

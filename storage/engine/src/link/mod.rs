@@ -7,6 +7,7 @@
 mod accept;
 mod condition;
 mod connect;
+mod digests;
 mod discovery;
 mod hello;
 mod identity;

@@ -30,11 +30,10 @@ use crate::payload::payload_of;
 use crate::read_index::ApplyProgress;
 use crate::snapshot::{SnapshotFile, Snapshots};
 use crate::tree::Tree;
+use crate::tree::comparison::is_checkpoint;
 use crate::tree::store::Store;
 use crate::{AppliedEntry, Logic, Observer, blocking, space};
 
-/// Maximum number of entries in one batch.
-const RUN: usize = 512;
 /// Length of the runs that queue up behind missed entries. They get no thread, and keep the priority of Raft.
 const SHORT_RUN: usize = 8;
 /// Age of entries that a node has missed while it was offline.
@@ -315,8 +314,11 @@ impl RaftStateMachine<Types> for Machine {
     {
         let mut run = Vec::new();
         while let Some(entry) = entries.next().await {
-            run.push(entry?);
-            if run.len() == RUN {
+            let (entry, responder) = entry?;
+            let position = entry.log_id.index() + 1;
+            run.push((entry, responder));
+            // Checkpoints also limit the length of a run.
+            if is_checkpoint(position) {
                 self.apply_in_turn(std::mem::take(&mut run)).await?;
             }
         }

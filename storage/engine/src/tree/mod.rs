@@ -12,6 +12,7 @@
 mod block;
 mod cache;
 mod cleaner;
+pub mod comparison;
 pub mod digest;
 mod entry;
 mod journal;
@@ -37,6 +38,7 @@ use tokio::sync::Notify;
 
 use self::cache::{RecordCache, TreeCache};
 use self::cleaner::Cleaner;
+use self::comparison::Comparison;
 use self::digest::Digest;
 use self::journal::{Deferred, Destinations, JOURNAL, Journal};
 pub use self::meta::Meta;
@@ -86,6 +88,7 @@ pub struct Tree {
     /// Copy from `progress`, for readers that must not wait for a commit.
     next_index: AtomicU64,
     bytes: AtomicU64,
+    pub comparison: Mutex<Comparison>,
     space: Arc<Space>,
     damage: OnceLock<String>,
     damaged: Notify,
@@ -113,6 +116,8 @@ impl Tree {
         let (pending, space, damage, damaged) = Default::default();
         let (cache, kinds) = (TreeCache::new(cache), TreeCache::new(cache));
         let (journal, deferred) = Journal::open(&records, blocks, journal_bytes, &cache)?;
+        let mut comparison = Comparison::default();
+        comparison.advance(&meta);
         let progress = Mutex::new(Progress { meta, journal, ..Progress::default() });
         Ok(Self {
             shard,
@@ -125,6 +130,7 @@ impl Tree {
             progress,
             next_index,
             bytes,
+            comparison: Mutex::new(comparison),
             space,
             damage,
             damaged,
@@ -248,6 +254,7 @@ impl Tree {
         self.bytes.store(bytes, Ordering::Relaxed);
         meta.last_applied = last_applied.or(meta.last_applied);
         self.next_index.store(meta.next_index(), Ordering::Release);
+        self.comparison.lock().advance(meta);
         if let Some(membership) = membership {
             meta.membership = membership;
         }
@@ -322,6 +329,7 @@ impl Tree {
         let stored = write_meta(&meta, 0..0)?;
         self.guard(|| self.records.read().insert(META, stored))?;
         self.next_index.store(meta.next_index(), Ordering::Release);
+        self.comparison.lock().advance(&meta);
         self.progress.lock().meta = meta;
         Ok(())
     }

@@ -1,5 +1,6 @@
 //! Several nodes in one process, linked over loopback.
 
+mod comparison;
 mod idle;
 mod readiness;
 mod replica_removal;

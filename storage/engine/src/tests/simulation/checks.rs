@@ -59,6 +59,7 @@ impl Checker {
         let present = (applied, meta.digest.0);
         let seen = *self.applied.entry(applied.index).or_insert(present);
         assert_eq!(seen, present, "the tree of node {id} differs at {}", applied.index);
+        assert!(shard.differing_nodes().is_empty(), "node {id} reports a difference");
     }
 
     /// Returns the number of terms with a leader.

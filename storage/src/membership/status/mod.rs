@@ -1,5 +1,7 @@
 //! The status of the cluster, and the load of its nodes. One node collects both from all that it reaches.
 
+mod problems;
+
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -13,6 +15,7 @@ use janua_state::frame::view::View;
 use janua_state::identity::cluster::{PlacementSettings, Topology};
 use serde::{Deserialize, Serialize};
 
+use self::problems::{differences, warnings};
 use super::control::{ControlRequest, ControlResponse, Report};
 use super::monitor::{MAX_ELECTIONS, tolerated_failures};
 use super::placement::Placement;
@@ -67,6 +70,8 @@ pub struct NodeReport {
     caught_up: Vec<ShardId>,
     /// Shards that the node leads with a quorum.
     serves: Vec<ShardId>,
+    /// Nodes whose replicas differ from those of this node.
+    differing: BTreeMap<ShardId, Vec<u64>>,
     elections: Vec<Election>,
 }
 
@@ -91,7 +96,7 @@ pub struct Sample {
 pub enum Health {
     /// Every node works, every shard serves, and every replica has caught up.
     Healthy,
-    /// A node has failed or is behind, or a leader is changing. Every shard has a quorum.
+    /// A node has failed or is behind, replicas differ, or a leader is changing. Every shard has a quorum.
     Degraded,
     /// A shard has no quorum of replicas that have caught up.
     Unavailable,
@@ -203,8 +208,10 @@ impl Membership {
         });
         let (tolerated, tolerated_zones): (Vec<_>, Vec<_>) = tolerated.unzip();
         let tolerated = tolerated.into_iter().min().flatten();
+        let differences = differences(&nodes, &shards, &reports);
         let health = match tolerated {
             None => Health::Unavailable,
+            Some(_) if !differences.is_empty() => Health::Degraded,
             Some(_) if reports.values().any(|report| report.disk_problem.is_some()) => {
                 Health::Degraded
             }
@@ -233,7 +240,7 @@ impl Membership {
             health,
             tolerated_failures: tolerated.unwrap_or_default(),
             tolerated_zone_failures: tolerated_zones.into_iter().min().unwrap_or_default(),
-            warnings: [warnings(&nodes, &shards, &reports), zone_warnings].concat(),
+            warnings: [differences, warnings(&nodes, &shards, &reports), zone_warnings].concat(),
             elections: elections(&reports),
             nodes: nodes.iter().map(|one| (one.clone(), facts(one.node.id))).collect(),
             shards,
@@ -260,6 +267,7 @@ impl Inner {
         NodeReport {
             caught_up: shards_that(Shard::has_caught_up),
             serves: shards_that(Shard::serves),
+            differing: self.shards.iter().map(|it| (it.id(), it.differing_nodes())).collect(),
             shards: self.report(),
             voters: voters.collect(),
             disk_problem: self.disk_problem(),
@@ -316,43 +324,6 @@ impl Inner {
         });
         Ok(shards.collect())
     }
-}
-
-/// Collects the problems of the nodes. A problem that all reporting nodes share appears once.
-fn warnings(nodes: &[Reachability], shards: &[ShardStatus], reports: &Reports) -> Vec<String> {
-    let mut all = Vec::new();
-    all.extend(list(shards, |shard| !shard.serves).map(|list| format!("no leader serves {list}")));
-    for Reachability { node, is_reachable, .. } in nodes {
-        if !is_reachable {
-            all.push(format!("{} is unreachable", node.name));
-        } else if !reports.contains_key(&node.id) {
-            all.push(format!("{} does not report its status", node.name));
-        }
-        let Some(report) = reports.get(&node.id) else { continue };
-        let behind = list(shards, |shard| report.stopped.is_none() && shard.is_behind(node.id));
-        all.extend(behind.map(|list| format!("{} is behind in {list}", node.name)));
-        all.extend(report.stopped.iter().map(|reason| format!("{}: {reason}", node.name)));
-        all.extend(report.disk_problem.iter().map(|problem| format!("{}: {problem}", node.name)));
-        for warning in &report.facts.warnings {
-            if !reports.values().all(|other| other.facts.warnings.contains(warning)) {
-                all.push(format!("{}: {warning}", node.name));
-            } else if !all.contains(warning) {
-                all.push(warning.clone());
-            }
-        }
-    }
-    if nodes.windows(2).any(|pair| pair[0].node.version.program != pair[1].node.version.program) {
-        all.push("the nodes run different versions of the program".into());
-    }
-    all
-}
-
-/// Names the shards that meet a condition, if there are any.
-fn list(shards: &[ShardStatus], holds: impl Fn(&ShardStatus) -> bool) -> Option<String> {
-    let found = shards.iter().filter(|shard| holds(shard));
-    let ids: Vec<_> = found.map(|shard| shard.id.to_string()).collect();
-    let noun = if ids.len() == 1 { "shard" } else { "shards" };
-    (!ids.is_empty()).then(|| format!("{noun} {}", ids.join(", ")))
 }
 
 /// Merges the observations of the nodes. The former leader has the exact cause of an election, and the first

@@ -1,0 +1,74 @@
+//! The texts of the problems in the status of the cluster.
+
+use janua_base::ids::ShardId;
+
+use super::{Reports, ShardStatus};
+use crate::membership::Reachability;
+
+/// Collects the problems of the nodes. A problem that all reporting nodes share appears once.
+pub(super) fn warnings(
+    nodes: &[Reachability],
+    shards: &[ShardStatus],
+    reports: &Reports,
+) -> Vec<String> {
+    let mut all = Vec::new();
+    all.extend(list(shards, |shard| !shard.serves).map(|list| format!("no leader serves {list}")));
+    for Reachability { node, is_reachable, .. } in nodes {
+        if !is_reachable {
+            all.push(format!("{} is unreachable", node.name));
+        } else if !reports.contains_key(&node.id) {
+            all.push(format!("{} does not report its status", node.name));
+        }
+        let Some(report) = reports.get(&node.id) else { continue };
+        let behind = list(shards, |shard| report.stopped.is_none() && shard.is_behind(node.id));
+        all.extend(behind.map(|list| format!("{} is behind in {list}", node.name)));
+        all.extend(report.stopped.iter().map(|reason| format!("{}: {reason}", node.name)));
+        all.extend(report.disk_problem.iter().map(|problem| format!("{}: {problem}", node.name)));
+        for warning in &report.facts.warnings {
+            if !reports.values().all(|other| other.facts.warnings.contains(warning)) {
+                all.push(format!("{}: {warning}", node.name));
+            } else if !all.contains(warning) {
+                all.push(warning.clone());
+            }
+        }
+    }
+    if nodes.windows(2).any(|pair| pair[0].node.version.program != pair[1].node.version.program) {
+        all.push("the nodes run different versions of the program".into());
+    }
+    all
+}
+
+/// Describes each pair of nodes whose replicas differ.
+pub(super) fn differences(
+    nodes: &[Reachability],
+    shards: &[ShardStatus],
+    reports: &Reports,
+) -> Vec<String> {
+    let has_found = |node: u64, other: u64, shard: ShardId| {
+        let differing = reports.get(&node).and_then(|report| report.differing.get(&shard));
+        differing.is_some_and(|nodes| nodes.contains(&other))
+    };
+    let mut all = Vec::new();
+    for (index, Reachability { node, .. }) in nodes.iter().enumerate() {
+        for Reachability { node: other, .. } in &nodes[index + 1..] {
+            let differs = |shard: &ShardStatus| {
+                has_found(node.id, other.id, shard.id) || has_found(other.id, node.id, shard.id)
+            };
+            if let Some(list) = list(shards, differs) {
+                all.push(format!(
+                    "error: the replicas of {} and {} differ in {list}",
+                    node.name, other.name
+                ));
+            }
+        }
+    }
+    all
+}
+
+/// Names the shards that meet a condition, if there are any.
+fn list(shards: &[ShardStatus], holds: impl Fn(&ShardStatus) -> bool) -> Option<String> {
+    let found = shards.iter().filter(|shard| holds(shard));
+    let ids: Vec<_> = found.map(|shard| shard.id.to_string()).collect();
+    let noun = if ids.len() == 1 { "shard" } else { "shards" };
+    (!ids.is_empty()).then(|| format!("{noun} {}", ids.join(", ")))
+}
