@@ -3,6 +3,8 @@
 //! The use cases of an extension work on a [`TenantRef`](crate::tenant::TenantRef), like those of the core. They read its
 //! shard and propose commands to it.
 
+use crate::administrators::Administrators;
+use crate::mail::MailType;
 use std::any::Any;
 use std::sync::Arc;
 
@@ -52,6 +54,21 @@ pub trait Extension: Any + Send + Sync {
     /// Rejects new settings of a tenant that conflict with the extension's records. The error names the setting.
     fn check_settings(&self, _view: &View<'_>, _settings: &Settings) -> Result<(), RequestError> {
         Ok(())
+    }
+
+    /// Continues unfinished work. Each node calls it periodically, when it maintains its tenants.
+    fn maintain<'a>(&'a self, _node: &'a Arc<LocalNode>) -> BoxFuture<'a, ()> {
+        Box::pin(async {})
+    }
+
+    /// The mails that the extension sends.
+    fn mails(&self) -> &'static [MailType] {
+        &[]
+    }
+
+    /// The accounts of administrators, if the extension has them.
+    fn administrators(&self) -> Option<&dyn Administrators> {
+        None
     }
 
     /// Writes buffered state before the node stops.

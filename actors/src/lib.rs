@@ -1,6 +1,7 @@
 //! Use cases and side effects. Actors have no state that cannot be rebuilt from storage. They have
 //! bounded queues, and use time and randomness only through `janua_services::clock`.
 
+pub mod administrators;
 pub mod admission;
 pub mod api_keys;
 pub mod backup;

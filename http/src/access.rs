@@ -57,8 +57,8 @@ pub(crate) fn check(endpoint: &Endpoint, caller: &Caller) -> Result<(), Error> {
 pub(crate) fn check_tenant_in_path(parameters: &Parameters, caller: &Caller) -> Result<(), Error> {
     if let Credential::Administrator(one) = &caller.credential
         && let Some(named) = parameters.get("tenantId")
-        && !one.account.is_operator()
-        && !one.account.tenants().any(|(id, _)| id.as_str() == named)
+        && !one.roles().is_operator()
+        && !one.roles().tenants().any(|(id, _)| id.as_str() == named)
     {
         return Err(Error::not_found());
     }

@@ -21,6 +21,7 @@ pub mod cors;
 pub mod document;
 pub mod endpoint;
 pub mod error;
+pub mod event_query;
 pub mod event_stream;
 mod fetch_destination;
 pub mod fields;

@@ -1,6 +1,7 @@
 //! The parts of a node: the core and its extensions. This is the only list of them.
 
 use janua_actors::extension::ExtensionFactory;
+use janua_console_actors::ConsoleOptions;
 use janua_http::capability::Capability;
 use janua_openid_actors::ProviderOptions;
 use janua_webhooks_actors::DeliveryOptions;
@@ -8,6 +9,7 @@ use janua_webhooks_actors::DeliveryOptions;
 /// Configuration of the extensions.
 #[derive(Debug, Clone, Default)]
 pub struct ExtensionOptions {
+    pub console: ConsoleOptions,
     pub webhooks: DeliveryOptions,
     pub openid: ProviderOptions,
 }
@@ -17,6 +19,7 @@ pub struct ExtensionOptions {
 pub fn register_extensions() {
     janua_state::frame::capability::register(&[
         &janua_provisioning_state::CAPABILITY,
+        &janua_console_state::CAPABILITY,
         &janua_webhooks_state::CAPABILITY,
         &janua_openid_state::CAPABILITY,
     ]);
@@ -25,6 +28,8 @@ pub fn register_extensions() {
 /// Returns the actors of the extensions, for the options of the runtime.
 pub fn actors(options: ExtensionOptions) -> Vec<ExtensionFactory> {
     vec![
+        janua_provisioning_actors::extension(),
+        janua_console_actors::extension(options.console),
         janua_webhooks_actors::extension(options.webhooks),
         janua_openid_actors::extension(options.openid),
     ]
@@ -35,6 +40,8 @@ pub fn endpoints() -> Vec<Capability> {
     register_extensions();
     let mut capabilities = janua_api::identity_capabilities();
     capabilities.extend(janua_provisioning_api::capabilities());
+    capabilities.extend(janua_api::tenant_capabilities());
+    capabilities.push(janua_console::administrators::capability());
     capabilities.extend(janua_api::management_capabilities());
     capabilities.extend([janua_webhooks_api::capability(), janua_pages::capability()]);
     capabilities.push(janua_console::capability());

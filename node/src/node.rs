@@ -84,7 +84,7 @@ impl Node {
     ///
     /// The cluster has no quorum.
     pub async fn setup_link(&self) -> Result<Option<String>, Error> {
-        let link = self.runtime.issue_first_link().await.map_err(failed)?;
+        let link = janua_console_actors::issue_first_link(&self.runtime).await.map_err(failed)?;
         Ok(link.map(|link| link.url.expose().to_owned()))
     }
 

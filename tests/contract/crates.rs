@@ -20,15 +20,15 @@ const CORE: &[(&str, &[&str])] = &[
     ("actors/services", &["storage/base"]),
     ("actors/scim", &["storage/base"]),
     ("actors/saml", &["storage/base"]),
-    ("actors", &["storage", "actors/services", "actors/scim", "actors/saml"]),
+    ("actors", &["storage", "actors/services"]),
+    ("actors/identity", &["actors", "actors/saml"]),
     ("http", &["actors"]),
-    ("http/api", &["http"]),
-    ("http/pages", &["http"]),
-    ("http/console", &["http/pages"]),
+    ("http/api", &["http", "actors/identity"]),
+    ("http/pages", &["http", "actors/identity"]),
 ];
 
 /// Each extension has a crate of its name in `storage`, `actors` and `http`.
-pub const EXTENSIONS: &[&str] = &["webhooks", "openid"];
+pub const EXTENSIONS: &[&str] = &["provisioning", "console", "webhooks", "openid"];
 
 /// The crates that may import all others.
 const PROGRAMS: [&str; 2] = ["node", "tests"];
@@ -38,7 +38,9 @@ fn allowed(path: &str) -> Option<BTreeSet<String>> {
     let direct: Vec<String> = match path.split_once('/') {
         Some((level, name)) if EXTENSIONS.contains(&name) => match level {
             "storage" => vec!["storage/state".into()],
-            "actors" => vec!["actors".into(), format!("storage/{name}")],
+            "actors" => {
+                vec!["actors/identity".into(), "actors/scim".into(), format!("storage/{name}")]
+            }
             _ => vec!["http/pages".into(), format!("actors/{name}")],
         },
         _ => {
@@ -125,6 +127,15 @@ fn every_crate_has_the_profile_for_quick_builds() {
 fn the_core_names_no_webhooks() {
     let found: Vec<_> = CORE.iter().flat_map(|(path, _)| naming(path, "webhook")).collect();
     assert!(found.is_empty(), "{found:#?}");
+}
+
+#[test]
+fn the_core_names_no_crate_of_an_extension() {
+    for extension in EXTENSIONS {
+        let prefix = format!("janua_{extension}");
+        let found: Vec<_> = CORE.iter().flat_map(|(path, _)| naming(path, &prefix)).collect();
+        assert!(found.is_empty(), "{found:#?}");
+    }
 }
 
 #[test]

@@ -1,18 +1,24 @@
 //! Administrators: their accounts, setup links and sessions. They are the users of the tenant `console`.
 
-mod authorship;
 mod links;
+mod role_losses;
 mod sessions;
 
+use futures::future::BoxFuture;
+use janua_actors::administrators::Administrators;
+use janua_actors::extension::{Extension, ExtensionFactory};
+use janua_actors::mail::MailType;
+use janua_actors::runtime::LocalNode;
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
+use std::sync::Arc;
 use std::time::Duration;
 
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::runtime::Runtime;
-use janua_actors::settings::{Registration, Settings, Webauthn};
+use janua_actors::settings::{Settings, Webauthn};
 use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
 use janua_base::ids::TenantNumber;
@@ -24,9 +30,7 @@ use janua_state::frame::administrator::AdministratorId;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::identity::authorship::RemainingAccess;
 
-pub(crate) use self::authorship::complete_role_losses;
-pub use self::links::{Applicant, PendingSetup, SetupLink, SetupTarget};
-pub use self::sessions::AdministratorCaller;
+pub use self::links::{Applicant, PendingSetup, SetupLink, SetupTarget, issue_first_link};
 
 /// Configuration of the console.
 #[derive(Debug, Clone)]
@@ -57,15 +61,38 @@ impl Default for ConsoleOptions {
     }
 }
 
-impl ConsoleOptions {
-    /// Returns the settings of the tenant `console`. They follow the configuration, and no request changes them.
-    pub(crate) fn settings(&self, defaults: &Settings) -> Settings {
-        let mut settings = defaults.clone();
-        settings.registration = Registration::Closed;
-        settings.tokens.session_ttl = self.session_ttl.as_secs();
-        settings.webauthn = self.webauthn.clone();
-        settings
+/// The state of the extension on one node.
+struct Shared {
+    options: ConsoleOptions,
+}
+
+impl Extension for Shared {
+    fn name(&self) -> &'static str {
+        "console"
     }
+
+    fn administrators(&self) -> Option<&dyn Administrators> {
+        Some(self)
+    }
+
+    fn mails(&self) -> &'static [MailType] {
+        &[links::MAIL]
+    }
+
+    fn maintain<'a>(&'a self, node: &'a Arc<LocalNode>) -> BoxFuture<'a, ()> {
+        Box::pin(async move {
+            if node.shards.of(TenantNumber::CLUSTER).is_leader()
+                && let Err(error) = role_losses::complete(node).await
+            {
+                tracing::warn!(%error, "invitations and setup links of a former administrator may remain");
+            }
+        })
+    }
+}
+
+/// Returns the extension, for the options of the runtime.
+pub fn extension(options: ConsoleOptions) -> ExtensionFactory {
+    Box::new(|_| Ok(Arc::new(Shared { options })))
 }
 
 /// An administrator to invite.
@@ -78,17 +105,12 @@ pub struct NewAdministrator {
 /// Handle of the tenant `console`, on the leader of shard 0.
 pub struct Console(TenantRef);
 
-impl Runtime {
-    /// Returns the tenant `console`.
-    ///
-    /// Invariant: this is the only way to it. No id, key or token finds it.
-    pub async fn console(&self) -> Result<Console, RequestError> {
-        let tenant = self.tenant_or_console(TenantNumber::CLUSTER).await?;
-        tenant.map(Console).ok_or_else(|| RequestError::unavailable("the console does not exist"))
-    }
-}
-
 impl Console {
+    /// Returns the handle. Fails on a node that does not lead shard 0.
+    pub async fn of(runtime: &Runtime) -> Result<Self, RequestError> {
+        runtime.cluster_tenant().await.map(Self)
+    }
+
     /// The tenant, for logins, sessions and the audit log.
     pub fn tenant(&self) -> &TenantRef {
         &self.0
@@ -138,9 +160,9 @@ impl Console {
         let invited = self.0.propose_with(context, async {
             let NewAdministrator { email, name, grants } = new;
             let (node, email) = (self.0.node(), email.as_str().to_owned());
-            let (link, url) = node.new_link(links::LINK_TTL);
+            let (link, url) = links::new_link(node, links::LINK_TTL)?;
             let mail = self.invitation(&email, &name, &url).await?;
-            let (id, limit) = (node.new_administrator_id(), node.mail_limits.invitation);
+            let (id, limit) = (links::new_administrator_id(node), node.mail_limits.invitation);
             let invite = Invite { id, email, name, grants, link, mail, limit };
             Ok(PreparedCommand::new(&invite)?.with_secrets(url))
         });

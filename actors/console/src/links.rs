@@ -1,12 +1,14 @@
 //! Setup links of administrators: their issue, and the two ways to redeem them.
 
+use super::Shared;
+use janua_console_state::Account;
 use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
-use janua_actors::mail::{MailContent, MailKind};
+use janua_actors::mail::{MailContent, MailType, Texts};
 use janua_actors::outbox::millis;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::runtime::{LocalNode, Runtime};
@@ -33,6 +35,23 @@ use janua_state::frame::outbox::OutgoingMessage;
 use serde::{Deserialize, Serialize};
 
 use super::Console;
+
+/// Mail with the setup link of a new administrator.
+pub(crate) const MAIL: MailType = MailType {
+    name: "administrator_link",
+    english: Texts {
+        subject: "You are invited to the console of ",
+        lead: "An administrator has invited you to the admin console. Use this link to choose how you sign in.",
+        button: "Set up your account",
+        otherwise: "If you did not expect this, ignore this email, and give the link to nobody.",
+    },
+    spanish: Texts {
+        subject: "Tienes una invitación a la consola de ",
+        lead: "Un administrador te ha invitado a la consola de administración. Usa este enlace para elegir cómo inicias sesión.",
+        button: "Configurar tu cuenta",
+        otherwise: "Si no esperabas este mensaje, ignóralo y no des el enlace a nadie.",
+    },
+};
 
 /// Lifetime of a link for an account.
 pub(super) const LINK_TTL: Duration = Duration::from_secs(24 * 3600);
@@ -82,33 +101,30 @@ struct PendingState {
     seed: Encrypted,
 }
 
-impl LocalNode {
-    /// Creates a link, and returns it with its URL.
-    pub(super) fn new_link(&self, ttl: Duration) -> (NewLink, Secret) {
-        let (purpose, random) = (Purpose::AdministratorLink, self.clock.random());
-        let token = Secret::new(purpose, TenantNumber::CLUSTER, &random);
-        let url = format!("{}/console/setup?token={}", self.console.base_url, token.expose());
-        (NewLink { token: token.hash(), ttl_ms: millis(ttl) }, Secret::given(&url))
-    }
-
-    pub(super) fn new_administrator_id(&self) -> AdministratorId {
-        let (ms, random) = self.clock.id_bits();
-        AdministratorId::new(ms, random)
-    }
+/// Creates a link, and returns it with its URL.
+pub(super) fn new_link(node: &LocalNode, ttl: Duration) -> Result<(NewLink, Secret), RequestError> {
+    let shared = node.extension::<Shared>()?;
+    let (purpose, random) = (Purpose::AdministratorLink, node.clock.random());
+    let token = Secret::new(purpose, TenantNumber::CLUSTER, &random);
+    let url = format!("{}/console/setup?token={}", shared.options.base_url, token.expose());
+    Ok((NewLink { token: token.hash(), ttl_ms: millis(ttl) }, Secret::given(&url)))
 }
 
-impl Runtime {
-    /// Issues a link that creates the first operator, on any node. Returns `None` if there is an operator account.
-    pub async fn issue_first_link(&self) -> Result<Option<SetupLink>, RequestError> {
-        let node = self.node();
-        let operators = node.get_anywhere::<Operators>(TenantNumber::CLUSTER, ()).await?;
-        if !operators.unwrap_or_default().is_empty() {
-            return Ok(None);
-        }
-        let (link, url) = node.new_link(FIRST_LINK_TTL);
-        let issue = IssueFirstLink { id: node.new_administrator_id(), link };
-        Ok(Some(SetupLink { url, expires: self.cluster(&Context::system(), &issue).await? }))
+pub(super) fn new_administrator_id(node: &LocalNode) -> AdministratorId {
+    let (ms, random) = node.clock.id_bits();
+    AdministratorId::new(ms, random)
+}
+
+/// Issues a link that creates the first operator, on any node. Returns `None` if there is an operator account.
+pub async fn issue_first_link(runtime: &Runtime) -> Result<Option<SetupLink>, RequestError> {
+    let node = runtime.node();
+    let operators = node.get_anywhere::<Operators>(TenantNumber::CLUSTER, ()).await?;
+    if !operators.unwrap_or_default().is_empty() {
+        return Ok(None);
     }
+    let (link, url) = new_link(node, FIRST_LINK_TTL)?;
+    let issue = IssueFirstLink { id: new_administrator_id(node), link };
+    Ok(Some(SetupLink { url, expires: runtime.cluster(&Context::system(), &issue).await? }))
 }
 
 impl Console {
@@ -119,7 +135,7 @@ impl Console {
         id: AdministratorId,
     ) -> Result<SetupLink, RequestError> {
         let issued = self.0.propose_with(context, async {
-            let (link, url) = self.0.node().new_link(LINK_TTL);
+            let (link, url) = new_link(self.0.node(), LINK_TTL)?;
             Ok(PreparedCommand::new(&IssueLink { id, link })?.with_secrets(url))
         });
         let (expires, url) = issued.await?.with_secrets()?;
@@ -134,7 +150,7 @@ impl Console {
         url: &Secret,
     ) -> Result<OutgoingMessage, RequestError> {
         let content = MailContent {
-            kind: MailKind::AdministratorLink,
+            kind: MAIL.kind(),
             to: email.into(),
             name: Some(name.into()),
             link: url.expose().into(),

@@ -14,7 +14,7 @@ use crate::outbox::millis;
 use crate::tenant::TenantRef;
 
 /// Purpose of a mail.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum MailKind {
     /// Verification of an address.
@@ -30,8 +30,6 @@ pub enum MailKind {
     EmailChange,
     /// Notice to the old address after a change, with a link that undoes it.
     EmailChanged,
-    /// Link that sets up the single sign-on of an organization.
-    SetupLink,
     /// Invitation to an organization.
     Invitation,
     /// List of the things in organizations that a proof of the address has ended.
@@ -42,10 +40,10 @@ pub enum MailKind {
     AuthorLeft,
     /// Notice that a server has removed the second factor.
     MfaReset,
-    /// Setup link of a new administrator.
-    AdministratorLink,
     /// Notice to an owner that the last certificate of a SAML connection expires soon.
     CertificateExpiring,
+    /// A [`MailType`](super::MailType) of an extension, by its name.
+    Extension(String),
 }
 
 /// Content of a mail in the outbox. It is rendered when it is sent, in the tenant's
@@ -137,7 +135,7 @@ impl TenantRef {
         ttl: Duration,
         post_login_redirect: &PostLoginRedirect,
     ) -> Result<TokenMail, RequestError> {
-        let (token, link) = self.token_link(kind, post_login_redirect);
+        let (token, link) = self.token_link(&kind, post_login_redirect);
         let (to, name) = (to.into(), name.map(str::to_owned));
         let message =
             MailContent { kind, to, name, link, valid_ms: Some(millis(ttl)), invitation: None };
@@ -153,7 +151,7 @@ impl TenantRef {
         invitation: InvitationText,
     ) -> Result<TokenMail, RequestError> {
         let kind = MailKind::Invitation;
-        let (token, link) = self.token_link(kind, &PostLoginRedirect::default());
+        let (token, link) = self.token_link(&kind, &PostLoginRedirect::default());
         let (to, valid_ms, invitation) = (to.into(), Some(millis(ttl)), Some(invitation));
         let message = MailContent { kind, to, name, link, valid_ms, invitation };
         Ok(TokenMail { token: token.hash(), mail: self.outgoing_mail(&message, ttl).await? })
@@ -162,7 +160,7 @@ impl TenantRef {
     /// Creates a token, and the link to the page that uses it.
     fn token_link(
         &self,
-        kind: MailKind,
+        kind: &MailKind,
         post_login_redirect: &PostLoginRedirect,
     ) -> (Secret, String) {
         let (purpose, page) = match kind {

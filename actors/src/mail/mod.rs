@@ -25,6 +25,7 @@ pub use render::sender_text;
 pub(crate) use status::MailHealth;
 pub use status::{MailFailure, MailStatus};
 pub use stored::StoredMail;
+pub use texts::{MailType, Texts};
 
 use crate::error::{Detail, RequestError};
 use crate::runtime::LocalNode;

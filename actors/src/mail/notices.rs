@@ -26,7 +26,12 @@ impl TenantRef {
         let link = self.link(page, &[("tenant", self.id().as_str())]);
         let to = notice.to.clone();
         let message = MailContent { kind, to, name: None, link, valid_ms: None, invitation: None };
-        render_with_list(message, &lines(notice, Language::of(&settings.mail.locale)), settings)
+        render_with_list(
+            message,
+            &lines(notice, Language::of(&settings.mail.locale)),
+            settings,
+            &[],
+        )
     }
 }
 

@@ -2,8 +2,10 @@
 //!
 //! The templates escape text from users. A name is used only if it cannot be anything but a name.
 
+use crate::extension::Extension;
 use askama::Template;
 use janua_state::identity::users::User;
+use std::sync::Arc;
 
 use super::message::MailContent;
 use super::texts::{Language, Texts};
@@ -70,8 +72,12 @@ struct Text<'a> {
 }
 
 /// Renders a message.
-pub fn render(message: MailContent, settings: &Settings) -> Result<Rendered, RequestError> {
-    render_with_list(message, &[], settings)
+pub fn render(
+    message: MailContent,
+    settings: &Settings,
+    extensions: &[Arc<dyn Extension>],
+) -> Result<Rendered, RequestError> {
+    render_with_list(message, &[], settings, extensions)
 }
 
 /// Renders a message with a list behind its introduction.
@@ -79,9 +85,11 @@ pub(super) fn render_with_list(
     message: MailContent,
     list: &[String],
     settings: &Settings,
+    extensions: &[Arc<dyn Extension>],
 ) -> Result<Rendered, RequestError> {
     let language = Language::of(&settings.mail.locale);
-    let texts = language.texts(message.kind);
+    let texts = language.texts(&message.kind, extensions);
+    let texts = texts.ok_or_else(|| RequestError::unavailable("a mail of an unknown type"))?;
     let invitation = message.invitation.as_ref();
     let sender = invitation.and_then(|invitation| invitation.sender.as_deref());
     let organization = invitation.map(|invitation| invitation.organization.as_str());
@@ -179,7 +187,7 @@ mod tests {
         let text = InvitationText { organization, sender: None, message: words };
         let message =
             MailContent { kind: MailKind::Invitation, invitation: Some(text), ..message("Ann") };
-        let mail = render(message, &Settings::default()).expect("it renders");
+        let mail = render(message, &Settings::default(), &[]).expect("it renders");
         format!("{}{}", mail.text, mail.html)
     }
 
@@ -200,7 +208,7 @@ mod tests {
         let mail =
             Mail { from: "a@b.cd".into(), locale: "es-MX".into(), brand: "Ñandú & Co".into() };
         let settings = Settings { mail, ..Settings::default() };
-        let mail = render(message("José"), &settings).expect("it renders");
+        let mail = render(message("José"), &settings, &[]).expect("it renders");
         assert_eq!(mail.subject, "Verifica tu correo electrónico para Ñandú & Co");
         assert!(mail.text.starts_with("Hola, José:\n\n"), "{}", mail.text);
         assert!(mail.text.contains("\nhttps://a.example/ui/verify?token=evt_1_x&redirect_uri=b\n"));
@@ -220,11 +228,12 @@ mod tests {
             " ",
             &"A".repeat(61),
         ] {
-            let mail = render(message(name), &Settings::default()).expect("it renders");
+            let mail = render(message(name), &Settings::default(), &[]).expect("it renders");
             assert!(mail.text.starts_with("Hello,\n"), "{name:?} gave {}", mail.text);
             assert!(!mail.html.contains(name) || name == " ", "{name:?}");
         }
-        let mail = render(message("Mary-Jane O'Neill"), &Settings::default()).expect("it renders");
+        let mail =
+            render(message("Mary-Jane O'Neill"), &Settings::default(), &[]).expect("it renders");
         assert!(mail.text.starts_with("Hello Mary-Jane O'Neill,\n"));
         assert!(mail.html.contains("O&#39;Neill"), "{}", mail.html);
     }
@@ -233,7 +242,7 @@ mod tests {
     fn a_brand_is_escaped_and_stays_on_one_line() {
         let mail = Mail { brand: "<b>A</b>\r\nBcc: x@y.z".into(), ..Mail::default() };
         let settings = Settings { mail, ..Settings::default() };
-        let mail = render(message("A"), &settings).expect("it renders");
+        let mail = render(message("A"), &settings, &[]).expect("it renders");
         assert!(!mail.subject.contains(['\r', '\n']), "{:?}", mail.subject);
         assert!(!mail.html.contains("<b>"), "{}", mail.html);
     }

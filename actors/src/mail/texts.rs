@@ -1,6 +1,8 @@
 //! Texts of mails, in all supported languages.
 
 use super::message::MailKind;
+use crate::extension::Extension;
+use std::sync::Arc;
 
 /// Language of a mail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -12,15 +14,31 @@ pub enum Language {
 }
 
 /// Texts for one purpose.
+#[derive(Clone, Copy)]
 pub struct Texts {
     /// Subject up to the product name.
-    subject: &'static str,
+    pub subject: &'static str,
     /// Introduction.
     pub lead: &'static str,
     /// Label of the link.
     pub button: &'static str,
     /// Advice for a recipient who did not cause the mail.
     pub otherwise: &'static str,
+}
+
+/// A mail of an extension, which lists it in [`Extension::mails`].
+pub struct MailType {
+    /// Name of the mail in the outbox. It is unique among all extensions, and never changes after a release.
+    pub name: &'static str,
+    pub english: Texts,
+    pub spanish: Texts,
+}
+
+impl MailType {
+    /// Returns the purpose, for the content of a mail.
+    pub fn kind(&self) -> MailKind {
+        MailKind::Extension(self.name.into())
+    }
 }
 
 impl Texts {
@@ -89,17 +107,20 @@ impl Language {
         }
     }
 
-    /// Returns the texts for a purpose.
-    pub const fn texts(self, kind: MailKind) -> Texts {
-        match self {
-            Self::English => english(kind),
-            Self::Spanish => spanish(kind),
+    /// Returns the texts for a purpose; `None` for a mail that no extension lists.
+    pub fn texts(self, kind: &MailKind, extensions: &[Arc<dyn Extension>]) -> Option<Texts> {
+        let mut mails = extensions.iter().flat_map(|extension| extension.mails());
+        match (self, mails.find(|mail| mail.kind() == *kind)) {
+            (Self::English, Some(mail)) => Some(mail.english),
+            (Self::Spanish, Some(mail)) => Some(mail.spanish),
+            (Self::English, None) => english(kind),
+            (Self::Spanish, None) => spanish(kind),
         }
     }
 }
 
-const fn english(kind: MailKind) -> Texts {
-    match kind {
+const fn english(kind: &MailKind) -> Option<Texts> {
+    Some(match kind {
         MailKind::Verification => Texts {
             subject: "Verify your email address for ",
             lead: "An account was created with this email address. If you created it, please confirm the address.",
@@ -142,12 +163,6 @@ const fn english(kind: MailKind) -> Texts {
             button: "Undo the change",
             otherwise: "After that, choose a new password.",
         },
-        MailKind::SetupLink => Texts {
-            subject: "Set up single sign-on for ",
-            lead: "You were asked to connect your company's identity provider. The page shows each step. The link is valid for seven days, until you have finished. You can pass it on to a colleague who manages the identity provider or the DNS.",
-            button: "Set up single sign-on",
-            otherwise: "Share this link only with people you trust. If you did not expect it, ignore this email.",
-        },
         MailKind::Invitation => Texts {
             subject: "You are invited to an organization on ",
             lead: "You have been invited to join an organization.",
@@ -178,23 +193,18 @@ const fn english(kind: MailKind) -> Texts {
             button: "View your organizations",
             otherwise: "Renew the certificate at your identity provider. If the connection has no metadata URL, enter the new metadata with a setup link.",
         },
-        MailKind::AdministratorLink => Texts {
-            subject: "You are invited to the console of ",
-            lead: "An administrator has invited you to the admin console. Use this link to choose how you sign in.",
-            button: "Set up your account",
-            otherwise: "If you did not expect this, ignore this email, and give the link to nobody.",
-        },
         MailKind::MfaReset => Texts {
             subject: "Your second factor was removed on ",
             lead: "An administrator has removed the authenticator app and the backup codes of your account, and signed out all devices. Sign in and set up a new app.",
             button: "Go to your account",
             otherwise: "If you did not ask for this, change your password and contact support at once.",
         },
-    }
+        MailKind::Extension(_) => return None,
+    })
 }
 
-const fn spanish(kind: MailKind) -> Texts {
-    match kind {
+const fn spanish(kind: &MailKind) -> Option<Texts> {
+    Some(match kind {
         MailKind::Verification => Texts {
             subject: "Verifica tu correo electrónico para ",
             lead: "Se ha creado una cuenta con esta dirección de correo electrónico. Si la has creado tú, confirma la dirección.",
@@ -237,12 +247,6 @@ const fn spanish(kind: MailKind) -> Texts {
             button: "Deshacer el cambio",
             otherwise: "Después, elige una contraseña nueva.",
         },
-        MailKind::SetupLink => Texts {
-            subject: "Configura el inicio de sesión único de ",
-            lead: "Te han pedido que conectes el proveedor de identidad de tu empresa. La página muestra cada paso. El enlace es válido durante siete días, hasta que termines. Puedes enviarlo a quien administra el proveedor de identidad o el DNS.",
-            button: "Configurar el inicio de sesión único",
-            otherwise: "Si no esperabas este mensaje, ignóralo y no des el enlace a desconocidos.",
-        },
         MailKind::Invitation => Texts {
             subject: "Tienes una invitación a una organización en ",
             lead: "Te han invitado a unirte a una organización.",
@@ -273,19 +277,14 @@ const fn spanish(kind: MailKind) -> Texts {
             button: "Ver tus organizaciones",
             otherwise: "Renueva el certificado en tu proveedor de identidad. Si la conexión no tiene una URL de metadatos, introduce los metadatos nuevos con un enlace de configuración.",
         },
-        MailKind::AdministratorLink => Texts {
-            subject: "Tienes una invitación a la consola de ",
-            lead: "Un administrador te ha invitado a la consola de administración. Usa este enlace para elegir cómo inicias sesión.",
-            button: "Configurar tu cuenta",
-            otherwise: "Si no esperabas este mensaje, ignóralo y no des el enlace a nadie.",
-        },
         MailKind::MfaReset => Texts {
             subject: "Se ha eliminado tu segundo factor en ",
             lead: "Un administrador ha eliminado la aplicación de autenticación y los códigos de respaldo de tu cuenta, y ha cerrado la sesión en todos los dispositivos. Inicia sesión y configura una aplicación nueva.",
             button: "Ir a tu cuenta",
             otherwise: "Si no lo has pedido tú, cambia tu contraseña y contacta con el soporte cuanto antes.",
         },
-    }
+        MailKind::Extension(_) => return None,
+    })
 }
 
 #[cfg(test)]

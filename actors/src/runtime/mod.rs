@@ -13,7 +13,6 @@ use janua_base::encryption::Key;
 use janua_base::ids::{SessionId, ShardId, TenantId, TenantNumber, UserId};
 use janua_base::rate::Rate;
 use janua_base::timestamp::Timestamp;
-use janua_console_actors::ConsoleOptions;
 use janua_engine::Shards;
 use janua_services::breaches::BreachClient;
 use janua_services::clock::SharedClock;
@@ -67,8 +66,6 @@ pub struct LocalNode {
     pub upstream: UpstreamClient,
     /// Default settings of tenants.
     pub defaults: Settings,
-    /// Links and sessions of administrators.
-    pub console: ConsoleOptions,
     pub issuer: String,
     /// Mail delivery.
     pub mail: mail::Options,
@@ -197,7 +194,6 @@ impl Runtime {
             remote_tenants: RemoteTenants::default(),
             upstream,
             defaults: options.defaults,
-            console: options.console,
             issuer: options.issuer,
             mail: options.mail,
             mail_limits: options.mail_limits,

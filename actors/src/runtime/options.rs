@@ -6,7 +6,6 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use janua_base::rate::Rate;
-use janua_console_actors::ConsoleOptions;
 use janua_services::hashing::Cost;
 use janua_services::outbound::OutboundSettings;
 use janua_services::upstream::DeploymentProvider;
@@ -21,8 +20,6 @@ use crate::settings::Settings;
 pub struct Options {
     /// Default settings of tenants.
     pub defaults: Settings,
-    /// Links and sessions of administrators.
-    pub console: ConsoleOptions,
     /// Cost of password hashes.
     pub cost: Cost,
     /// `iss` of access tokens.
@@ -75,7 +72,6 @@ impl Default for Options {
     fn default() -> Self {
         Self {
             defaults: Settings::default(),
-            console: ConsoleOptions::default(),
             cost: Cost::default(),
             issuer: "http://localhost:3000".into(),
             mail: mail::Options::default(),

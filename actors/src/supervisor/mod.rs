@@ -18,7 +18,6 @@ use tokio::sync::oneshot;
 use self::sweeper::Sweeper;
 use crate::api_keys::KeyUses;
 use crate::backup;
-use crate::capability::administrators;
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::extension::Extension;
@@ -240,7 +239,7 @@ async fn reload_geoip(node: &Arc<LocalNode>) {
     }
 }
 
-/// Completes unfinished creations and deletions of tenants, and removals of administrators.
+/// Completes unfinished creations and deletions of tenants, and the work of extensions.
 /// Renews the signing keys of the tenants that are in use on this node.
 async fn maintain_tenants(node: Arc<LocalNode>, tenants: Vec<Weak<TenantInner>>) {
     let tenants: Vec<_> = tenants.iter().filter_map(Weak::upgrade).collect();
@@ -250,10 +249,8 @@ async fn maintain_tenants(node: Arc<LocalNode>, tenants: Vec<Weak<TenantInner>>)
     {
         tracing::warn!(%error, "the creation or deletion of a tenant is incomplete");
     }
-    if node.shards.of(TenantNumber::CLUSTER).is_leader()
-        && let Err(error) = administrators::complete_role_losses(&node).await
-    {
-        tracing::warn!(%error, "invitations and setup links of a former administrator may remain");
+    for extension in node.extensions() {
+        extension.maintain(&node).await;
     }
     for tenant in tenants.into_iter().filter(|tenant| tenant.shard.is_leader()) {
         let tenant = TenantRef(tenant);

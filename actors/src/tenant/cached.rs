@@ -42,7 +42,10 @@ impl CachedTenant {
         let view = shared.view(records);
         let tenant = view.tenant()?.ok_or(Rejection::NotFound)?;
         let settings = Arc::new(match shared.number {
-            TenantNumber::CLUSTER => shared.node.console.settings(&shared.node.defaults),
+            TenantNumber::CLUSTER => match shared.node.administrators() {
+                Ok(administrators) => administrators.tenant_settings(&shared.node.defaults),
+                Err(_) => shared.node.defaults.clone(),
+            },
             _ => shared.node.defaults.with(&tenant.settings)?,
         });
         let key = decrypt_tenant_key(&shared.node.cluster_key, &tenant.key)?;

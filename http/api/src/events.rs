@@ -1,6 +1,6 @@
 //! Events of a tenant: by sequence number, and as a stream.
 
-use std::collections::BTreeSet;
+use janua_http::event_query::{parse_types, type_names};
 use std::fmt::Write;
 
 use garde::Validate;
@@ -10,21 +10,20 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get};
 use janua_http::error::{Detail, Error};
-use janua_http::fields::string;
 use janua_http::input::Schemas;
 use janua_http::openapi::Tag;
 use janua_http::output::{Data, Raw};
 use janua_http::query::Query;
 use janua_http::{caller, event_stream};
 use janua_identity::audit::Audit;
-use janua_state::frame::event_type::{EventType, matches};
+use janua_state::frame::event_type::EventType;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::audit;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
-use utoipa::openapi::schema::{SchemaType, Type};
-use utoipa::openapi::{Array, ArrayBuilder, Object, ObjectBuilder, RefOr, Schema};
+use utoipa::openapi::schema::Type;
+use utoipa::openapi::{Array, ArrayBuilder, ObjectBuilder, RefOr, Schema};
 
 const READ: Access = Access::TenantOrOrganization(&Permission::new("audit:read"));
 
@@ -82,30 +81,6 @@ async fn stream(call: Call, Query(query): Query<StreamQuery>) -> Result<Raw, Err
     event_stream::accept(&accepted).map(Raw)
 }
 
-/// Parses names and patterns of event types, separated by commas. The names of payloads and of the audit log are valid.
-/// A pattern also matches the name that the response shows: `user.*` includes `user.login` only in the audit log.
-pub fn parse_types(
-    field: &str,
-    patterns: Option<&str>,
-    shown_name: fn(&EventType) -> &str,
-) -> Result<Vec<EventType>, Error> {
-    let patterns: BTreeSet<_> =
-        patterns.into_iter().flat_map(|all| all.split(',')).map(str::trim).collect();
-    let selects = |pattern: &str, one: &EventType| {
-        pattern == one.audit_name || matches(pattern, one.name) || matches(pattern, shown_name(one))
-    };
-    if !patterns.iter().all(|pattern| EventType::all().any(|one| selects(pattern, one))) {
-        let rule = "must be types that /webhooks/event-types lists, or patterns such as user.*";
-        return Err(Error::invalid(vec![Detail::new(field, rule)]));
-    }
-    // An empty list selects all types, and needs no filter.
-    if patterns.contains("*") {
-        return Ok(Vec::new());
-    }
-    let is_selected = |one: &&EventType| patterns.iter().any(|pattern| selects(pattern, one));
-    Ok(EventType::all().filter(is_selected).copied().collect())
-}
-
 /// Position and types of events.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(default)]
@@ -152,20 +127,6 @@ pub struct Events {
     /// Present epoch of the log. It increases with a restore; a copy must then be loaded again.
     #[schema(example = 1)]
     epoch: u32,
-}
-
-/// Returns the schema of names and patterns of event types, separated by commas.
-pub fn type_names() -> Object {
-    let names = || EventType::all().flat_map(|one| [one.name, one.audit_name]);
-    let patterns = names().filter_map(|name| Some(format!("{}.*", name.split_once('.')?.0)));
-    let names: BTreeSet<_> =
-        names().map(String::from).chain(patterns).chain(["*".into()]).collect();
-    let name = Vec::from_iter(names).join("|").replace('.', r"\.").replace('*', r"\*");
-    let name = format!(r"[\s\u0085]*({name})[\s\u0085]*");
-    string("user.created,auth.login")
-        .schema_type(SchemaType::from_iter([Type::String, Type::Null]))
-        .pattern(Some(format!("^{name}(,{name})*$")))
-        .build()
 }
 
 fn payloads() -> Array {

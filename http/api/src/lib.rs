@@ -45,12 +45,14 @@ pub fn identity_capabilities() -> Vec<Capability> {
     ]
 }
 
-/// Returns the capabilities that manage tenants and the cluster, in the order of the API documents.
+/// Returns the capabilities for tenants, in the order of the API documents.
+pub fn tenant_capabilities() -> Vec<Capability> {
+    vec![tenants::current_capability(), tenants::capability()]
+}
+
+/// Returns the capabilities that manage mail, keys, events and the cluster, in the order of the API documents.
 pub fn management_capabilities() -> Vec<Capability> {
     vec![
-        tenants::current_capability(),
-        tenants::capability(),
-        administrators::capability(),
         outbox::capability(),
         mail::capability(),
         api_keys::capability(),

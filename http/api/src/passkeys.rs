@@ -11,6 +11,7 @@ use janua_http::fields::{Email, FieldValue, Name, Password, RequiredName, Token}
 use janua_http::input::{Empty, Json, OptionalJson};
 use janua_http::output::{Created, Data, Done};
 use janua_http::resources::Passkey;
+use janua_http::resources::PasskeyList;
 use janua_http::webauthn::{
     AttestedCredential, CreationOptions, RequestOptions, Selection, SignedCredential,
 };
@@ -231,11 +232,4 @@ pub struct PasskeyUser {
     id: UserId,
     #[schema(example = "alice@example.com")]
     email: String,
-}
-
-/// The passkeys of a user.
-#[derive(Serialize, ToSchema)]
-#[schema(as = Passkeys)]
-pub struct PasskeyList {
-    pub passkeys: Vec<Passkey>,
 }

@@ -16,6 +16,7 @@ use janua_http::limits::payer::Payer;
 use janua_http::openapi::Tag;
 use janua_http::output::{Data, Done, Raw};
 use janua_http::pagination::{ListId, PageInfo};
+use janua_http::resources::OwnSessions;
 use janua_http::resources::Session;
 use janua_http::{event_stream, serialize, session_stream};
 use janua_identity::sessions::Sessions;
@@ -188,13 +189,6 @@ impl From<Tokens> for SessionTokens {
         let Tokens { access_token, refresh_token, expires } = tokens;
         Self { access_token, refresh_token, expires_at: expires }
     }
-}
-
-/// All sessions of the current user. A user has few, so that there are no pages.
-#[derive(Serialize, ToSchema)]
-pub struct OwnSessions {
-    /// Sessions, oldest first.
-    pub sessions: Vec<Session>,
 }
 
 /// A page of a user's sessions.

@@ -1,10 +1,10 @@
-//! The admin console: its static files, and the pages on which an administrator signs in. The console itself is a client
-//! of the REST API.
+//! The admin console: its static files, the pages on which an administrator signs in, and the endpoints for
+//! administrators. The console itself is a client of the REST API.
 //!
 //! Invariant: all addresses are relative, and all pages are directly below `/console/`. The console therefore works behind
 //! any proxy and base path.
 
-mod administrators;
+pub mod administrators;
 mod assets;
 mod page;
 mod passkeys;

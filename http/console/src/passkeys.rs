@@ -4,6 +4,7 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use janua_actors::runtime::SessionCaller;
+use janua_console_actors::Console;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::Error;
@@ -81,5 +82,5 @@ async fn add(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error> {
 }
 
 async fn user(call: &Call) -> Result<SessionCaller, Error> {
-    Ok(call.app.runtime()?.console().await?.user(call.administrator()?).await?)
+    Ok(Console::of(call.app.runtime()?).await?.user(call.administrator()?).await?)
 }

@@ -103,7 +103,7 @@ async fn show(call: Call, Query(query): Query<PreviewQuery>) -> Result<Raw, Erro
         ),
         Content::Outbox => {
             // A stored mail contains a link that signs in as its recipient.
-            if !call.administrator()?.account.is_operator() {
+            if !call.administrator()?.roles().is_operator() {
                 return Err(Error::operator_required());
             }
             let id = query.id.parse().map_err(|_| Error::not_found())?;
@@ -121,15 +121,15 @@ async fn show(call: Call, Query(query): Query<PreviewQuery>) -> Result<Raw, Erro
 
 /// Returns the tenant that the request names, else the administrator's first one. One without a role does not exist.
 async fn tenant(call: &Call, named: Option<&str>) -> Result<TenantRef, Error> {
-    let account = &call.administrator()?.account;
+    let roles = call.administrator()?.roles();
     let header = || call.headers.get("x-tenant-id")?.to_str().ok();
-    let id = match (named.or_else(header), account.tenants().next()) {
+    let id = match (named.or_else(header), roles.tenants().next()) {
         (Some(id), _) => id.parse().map_err(|_| Error::not_found())?,
         (None, Some((id, _))) => id.clone(),
         (None, None) => TenantId::default_tenant(),
     };
     let found = call.app.runtime()?.tenant_by_id(&id).await?;
-    found.filter(|tenant| account.role_in(tenant.number()).is_some()).ok_or_else(Error::not_found)
+    found.filter(|tenant| roles.in_tenant(tenant.number()).is_some()).ok_or_else(Error::not_found)
 }
 
 /// Makes the dark styles of a mail apply always, or never.

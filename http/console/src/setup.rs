@@ -102,7 +102,7 @@ impl SetupForm {
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let token = parameter(&call.query, "token").unwrap_or_default();
-    let console = call.app.runtime()?.console().await?;
+    let console = Console::of(call.app.runtime()?).await?;
     let page = with_password_rules(Page::of(&call), &console).await?;
     let target = console.setup_target(&Secret::given(&token)).await?;
     let setup =
@@ -115,13 +115,13 @@ async fn challenge(
     Form(form): Form<SetupForm>,
 ) -> Result<Data<CreationOptions>, Error> {
     Page::posted(&call, &form.form_token)?;
-    let console = call.app.runtime()?.console().await?;
+    let console = Console::of(call.app.runtime()?).await?;
     let begun = console.begin_passkey_setup(&call.context(), &form.applicant()?).await?;
     Ok(Data(CreationOptions::of(begun, Selection::default())))
 }
 
 async fn submit(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
-    let console = call.app.runtime()?.console().await?;
+    let console = Console::of(call.app.runtime()?).await?;
     let mut page = with_password_rules(Page::posted(&call, &form.form_token)?, &console).await?;
     let token = form.token.as_str();
     let status = if form.credential.is_empty() {
@@ -159,7 +159,7 @@ async fn redeem_with_passkey(
 
 async fn with_code(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, &form.form_token)?;
-    let (console, token) = (call.app.runtime()?.console().await?, Secret::given(&form.token));
+    let (console, token) = (Console::of(call.app.runtime()?).await?, Secret::given(&form.token));
     let redeemed = async {
         let code = OneTimeCode::new(form.code.trim()).checked("code")?;
         Ok(console.redeem_with_code(&login_context(&call), &token, &form.state, &code).await?)

@@ -6,6 +6,7 @@ use http::StatusCode;
 use janua_actors::context::DeviceInfo;
 use janua_actors::session::LoggedIn;
 use janua_base::secret::Secret;
+use janua_console_actors::Console;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
@@ -92,7 +93,7 @@ async fn check_password(call: &Call, form: &SignInForm) -> Result<Secret, Error>
     fields::check([form.email.detail("email"), form.password.detail("password")])?;
     let (email, password) = (form.email.value()?, form.password.value()?);
     let credentials = Credentials { email, password, device: DeviceInfo::default() };
-    let console = call.app.runtime()?.console().await?;
+    let console = Console::of(call.app.runtime()?).await?;
     match Passwords::of(console.tenant()).log_in(&login_context(call), credentials).await? {
         LoginResult::MfaRequired(challenge) => Ok(challenge.temp_token),
         // An administrator with a password always has an authenticator app.
@@ -119,7 +120,7 @@ async fn with_code(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Erro
 async fn check_code(call: &Call, form: &SignInForm) -> Result<LoggedIn, Error> {
     let factor = Factor::Totp(OneTimeCode::new(form.code.trim()).checked("code")?);
     let (context, token) = (login_context(call), Secret::given(&form.first_factor));
-    let (console, device) = (call.app.runtime()?.console().await?, DeviceInfo::default());
+    let (console, device) = (Console::of(call.app.runtime()?).await?, DeviceInfo::default());
     Ok(Mfa::of(console.tenant()).log_in(&context, &token, factor, &device).await?)
 }
 
@@ -128,7 +129,7 @@ async fn challenge(
     Form(form): Form<SignInForm>,
 ) -> Result<Data<RequestOptions>, Error> {
     Page::posted(&call, &form.form_token)?;
-    let console = call.app.runtime()?.console().await?;
+    let console = Console::of(call.app.runtime()?).await?;
     let options =
         Passkeys::of(console.tenant()).begin_login(&call.context(), PasskeyOwner::Any).await?;
     Ok(Data(options.into()))
@@ -147,7 +148,7 @@ async fn with_passkey(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, E
 
 async fn check_passkey(call: &Call, form: &SignInForm) -> Result<LoggedIn, Error> {
     let (context, signed) = (login_context(call), signed(call, &form.credential)?);
-    let console = call.app.runtime()?.console().await?;
+    let console = Console::of(call.app.runtime()?).await?;
     match Passkeys::of(console.tenant()).log_in(&context, &signed, &DeviceInfo::default()).await? {
         LoginResult::LoggedIn(logged_in) => Ok(logged_in),
         // A passkey is two factors in one.

@@ -85,7 +85,8 @@ pub(super) async fn authenticate(
         return Err(Error::new(Code::InsufficientPermissions, message));
     }
     let usage = if is_set(claimed.headers, &POLL) { Usage::Passive } else { endpoint.usage };
-    let found = app.runtime()?.authenticate_administrator(cookie, usage).await;
+    let node = app.runtime()?.node();
+    let found = node.administrators()?.authenticate(node, cookie, usage).await;
     let administrator = found.map_err(|error| match Error::from(error) {
         ended if ended.code().status() == http::StatusCode::UNAUTHORIZED => {
             ended.with_message("The session of the console has ended; sign in again")
@@ -111,7 +112,7 @@ async fn select_tenant(
         if error.code() == Code::ResourceNotFound { Error::not_found() } else { error }
     };
     caller.tenant = super::tenant(app, claims, None).await.map_err(hide)?;
-    administrator.account.role_in(caller.tenant()?.number()).ok_or_else(Error::not_found)?;
+    administrator.roles().in_tenant(caller.tenant()?.number()).ok_or_else(Error::not_found)?;
     Ok(())
 }
 

@@ -116,10 +116,10 @@ impl Caller {
 
     /// Returns the role of an administrator in the tenant of the request, else the highest one.
     pub(crate) fn role(&self, administrator: &AdministratorCaller) -> Role {
-        let account = &administrator.account;
+        let roles = administrator.roles();
         let in_tenant =
-            |tenant: &TenantRef| account.role_in(tenant.number()).unwrap_or(Role::Viewer);
-        self.tenant.as_ref().map_or_else(|| account.highest_role(), in_tenant)
+            |tenant: &TenantRef| roles.in_tenant(tenant.number()).unwrap_or(Role::Viewer);
+        self.tenant.as_ref().map_or_else(|| roles.highest(), in_tenant)
     }
 
     /// True if the API key of the caller has a permission.
@@ -141,7 +141,7 @@ impl Caller {
         let principal = match (&self.credential, &self.api_key) {
             (Credential::Operator, _) if access.allows_administrators() => Principal::Operator,
             (Credential::Administrator(one), _) => {
-                let (id, session) = (one.account.id, one.session);
+                let (id, session) = (one.id, one.session);
                 Principal::Administrator {
                     id,
                     session,
@@ -170,7 +170,7 @@ impl Caller {
             (Credential::Session(session), _) => session.session().to_string(),
             (Credential::Client(client), _) => client.name(),
             (Credential::Operator, _) => "operator".into(),
-            (Credential::Administrator(one), _) => one.account.id.to_string(),
+            (Credential::Administrator(one), _) => one.id.to_string(),
             (Credential::Anonymous, Some(caller)) => caller.key.id.to_string(),
             (Credential::Anonymous, None) => "anonymous".into(),
         }

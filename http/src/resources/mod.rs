@@ -10,7 +10,9 @@ mod user_status;
 
 pub use self::export::Exported;
 pub use self::passkey::Passkey;
+pub use self::passkey::PasskeyList;
 pub use self::second_factors::SecondFactorStatus;
+pub use self::session::OwnSessions;
 pub use self::session::Session;
 pub use self::user::{ManagedUser, Profile};
 pub use self::user_status::UserStatus;

@@ -42,3 +42,10 @@ impl From<passkeys::Passkey> for Passkey {
         }
     }
 }
+
+/// The passkeys of a user.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Passkeys)]
+pub struct PasskeyList {
+    pub passkeys: Vec<Passkey>,
+}

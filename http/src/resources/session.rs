@@ -91,3 +91,10 @@ impl From<GeoLocation> for Location {
         Self { country: location.country, city: location.city, region: location.region }
     }
 }
+
+/// All sessions of the current user. A user has few, so that there are no pages.
+#[derive(Serialize, ToSchema)]
+pub struct OwnSessions {
+    /// Sessions, oldest first.
+    pub sessions: Vec<Session>,
+}

@@ -87,7 +87,6 @@ pub fn actor_options(config: &Config) -> Result<Actors, Error> {
     };
     Ok(Actors {
         defaults,
-        console: console(config),
         cost: Cost {
             memory_kib: saturate(config.passwords.memory_kib),
             iterations: saturate(config.passwords.iterations),
@@ -192,6 +191,7 @@ fn outbound(config: &Config) -> Result<OutboundSettings, Error> {
 
 fn extension_options(config: &Config) -> ExtensionOptions {
     ExtensionOptions {
+        console: console(config),
         webhooks: DeliveryOptions {
             rate: config.limits.webhook_delivery,
             retries: config.webhooks.retries.iter().map(|retry| retry.0).collect(),

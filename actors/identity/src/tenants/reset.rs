@@ -57,9 +57,9 @@ impl Tenants<'_> {
             restart(&tenant, cause).await?;
             report.tenants += 1;
         }
-        let console = self.runtime.console().await?;
-        report.ended += end_all_access(console.tenant()).await?;
-        restart(console.tenant(), cause).await?;
+        let console = self.runtime.cluster_tenant().await?;
+        report.ended += end_all_access(&console).await?;
+        restart(&console, cause).await?;
         Ok(report)
     }
 

@@ -122,8 +122,8 @@ async fn list(
 
 /// Returns the tenants that the caller may see; `None` for all.
 fn granted(call: &Call) -> Option<Vec<(TenantId, TenantNumber)>> {
-    let account = &call.administrator().ok()?.account;
-    (!account.is_operator()).then(|| account.tenants().cloned().collect())
+    let roles = call.administrator().ok()?.roles();
+    (!roles.is_operator()).then(|| roles.tenants().cloned().collect())
 }
 
 async fn create(

@@ -1,13 +1,16 @@
 //! The audit log of the tenant `console`.
 
-use janua_api::audit::{AuditEvents, AuditQuery, find_in};
 use janua_base::ids::UserId;
+use janua_console_actors::Console;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::Error;
+use janua_http::event_query::{AuditEvents, AuditQuery};
 use janua_http::input::OptionalJson;
 use janua_http::output::Data;
+use janua_identity::audit::Audit;
 use janua_state::frame::administrator::AdministratorId;
+use janua_state::frame::pagination::Page;
 
 pub(super) fn endpoint() -> Endpoint {
     post("/admin/audit/events", Access::Operator, Limit::Api, find)
@@ -24,8 +27,16 @@ async fn find(
     if let Some(Ok(id)) = query.user_id.as_deref().map(str::parse::<AdministratorId>) {
         query.user_id = Some(id.user().to_string());
     }
-    let console = call.app.runtime()?.console().await?;
-    let mut found = find_in(&call, console.tenant(), query).await?;
+    let console = Console::of(call.app.runtime()?).await?;
+    let audit = Audit::of(console.tenant());
+    let (list, request) = query.page(&call)?;
+    let found = match query.filter(None)? {
+        Some(filter) => audit.find_events(filter, request).await?,
+        None => Page { items: Vec::new(), total: 0, next: None },
+    };
+    let names = audit.names_in(&found.items, None).await?;
+    let (events, page) = list.split(found);
+    let mut found = AuditEvents { events, names, page };
     for event in &mut found.events {
         event.user_id = event.user_id.take().map(as_administrator);
     }

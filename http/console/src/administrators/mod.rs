@@ -4,6 +4,7 @@ mod audit;
 mod own;
 mod types;
 
+use janua_console_actors::Console;
 use janua_console_actors::NewAdministrator;
 use janua_console_state::Update;
 use janua_http::call::Call;
@@ -56,7 +57,7 @@ async fn list(
     Filtered(filter, page): Filtered<AdministratorFilter>,
 ) -> Result<Data<Administrators>, Error> {
     let list = ListId::new(&call, "administrators", &filter.email);
-    let console = call.app.runtime()?.console().await?;
+    let console = Console::of(call.app.runtime()?).await?;
     let found =
         console.accounts(&call.context(), filter.email.value()?, list.request(page)?).await?;
     let (administrators, page) = list.split(found);
@@ -72,7 +73,7 @@ async fn invite(
     let name = body.name.value()?.unwrap_or_else(local_part);
     let runtime = call.app.runtime()?;
     let new = NewAdministrator { email, name, grants: parse_grants(runtime, &body.grants).await? };
-    let (account, link) = runtime.console().await?.invite(&call.context(), new).await?;
+    let (account, link) = Console::of(runtime).await?.invite(&call.context(), new).await?;
     Ok(Created(InvitedAdministrator { administrator: account.into(), link: link.map(Into::into) }))
 }
 
@@ -85,18 +86,18 @@ async fn update(
         None => None,
     };
     let update = Update { id: call.parameter(ID)?, name: body.name.value()?, grants };
-    let console = call.app.runtime()?.console().await?;
+    let console = Console::of(call.app.runtime()?).await?;
     Ok(Data(console.update(&call.context(), update).await?.into()))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<DoneWith<RemovedAdministrator>, Error> {
-    let console = call.app.runtime()?.console().await?;
+    let console = Console::of(call.app.runtime()?).await?;
     let remaining = console.remove(&call.context(), call.parameter(ID)?).await?;
     let remaining = remaining.into_iter().map(Into::into).collect();
     Ok(DoneWith("Administrator removed successfully", RemovedAdministrator { remaining }))
 }
 
 async fn link(call: Call, _: Empty) -> Result<Created<AdministratorLink>, Error> {
-    let console = call.app.runtime()?.console().await?;
+    let console = Console::of(call.app.runtime()?).await?;
     Ok(Created(console.issue_link(&call.context(), call.parameter(ID)?).await?.into()))
 }

@@ -1,14 +1,15 @@
 //! The account of the current administrator, with its passkeys and sessions.
 
 use janua_actors::runtime::SessionCaller;
-use janua_api::passkeys::Passkeys;
-use janua_api::sessions::OwnSessions;
+use janua_console_actors::Console;
 use janua_http::call::Call;
 use janua_http::caller::ConsoleCookie;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get};
 use janua_http::error::{Code, Error};
 use janua_http::input::Empty;
 use janua_http::output::{Data, Done, WithCookies};
+use janua_http::resources::OwnSessions;
+use janua_http::resources::Passkeys;
 use janua_http::resources::{Passkey, Session};
 use janua_identity::passkeys::Passkeys;
 use janua_identity::sessions::Sessions;
@@ -36,8 +37,8 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<Administrator>, Error> {
-    let console = call.app.runtime()?.console().await?;
-    Ok(Data(console.account(call.administrator()?.account.id).await?.into()))
+    let console = Console::of(call.app.runtime()?).await?;
+    Ok(Data(console.account(call.administrator()?.id).await?.into()))
 }
 
 async fn log_out(call: Call, _: Empty) -> Result<WithCookies<Done>, Error> {
@@ -49,7 +50,7 @@ async fn log_out(call: Call, _: Empty) -> Result<WithCookies<Done>, Error> {
 
 async fn sessions(call: Call, _: Empty) -> Result<Data<OwnSessions>, Error> {
     let caller = call.administrator()?;
-    let sessions = call.app.runtime()?.console().await?.sessions(caller).await?.into_iter();
+    let sessions = Console::of(call.app.runtime()?).await?.sessions(caller).await?.into_iter();
     let sessions = sessions.map(|session| Session::of(&call, session, Some(caller.session)));
     Ok(Data(OwnSessions { sessions: sessions.collect::<Result<_, _>>()? }))
 }
@@ -68,10 +69,10 @@ async fn passkeys(call: Call, _: Empty) -> Result<Data<Passkeys>, Error> {
 
 async fn remove_passkey(call: Call, _: Empty) -> Result<Done, Error> {
     let (caller, id) = (call.administrator()?, call.parameter("credentialId")?);
-    call.app.runtime()?.console().await?.remove_passkey(&call.context(), caller, id).await?;
+    Console::of(call.app.runtime()?).await?.remove_passkey(&call.context(), caller, id).await?;
     Ok(Done("Passkey removed successfully"))
 }
 
 async fn user(call: &Call) -> Result<SessionCaller, Error> {
-    Ok(call.app.runtime()?.console().await?.user(call.administrator()?).await?)
+    Ok(Console::of(call.app.runtime()?).await?.user(call.administrator()?).await?)
 }

@@ -1,5 +1,6 @@
 //! Requests and responses about administrators.
 
+use janua_state::identity::authorship;
 use std::collections::HashSet;
 
 use garde::Validate;
@@ -7,7 +8,6 @@ use janua_actors::runtime::Runtime;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_console_actors::SetupLink;
-use janua_console_state as administrators;
 use janua_console_state::{Account, MAX_GRANTS, RequestedGrant};
 use janua_http::error::{Detail, Error};
 use janua_http::fields::{Email, FieldValue, RequiredName, TenantId, string};
@@ -206,8 +206,8 @@ pub struct RemainingAccess {
     id: String,
 }
 
-impl From<administrators::RemainingAccess> for RemainingAccess {
-    fn from(access: administrators::RemainingAccess) -> Self {
+impl From<authorship::RemainingAccess> for RemainingAccess {
+    fn from(access: authorship::RemainingAccess) -> Self {
         Self { tenant_id: access.tenant, kind: access.kind, id: access.id }
     }
 }

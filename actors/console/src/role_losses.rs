@@ -1,5 +1,6 @@
 //! The end of the invitations and setup links of an administrator who has lost a role.
 
+use janua_console_state::Administrator;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -44,7 +45,7 @@ impl Console {
 }
 
 /// Applies all recent losses of roles again, also those whose request has failed.
-pub(crate) async fn complete_role_losses(node: &Arc<LocalNode>) -> Result<(), RequestError> {
+pub(crate) async fn complete(node: &Arc<LocalNode>) -> Result<(), RequestError> {
     let losses = View::new(&node.shards.of(CONSOLE).follow()?, CONSOLE).list::<RoleLoss>(())?;
     for loss in losses {
         let is_last_time = node.clock.now().since(loss.since) >= REPEATED_FOR;

@@ -1,0 +1,115 @@
+//! Authority of administrators. An extension has their accounts, and registers them as [`Administrators`].
+//!
+//! Invariant: without that extension, each check of an administrator fails.
+
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
+use janua_base::ids::{SessionId, TenantNumber};
+use janua_base::rate::Rate;
+use janua_base::secret::Secret;
+use janua_state::frame::administrator::{AdministratorId, Grant, Role, Roles};
+use janua_state::frame::authorization::Principal;
+use janua_state::frame::command::Rejection;
+
+use crate::error::RequestError;
+use crate::runtime::{LocalNode, Runtime};
+use crate::session::Usage;
+use crate::settings::Settings;
+use crate::tenant::TenantRef;
+
+/// An administrator and their session, as of the current request.
+#[derive(Debug, Clone)]
+pub struct AdministratorCaller {
+    pub id: AdministratorId,
+    pub grants: Vec<Grant>,
+    pub session: SessionId,
+    /// True if the login permits sensitive changes.
+    pub has_recent_login: bool,
+    /// Rate limit of the session.
+    pub rate: Rate,
+}
+
+impl AdministratorCaller {
+    /// The roles that the grants give.
+    pub fn roles(&self) -> Roles<'_> {
+        Roles(&self.grants)
+    }
+}
+
+/// Accounts and sessions of administrators. Each read is linearizable, on any node.
+pub trait Administrators: Send + Sync {
+    /// Authenticates an administrator by the cookie.
+    fn authenticate<'a>(
+        &'a self,
+        node: &'a Arc<LocalNode>,
+        cookie: &'a Secret,
+        usage: Usage,
+    ) -> BoxFuture<'a, Result<AdministratorCaller, RequestError>>;
+
+    /// Reads the grants of an administrator. Rejects a session that has ended.
+    fn grants_of_session<'a>(
+        &'a self,
+        node: &'a Arc<LocalNode>,
+        id: AdministratorId,
+        session: SessionId,
+    ) -> BoxFuture<'a, Result<Vec<Grant>, RequestError>>;
+
+    /// Reads the grants of an administrator. A removed one has none.
+    fn grants<'a>(
+        &'a self,
+        node: &'a Arc<LocalNode>,
+        id: AdministratorId,
+    ) -> BoxFuture<'a, Result<Vec<Grant>, RequestError>>;
+
+    /// Returns the settings of the tenant `console`. They follow the configuration, and no request changes them.
+    fn tenant_settings(&self, defaults: &Settings) -> Settings;
+}
+
+impl Runtime {
+    /// Returns the tenant `console`: the records of the cluster, with its audit log.
+    ///
+    /// Invariant: this is the only way to it. No id, key or token finds it.
+    pub async fn cluster_tenant(&self) -> Result<TenantRef, RequestError> {
+        let tenant = self.tenant_or_console(TenantNumber::CLUSTER).await?;
+        tenant.ok_or_else(|| RequestError::unavailable("the console does not exist"))
+    }
+}
+
+impl LocalNode {
+    /// The registered accounts of administrators.
+    pub fn administrators(&self) -> Result<&dyn Administrators, RequestError> {
+        let found = self.extensions().iter().find_map(|extension| extension.administrators());
+        found.ok_or_else(|| RequestError::unavailable("no extension registers administrators"))
+    }
+
+    /// Rejects an administrator whose session or role in a tenant has ended, for a read that continues after its request.
+    pub(crate) async fn verify_administrator(
+        self: &Arc<Self>,
+        principal: Principal,
+        tenant: TenantNumber,
+    ) -> Result<(), RequestError> {
+        let Principal::Administrator { id, session, .. } = principal else { return Ok(()) };
+        let grants = self.administrators()?.grants_of_session(self, id, session).await?;
+        // Every role may read.
+        Roles(&grants).in_tenant(tenant).ok_or(Rejection::NotFound)?;
+        Ok(())
+    }
+
+    /// Rejects a write of an administrator who has lost the role while the body of the request arrived.
+    pub(crate) async fn require_role(
+        self: &Arc<Self>,
+        id: AdministratorId,
+        role: Role,
+        tenant: TenantNumber,
+    ) -> Result<(), RequestError> {
+        // The commands of the console read the role themselves.
+        if tenant != TenantNumber::CLUSTER {
+            let grants = self.administrators()?.grants(self, id).await?;
+            if Roles(&grants).in_tenant(tenant) < Some(role) {
+                return Err(Rejection::InsufficientPermissions.into());
+            }
+        }
+        Ok(())
+    }
+}
