@@ -1,4 +1,4 @@
-//! Parts of signed tokens (RFC 7519), and the single use of their ids.
+//! Rules for the signed tokens of clients, and the single use of their ids.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -7,6 +7,7 @@ use janua_actors::error::RequestError;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{Spend, SpentId};
+use janua_services::jwt::Jwt;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -32,7 +33,7 @@ pub(crate) struct Header {
 impl Header {
     /// Reads the header. No critical extension is supported.
     pub fn of(token: &str) -> Option<Self> {
-        part::<Self>(token, 0).filter(|header| header.crit.is_none())
+        bounded(token)?.header::<Self>().filter(|header| header.crit.is_none())
     }
 
     /// True if a client may sign with the algorithm. `Ed25519` is the newer name of `EdDSA` (RFC 9864).
@@ -43,12 +44,11 @@ impl Header {
 
 /// Reads the claims of a token. It does not verify the signature.
 pub(crate) fn claims<T: DeserializeOwned>(token: &str) -> Option<T> {
-    part(token, 1)
+    bounded(token)?.claims()
 }
 
-fn part<T: DeserializeOwned>(token: &str, index: usize) -> Option<T> {
-    let encoded = token.split('.').nth(index).filter(|_| token.len() <= MAX_BYTES)?;
-    serde_json::from_slice(&URL_SAFE_NO_PAD.decode(encoded).ok()?).ok()
+fn bounded(token: &str) -> Option<Jwt<'_>> {
+    (token.len() <= MAX_BYTES).then(|| Jwt::new(token))
 }
 
 /// Converts a NumericDate, which may have a fraction.

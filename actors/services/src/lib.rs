@@ -10,6 +10,7 @@ pub mod dns;
 pub mod fair;
 pub mod geoip;
 pub mod hashing;
+pub mod jwt;
 pub mod outbound;
 pub mod smtp;
 pub mod trace;

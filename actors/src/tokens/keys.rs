@@ -14,6 +14,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_services::clock::Clock;
+use janua_services::jwt::Jwt;
 use janua_state::identity::sessions::Claims;
 use janua_state::identity::tenants::{Algorithm, SigningKey};
 use jsonwebtoken::{DecodingKey, Header};
@@ -23,7 +24,7 @@ use p256::pkcs8::DecodePrivateKey;
 use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
-use super::{KeyId, OrganizationClaims, ReadClaims, TokenClaims, VerifiedToken, validation};
+use super::{KeyId, OrganizationClaims, ReadClaims, TokenClaims, VerifiedToken};
 use crate::error::RequestError;
 
 /// Error while a key was created or used.
@@ -194,16 +195,21 @@ impl Keys {
         Ok(token)
     }
 
-    /// Verifies the signature of a token and returns its claims.
+    /// Verifies the signature of a token and returns its claims. The caller checks the expiry.
     ///
     /// Invariant: a token is verified only with the algorithm of the key that its `kid` names (RFC
     /// 8725 §3.1).
     pub fn verify(&self, token: &str, kid: &KeyId, now: Timestamp) -> Option<VerifiedToken> {
         let key = self.valid(now).find(|key| key.kid == kid.text)?;
-        let validation = validation(key.algorithm, &self.issuer);
-        let token = jsonwebtoken::decode::<ReadClaims>(token, &key.key, &validation).ok()?;
-        let ReadClaims { tid, sub, sid, exp } = token.claims;
-        VerifiedToken::parse(kid, &sub, &sid, exp).filter(|_| tid == self.tenant)
+        let token = Jwt::new(token);
+        if token.header::<Header>()?.alg != key.algorithm
+            || !token.is_signed_by(&key.key, key.algorithm)
+        {
+            return None;
+        }
+        let ReadClaims { iss, tid, sub, sid, exp } = token.claims()?;
+        VerifiedToken::parse(kid, &sub, &sid, exp)
+            .filter(|_| iss == self.issuer && tid == self.tenant)
     }
 
     /// True if the key with this number has neither retired nor been revoked.
@@ -360,9 +366,7 @@ mod tests {
         let (keys, kid) = keys(Algorithm::ES256, "https://a.example", None);
         for (setting, audience) in [("", "https://a.example"), ("api", "api")] {
             let token = keys.sign(&claims(), setting, None, false).expect("a token");
-            let payload = token.split('.').nth(1).expect("three parts");
-            let payload = URL_SAFE_NO_PAD.decode(payload).expect("base64url");
-            let payload: Value = serde_json::from_slice(&payload).expect("JSON");
+            let payload: Value = Jwt::new(&token).claims().expect("claims");
             assert_eq!(payload["aud"], audience);
             assert!(keys.verify(&token, &kid, NOW).is_some());
         }

@@ -12,8 +12,8 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 pub use cache::{TokenCache, TokenDigest};
 use janua_base::ids::{SessionId, TenantNumber, UserId};
 use janua_base::timestamp::Timestamp;
+use janua_services::jwt::Jwt;
 use janua_state::identity::sessions::{Claims, Method};
-use jsonwebtoken::{Algorithm, Validation};
 pub use keys::{KeyError, Keys, generate, name as algorithm_name};
 pub use organization::OrganizationClaims;
 use serde::{Deserialize, Serialize};
@@ -107,8 +107,7 @@ impl VerifiedToken {
     /// Reads the claims of a token whose signature was verified with `key`. It reads only
     /// the beginning of the payload, and returns `None` unless that has the form of [`TokenClaims`].
     pub fn read(token: &str, key: &KeyId) -> Option<Self> {
-        let (_, payload) = token.split_once('.')?;
-        let json = URL_SAFE_NO_PAD.decode(payload.get(..LEADING_CLAIMS)?).ok()?;
+        let json = Jwt::new(token).leading_claims(LEADING_CLAIMS)?;
         let json = str::from_utf8(&json).ok()?;
         let (user, rest) = json.strip_prefix(r#"{"sub":""#)?.split_once('"')?;
         let (session, rest) = rest.strip_prefix(r#","sid":""#)?.split_once('"')?;
@@ -126,6 +125,7 @@ impl VerifiedToken {
 /// The claims that the server reads.
 #[derive(Clone, Deserialize)]
 struct ReadClaims {
+    iss: String,
     tid: String,
     sub: String,
     sid: String,
@@ -159,19 +159,8 @@ pub fn key_of(token: &str) -> Option<KeyId> {
         typ: String,
         crit: Option<serde::de::IgnoredAny>,
     }
-    let header = URL_SAFE_NO_PAD.decode(token.split('.').next()?).ok()?;
-    let Header { kid, typ, crit } = serde_json::from_slice(&header).ok()?;
+    let Header { kid, typ, crit } = Jwt::new(token).header()?;
     KeyId::parse(kid).filter(|_| typ == "JWT" && crit.is_none())
-}
-
-/// Required claims of a token. The caller checks the expiry, because it has the clock.
-fn validation(algorithm: Algorithm, issuer: &str) -> Validation {
-    let mut validation = Validation::new(algorithm);
-    validation.validate_exp = false;
-    validation.validate_aud = false;
-    validation.set_required_spec_claims(&["exp", "iss", "sub"]);
-    validation.set_issuer(&[issuer]);
-    validation
 }
 
 #[cfg(test)]

@@ -1,10 +1,9 @@
 //! Parser of the credential headers. It verifies nothing.
 
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::header::AUTHORIZATION;
 use http::{HeaderMap, HeaderName};
 use janua_base::ids::TenantId;
+use janua_services::jwt::Jwt;
 use serde::Deserialize;
 
 use crate::error::{Detail, Error};
@@ -94,13 +93,13 @@ fn tenant_of(access_token: &str) -> Option<TenantId> {
     struct Payload {
         tid: String,
     }
-    let payload = access_token.split('.').nth(1)?;
-    let payload = URL_SAFE_NO_PAD.decode(payload).ok()?;
-    serde_json::from_slice::<Payload>(&payload).ok()?.tid.parse().ok()
+    Jwt::new(access_token).claims::<Payload>()?.tid.parse().ok()
 }
 
 #[cfg(test)]
 mod tests {
+    use base64::Engine;
+    use base64::engine::general_purpose::URL_SAFE_NO_PAD;
     use http::HeaderValue;
 
     use super::*;

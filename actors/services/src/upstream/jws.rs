@@ -3,10 +3,10 @@
 //! Decision: keys and claims are parsed one by one. A value with an unexpected form that is not
 //! needed never prevents a login.
 
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use jsonwebtoken::{Algorithm, DecodingKey, crypto};
+use jsonwebtoken::{Algorithm, DecodingKey};
 use serde_json::{Map, Value};
+
+use crate::jwt::{Jwt, decode_tolerantly};
 
 /// Accepted signature algorithms: those with published keys. `none` is no signature, and any holder
 /// of the client secret could create a MAC.
@@ -85,9 +85,9 @@ impl ProviderKeys {
     /// A key with the token's `kid` is preferred. Keys without an id are accepted for every token,
     /// and all keys for a token without an id. Only the first three of them are tried.
     pub fn verify(&self, token: &str) -> Result<VerifiedToken, JwsError> {
-        let (message, signature) = token.trim().rsplit_once('.').ok_or(JwsError::Malformed)?;
-        let (header, payload) = message.split_once('.').ok_or(JwsError::Malformed)?;
-        let header = object(header).ok_or(JwsError::Malformed)?;
+        let token = Jwt::tolerant(token);
+        let header = token.header::<Map<String, Value>>().filter(|_| token.has_three_parts());
+        let header = header.ok_or(JwsError::Malformed)?;
         if header.contains_key("crit") {
             return Err(JwsError::CriticalExtension);
         }
@@ -95,17 +95,14 @@ impl ProviderKeys {
         let name = text("alg").unwrap_or_default();
         let known = ALGORITHMS.iter().find(|(known, _)| *known == name);
         let (_, algorithm) = known.ok_or_else(|| JwsError::Algorithm(name.into()))?;
-        let claims = object(payload).ok_or(JwsError::Malformed)?;
+        let claims = token.claims().ok_or(JwsError::Malformed)?;
         let fits = |key: &&ProviderKey| {
             let named = text("kid").zip(key.id.as_deref()).is_none_or(|(one, other)| one == other);
             named
                 && key.key.family() == algorithm.family()
                 && key.algorithm.as_deref().is_none_or(|own| own == name)
         };
-        let verifies = |key: &ProviderKey| {
-            let verified = crypto::verify(signature, message.as_bytes(), &key.key, *algorithm);
-            verified.unwrap_or_default()
-        };
+        let verifies = |key: &ProviderKey| token.is_signed_by(&key.key, *algorithm);
         let mut candidates: Vec<_> = self.0.iter().filter(fits).collect();
         candidates.sort_by_key(|key| key.id.as_deref() != text("kid"));
         if candidates.into_iter().take(MAX_CANDIDATES).any(verifies) {
@@ -122,7 +119,7 @@ impl ProviderKey {
         if text("use").is_some_and(|purpose| purpose != "sig") {
             return None;
         }
-        let bytes = |name: &str| decode(text(name)?);
+        let bytes = |name: &str| decode_tolerantly(text(name)?);
         let key = match (text("kty")?, text("crv")) {
             ("RSA", _) => {
                 let (modulus, exponent) = (bytes("n")?, bytes("e")?);
@@ -136,16 +133,6 @@ impl ProviderKey {
         let own = |name: &str| text(name).map(str::to_owned);
         Some(Self { id: own("kid"), algorithm: own("alg"), key })
     }
-}
-
-/// Decodes base64url. Some providers add padding or use the standard alphabet.
-fn decode(text: &str) -> Option<Vec<u8>> {
-    let text = text.trim_end_matches('=').replace('+', "-").replace('/', "_");
-    URL_SAFE_NO_PAD.decode(text).ok()
-}
-
-fn object(part: &str) -> Option<Map<String, Value>> {
-    serde_json::from_slice(&decode(part)?).ok()
 }
 
 /// Removes leading zeros, which some providers include.
@@ -169,6 +156,8 @@ fn point(x: &[u8], y: &[u8], length: usize) -> Option<DecodingKey> {
 mod tests {
     use aws_lc_rs::rand::SystemRandom;
     use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair};
+    use base64::Engine;
+    use base64::engine::general_purpose::URL_SAFE_NO_PAD;
     use serde_json::json;
 
     use super::*;
