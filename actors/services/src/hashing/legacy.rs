@@ -11,7 +11,7 @@ use aws_lc_rs::cipher::{AES_256, EncryptingKey, EncryptionContext, UnboundCipher
 use aws_lc_rs::hmac;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use sha2::{Digest, Sha256, Sha512};
+use sha_crypt::{Params, sha256_crypt, sha512_crypt};
 use subtle::ConstantTimeEq;
 use zeroize::Zeroizing;
 
@@ -21,9 +21,6 @@ use super::{HashingError, Memory};
 /// Letters of crypt's base64, by value.
 pub(super) const LETTERS: &[u8; 64] =
     b"./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
-
-/// Maximum length of a salt of SHA-crypt; further characters do not count.
-const MAX_SALT_LENGTH: usize = 16;
 
 /// A parsed hash.
 pub enum LegacyHash {
@@ -58,10 +55,11 @@ impl LegacyHash {
     pub fn matches(&self, password: &[u8], memory: &mut Memory) -> Result<bool, HashingError> {
         match self {
             Self::ShaCrypt { is_long, rounds, salt, output } => {
+                let params = Params::new(*rounds).map_err(HashingError::new)?;
                 let found = if *is_long {
-                    written(&rounds_of::<Sha512>(password, salt.as_bytes(), *rounds), 21)
+                    written(&sha512_crypt(password, salt.as_bytes(), params), 21)
                 } else {
-                    written(&rounds_of::<Sha256>(password, salt.as_bytes(), *rounds), 10)
+                    written(&sha256_crypt(password, salt.as_bytes(), params), 10)
                 };
                 Ok(found.as_bytes().ct_eq(output.as_bytes()).into())
             }
@@ -94,17 +92,23 @@ impl LegacyHash {
 }
 
 /// `rounds=N$salt$hash` or `salt$hash`
+///
+/// Decision: the library only computes the digest. Its parser rejects salts and numbers of rounds that libc accepts.
 fn sha_crypt(is_long: bool, text: &str) -> Option<LegacyHash> {
     let (rounds, text) = match text.strip_prefix("rounds=") {
         Some(text) => text.split_once('$')?,
         None => ("5000", text),
     };
     let (salt, output) = text.split_once('$')?;
-    let rounds = rounds.parse::<u32>().ok()?.clamp(1000, 999_999_999);
-    let salt: String = salt.chars().take(MAX_SALT_LENGTH).collect();
+    let rounds = rounds.parse::<u32>().ok()?.clamp(Params::ROUNDS_MIN, Params::ROUNDS_MAX);
     let length = if is_long { 86 } else { 43 };
     let is_formed = output.len() == length && output.bytes().all(|byte| LETTERS.contains(&byte));
-    is_formed.then(|| LegacyHash::ShaCrypt { is_long, rounds, salt, output: output.into() })
+    is_formed.then(|| LegacyHash::ShaCrypt {
+        is_long,
+        rounds,
+        salt: salt.into(),
+        output: output.into(),
+    })
 }
 
 /// `CSSSSSSSS` and the hash: the cost, and eight characters of salt.
@@ -131,41 +135,6 @@ fn firebase(text: &str) -> Option<LegacyHash> {
     let (signer_key, output) = (base64(value("sk")?)?, base64(output)?);
     let is_formed = !signer_key.is_empty() && signer_key.len() == output.len();
     is_formed.then(|| LegacyHash::Firebase { scrypt: Box::new(scrypt), signer_key, output })
-}
-
-/// Computes the digest of SHA-crypt.
-fn rounds_of<D: Digest>(password: &[u8], salt: &[u8], rounds: u32) -> Vec<u8> {
-    let hash = |parts: &[&[u8]]| {
-        let digest = parts.iter().fold(D::new(), |digest, part| digest.chain_update(part));
-        Zeroizing::new(digest.finalize().to_vec())
-    };
-    let stretched = |digest: &[u8], length: usize| -> Zeroizing<Vec<u8>> {
-        Zeroizing::new(digest.iter().copied().cycle().take(length).collect())
-    };
-    let repeated = |part: &[u8], times: usize| {
-        let digest = (0..times).fold(D::new(), |digest, _| digest.chain_update(part));
-        digest.finalize().to_vec()
-    };
-    let other = hash(&[password, salt, password]);
-    let mut digest = D::new().chain_update(password).chain_update(salt);
-    digest.update(&*stretched(&other, password.len()));
-    let mut length = password.len();
-    while length > 0 {
-        digest.update(if length & 1 == 1 { &other[..] } else { password });
-        length >>= 1;
-    }
-    let mut digest = Zeroizing::new(digest.finalize().to_vec());
-    let password = stretched(&repeated(password, password.len()), password.len());
-    let times = 16 + usize::from(digest[0]);
-    let salt = stretched(&repeated(salt, times), salt.len());
-    for round in 0..rounds {
-        let (first, last) =
-            if round % 2 == 1 { (&password, &digest) } else { (&digest, &password) };
-        let salt = if round % 3 == 0 { &[][..] } else { &salt };
-        let middle = if round % 7 == 0 { &[][..] } else { &password };
-        digest = hash(&[first, salt, middle, last]);
-    }
-    digest.to_vec()
 }
 
 /// Writes a digest of SHA-crypt, whose bytes are in an order of their own: each group has one byte of
