@@ -1,12 +1,19 @@
 //! Exchange of a code for tokens (RFC 6749 §4.1.3, RFC 7636 §4.5).
+//!
+//! Decision: `oauth2` accepts only responses that follow the RFC. [`TokenEndpoint`] converts those of providers first.
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
+use futures::future::BoxFuture;
 use janua_base::secret::Secret;
+use oauth2::basic::BasicErrorResponse;
 use oauth2::http::StatusCode;
-use serde_json::{Map, Value};
-use url::form_urlencoded::{self, byte_serialize};
+use oauth2::{
+    AsyncHttpClient, AuthType, AuthorizationCode, CodeTokenRequest, EndpointSet, PkceCodeVerifier,
+    RequestTokenError, TokenResponse as _, TokenUrl,
+};
+use serde_json::{Map, Value, json};
+use url::form_urlencoded;
 
+use super::code_flow::{self, Client, TokenResponse, invalid_url};
 use super::provider::Provider;
 use super::{CodeExchange, UpstreamClient, UpstreamError, token_error};
 use crate::outbound::{Request, Response};
@@ -17,6 +24,14 @@ pub struct Tokens {
     pub access: Option<Secret>,
     /// `id_token`
     pub id: Option<String>,
+}
+
+impl From<TokenResponse> for Tokens {
+    fn from(response: TokenResponse) -> Self {
+        let access = response.access_token().secret();
+        let access = (!access.is_empty()).then(|| Secret::given(access));
+        Self { access, id: response.extra_fields().id_token.clone() }
+    }
 }
 
 /// Error codes of a provider that expects another method of client authentication. Some report the
@@ -55,90 +70,99 @@ pub async fn exchange(
     choices: &[ClientAuthentication],
 ) -> Result<Tokens, UpstreamError> {
     let mut refused = String::from("invalid_client");
+    let endpoint = TokenEndpoint { upstream, provider };
     for method in choices {
-        let request = request(provider, url, callback, *method)?;
-        let answer = upstream.call(provider, request).await?;
-        match read(&answer) {
-            Ok(tokens) => return Ok(tokens),
-            Err(Some(error))
-                if OTHER_METHOD.contains(&error.as_str()) && provider.client_secret.is_some() =>
-            {
-                refused = error;
-            }
-            Err(Some(error)) => return Err(token_error(provider, &error)),
-            Err(None) => {
+        let client = client(provider, url, callback, *method)?;
+        refused = match request(&client, provider, callback).request_async(&endpoint).await {
+            Ok(response) => return Ok(response.into()),
+            Err(RequestTokenError::ServerResponse(response)) => response.error().to_string(),
+            Err(RequestTokenError::Request(error)) => return Err(error),
+            Err(RequestTokenError::Parse(..) | RequestTokenError::Other(_)) => {
                 let reason = format!("the tokens of {} cannot be read", provider.name);
                 return Err(UpstreamError::unavailable(reason));
             }
+        };
+        if !OTHER_METHOD.contains(&refused.as_str()) || provider.client_secret.is_none() {
+            break;
         }
     }
     Err(token_error(provider, &refused))
 }
 
-/// Creates a token request.
-fn request(
+/// Creates a client for the token endpoint at `url`.
+fn client(
     provider: &Provider,
     url: &str,
     callback: &CodeExchange<'_>,
     method: ClientAuthentication,
-) -> Result<Request, UpstreamError> {
-    let mut form = form_urlencoded::Serializer::new(String::new());
-    form.append_pair("grant_type", "authorization_code")
-        .append_pair("code", callback.code)
-        .append_pair("redirect_uri", callback.redirect_uri);
-    if provider.uses_pkce() {
-        form.append_pair("code_verifier", callback.verifier);
-    }
-    let mut request = oauth2::http::Request::post(url)
-        .header("accept", "application/json")
-        .header("content-type", "application/x-www-form-urlencoded");
-    match (&provider.client_secret, method) {
-        (Some(secret), ClientAuthentication::Basic) => {
-            // RFC 6749 §2.3.1: both are encoded before they are joined.
-            let encoded = |text: &str| byte_serialize(text.as_bytes()).collect::<String>();
-            let pair = format!("{}:{}", encoded(&provider.client_id), encoded(secret.expose()));
-            request = request.header("authorization", format!("Basic {}", STANDARD.encode(pair)));
-        }
-        (Some(secret), ClientAuthentication::Post) => {
-            form.append_pair("client_id", &provider.client_id)
-                .append_pair("client_secret", secret.expose());
-        }
-        (None, _) => {
-            form.append_pair("client_id", &provider.client_id);
-        }
-    }
-    let request = request.body(form.finish().into_bytes());
-    request.map_err(|error| UpstreamError::unavailable(format!("{url}: {error}")))
+) -> Result<Client<EndpointSet>, UpstreamError> {
+    let url = TokenUrl::new(url.into()).map_err(invalid_url(url))?;
+    let method = match method {
+        ClientAuthentication::Basic => AuthType::BasicAuth,
+        ClientAuthentication::Post => AuthType::RequestBody,
+    };
+    Ok(code_flow::client(provider, callback.redirect_uri)?.set_token_uri(url).set_auth_type(method))
 }
 
-/// Reads tokens, or the error code of a rejection if there is one. Some providers send errors with
-/// status 200, as an object, or as a form.
-fn read(answer: &Response) -> Result<Tokens, Option<String>> {
+/// Creates a token request.
+fn request<'a>(
+    client: &'a Client<EndpointSet>,
+    provider: &Provider,
+    callback: &CodeExchange<'_>,
+) -> CodeTokenRequest<'a, BasicErrorResponse, TokenResponse> {
+    let request = client.exchange_code(AuthorizationCode::new(callback.code.into()));
+    if provider.uses_pkce() {
+        request.set_pkce_verifier(PkceCodeVerifier::new(callback.verifier.into()))
+    } else {
+        request
+    }
+}
+
+/// HTTP client for `oauth2`. Its requests pass the checks of all outgoing calls.
+struct TokenEndpoint<'a> {
+    upstream: &'a UpstreamClient,
+    provider: &'a Provider,
+}
+
+impl<'c> AsyncHttpClient<'c> for TokenEndpoint<'_> {
+    type Error = UpstreamError;
+    type Future = BoxFuture<'c, Result<Response, UpstreamError>>;
+
+    fn call(&'c self, request: Request) -> Self::Future {
+        Box::pin(async move { Ok(standardize(&self.upstream.call(self.provider, request).await?)) })
+    }
+}
+
+/// Converts a response to the form of RFC 6749 §5, without unused values. Some providers send errors with
+/// status 200, as an object, or as a form. A missing access token becomes an empty one.
+fn standardize(answer: &Response) -> Response {
     let body = answer.body();
     let form = |_| {
         let pairs = form_urlencoded::parse(body);
         pairs.map(|(name, value)| (name.into_owned(), Value::from(value.into_owned()))).collect()
     };
     let values: Map<String, Value> = serde_json::from_slice(body).unwrap_or_else(form);
-    let text = |name: &str| values.get(name).and_then(Value::as_str).map(str::to_owned);
-    match values.get("error") {
-        Some(Value::String(error)) => return Err(Some(error.clone())),
-        Some(error) if !error.is_null() => return Err(Some("invalid_grant".into())),
-        _ => {}
-    }
-    let tokens =
-        Tokens { access: text("access_token").as_deref().map(Secret::given), id: text("id_token") };
-    match answer.status() {
-        status if status.is_success() && (tokens.access.is_some() || tokens.id.is_some()) => {
-            Ok(tokens)
-        }
-        StatusCode::UNAUTHORIZED => Err(Some("invalid_client".into())),
-        _ => Err(None),
-    }
+    let text = |name: &str| values.get(name).and_then(Value::as_str);
+    let (access, id) = (text("access_token"), text("id_token"));
+    let (status, body) = if values.get("error").is_some_and(|error| !error.is_null()) {
+        (StatusCode::BAD_REQUEST, json!({ "error": text("error").unwrap_or("invalid_grant") }))
+    } else if answer.status().is_success() && access.or(id).is_some() {
+        let access = access.unwrap_or_default();
+        (StatusCode::OK, json!({ "access_token": access, "token_type": "bearer", "id_token": id }))
+    } else if answer.status() == StatusCode::UNAUTHORIZED {
+        (StatusCode::UNAUTHORIZED, json!({ "error": "invalid_client" }))
+    } else {
+        (StatusCode::BAD_GATEWAY, Value::Null)
+    };
+    let mut response = Response::new(body.to_string().into_bytes());
+    *response.status_mut() = status;
+    response
 }
 
 #[cfg(test)]
 mod tests {
+    use std::cell::RefCell;
+
     use super::*;
     use crate::upstream::DeploymentProvider;
 
@@ -146,6 +170,45 @@ mod tests {
         let mut answer = Response::new(body.as_bytes().to_vec());
         *answer.status_mut() = StatusCode::from_u16(status).expect("a status");
         answer
+    }
+
+    /// Returns the body of the token request to a provider, and the tokens or the error code of its answer.
+    fn exchange_with(name: &str, answer: &Response) -> (String, Result<Tokens, Option<String>>) {
+        let configured = DeploymentProvider {
+            client_id: "janua".into(),
+            client_secret: Some(Secret::given("secret")),
+            ..DeploymentProvider::default()
+        };
+        let callback = CodeExchange {
+            redirect_uri: "https://id.example/callback",
+            code: "c",
+            nonce: "n",
+            verifier: "v",
+            demand: None,
+        };
+        let provider = Provider::find(name, Some(&configured), None).expect(name);
+        let url = "https://provider.example/token";
+        let client = client(&provider, url, &callback, ClientAuthentication::Post).expect("URLs");
+        let sent = RefCell::new(Vec::new());
+        let result = request(&client, &provider, &callback).request(&|request: Request| {
+            sent.replace(request.into_body());
+            Ok::<_, UpstreamError>(standardize(answer))
+        });
+        let result = result.map(Tokens::from).map_err(|error| match error {
+            RequestTokenError::ServerResponse(response) => Some(response.error().to_string()),
+            _ => None,
+        });
+        (String::from_utf8(sent.take()).expect("a form"), result)
+    }
+
+    fn read(answer: &Response) -> Result<Tokens, Option<String>> {
+        exchange_with("google", answer).1
+    }
+
+    #[test]
+    fn an_id_token_needs_no_access_token() {
+        let tokens = read(&answer(201, r#"{"id_token":"i","error":null}"#)).expect("tokens");
+        assert!(tokens.access.is_none() && tokens.id.is_some());
     }
 
     #[test]
@@ -173,23 +236,8 @@ mod tests {
 
     #[test]
     fn a_request_has_a_verifier_unless_the_provider_rejects_it() {
-        let configured = DeploymentProvider {
-            client_id: "janua".into(),
-            client_secret: Some(Secret::given("secret")),
-            ..DeploymentProvider::default()
-        };
-        let callback = CodeExchange {
-            redirect_uri: "https://id.example/callback",
-            code: "c",
-            nonce: "n",
-            verifier: "v",
-            demand: None,
-        };
         for (name, has_verifier) in [("google", true), ("linkedin", false), ("slack", false)] {
-            let provider = Provider::find(name, Some(&configured), None).expect(name);
-            let url = "https://provider.example/token";
-            let sent = request(&provider, url, &callback, ClientAuthentication::Post);
-            let body = String::from_utf8(sent.expect("a request").into_body()).expect("a form");
+            let (body, _) = exchange_with(name, &answer(200, "{}"));
             assert_eq!(body.contains("code_verifier="), has_verifier, "{body}");
             assert!(body.contains("client_secret=secret"), "{body}");
         }

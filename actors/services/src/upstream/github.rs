@@ -9,13 +9,11 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use url::Url;
 
+use super::code_flow::build_authorization_url;
 use super::exchange::{ClientAuthentication, exchange};
 use super::oidc::split;
 use super::provider::{Kind, Provider};
-use super::{
-    AuthorizationRequest, CodeExchange, UpstreamClient, UpstreamError, build_authorization_url,
-    name, picture,
-};
+use super::{AuthorizationRequest, CodeExchange, UpstreamClient, UpstreamError, name, picture};
 
 const SCOPES: &str = "read:user user:email";
 

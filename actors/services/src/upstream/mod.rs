@@ -2,6 +2,7 @@
 //! decide on the consequences.
 
 mod claims;
+mod code_flow;
 mod connection;
 mod documents;
 mod error;
@@ -18,7 +19,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::{BoxFuture, FutureExt};
-use janua_base::pkce::Challenge;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
@@ -57,7 +57,7 @@ pub struct AuthorizationRequest<'a> {
     pub state: &'a Secret,
     /// `nonce`
     pub nonce: &'a str,
-    /// PKCE verifier; the request contains its challenge.
+    /// PKCE verifier of 43 to 128 characters; the request contains its challenge.
     pub verifier: &'a str,
     /// Scopes that replace the default ones.
     pub scopes: Option<Vec<String>>,
@@ -210,33 +210,6 @@ impl UpstreamClient {
         let answer = self.outbound.send_as(request, source, host, trust).await?;
         Ok(check_status(answer, target_host)?)
     }
-}
-
-/// Creates the URL of an authorization request (RFC 6749 §4.1.1), with PKCE (RFC 7636 §4.3) unless
-/// the provider rejects it.
-fn build_authorization_url(
-    provider: &Provider,
-    endpoint: &str,
-    request: &AuthorizationRequest<'_>,
-    scope: &str,
-) -> Result<Url, UpstreamError> {
-    let mut url = Url::parse(endpoint)
-        .map_err(|error| UpstreamError::unavailable(format!("{endpoint}: {error}")))?;
-    let mut query = url.query_pairs_mut();
-    query.extend_pairs([
-        ("response_type", "code"),
-        ("client_id", &provider.client_id),
-        ("redirect_uri", request.redirect_uri),
-        ("scope", scope),
-        ("state", request.state.expose()),
-    ]);
-    if provider.uses_pkce() {
-        let challenge = Challenge::of(request.verifier).encode();
-        query.append_pair("code_challenge", &challenge);
-        query.append_pair("code_challenge_method", Challenge::METHOD);
-    }
-    drop(query);
-    Ok(url)
 }
 
 /// Rejects responses of an overloaded or failed server, regardless of their body. The request can

@@ -6,12 +6,13 @@ use oauth2::http::StatusCode;
 use serde_json::Value;
 use url::Url;
 
+use super::code_flow::build_authorization_url;
 use super::exchange::{ClientAuthentication, exchange};
 use super::oidc::split;
 use super::provider::Provider;
 use super::{
-    AuthorizationRequest, CodeExchange, UpstreamClient, UpstreamError, build_authorization_url,
-    invalid_response, name, picture, subject,
+    AuthorizationRequest, CodeExchange, UpstreamClient, UpstreamError, invalid_response, name,
+    picture, subject,
 };
 
 /// Endpoints of a provider, and the places of the user's data in the response of its API.

@@ -17,13 +17,14 @@ use sha2::{Digest, Sha256, Sha384, Sha512};
 use url::Url;
 
 use super::claims::Claims;
+use super::code_flow::build_authorization_url;
 use super::documents::IssuerDocuments;
 use super::exchange::{ClientAuthentication, exchange};
 use super::jws::{JwsError, VerifiedToken};
 use super::provider::{Kind, Provider, ProviderQuirks};
 use super::{
-    AuthorizationRequest, CodeExchange, UpstreamClient, UpstreamError, build_authorization_url,
-    invalid_response, name, picture, subject,
+    AuthorizationRequest, CodeExchange, UpstreamClient, UpstreamError, invalid_response, name,
+    picture, subject,
 };
 
 /// Maximum difference between an issuer's clock and the local clock.
