@@ -13,11 +13,12 @@ use janua_base::ids::UserId;
 use janua_base::secret::Secret;
 use janua_services::hashing::Plaintext;
 use janua_state::frame::command::Rejection;
-use janua_state::frame::limits::{ActionLimit, Bucket};
+use janua_state::frame::level::Bucket;
+use janua_state::frame::limits::ActionLimit;
 use janua_state::frame::one_time_token::OneTimeToken;
-use janua_state::frame::outbox::{MailRequested, OutgoingMessage, TokenMail};
+use janua_state::frame::outbox::{OutgoingMessage, TokenMail};
 use janua_state::identity::email_verification::{
-    AccountProof, Confirm, Confirmation, Request, RequestChange, Send, Verification,
+    AccountProof, Confirm, Confirmation, MailRequested, Request, RequestChange, Send, Verification,
 };
 use janua_state::identity::users::{Profile, User};
 

@@ -10,12 +10,12 @@ use janua_actors::redirect::{self, ReturnUrl};
 use janua_actors::settings::{Registration, Settings};
 use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
-use janua_base::ids::UserId;
+use janua_base::ids::{MagicLinkId, UserId};
 use janua_base::pkce::Challenge;
 use janua_base::secret::{Purpose, Secret};
-use janua_state::features::magic_links::{MagicLink, MagicLinkId, Redeem, Send};
+use janua_state::features::magic_links::{MagicLink, Redeem, Send};
 use janua_state::features::upstream::{FlowOutcome, NextStep};
-use janua_state::frame::outbox::MailRequested;
+use janua_state::identity::email_verification::MailRequested;
 
 use super::mfa::LoginResult;
 use crate::email_verification::EmailVerification;

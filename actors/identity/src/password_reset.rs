@@ -15,7 +15,7 @@ use janua_base::secret::Secret;
 use janua_services::hashing::Plaintext;
 use janua_state::features::password_reset::{Complete, Request, Reset};
 use janua_state::frame::command::Rejection;
-use janua_state::frame::outbox::MailRequested;
+use janua_state::identity::email_verification::MailRequested;
 use janua_state::identity::users::User;
 
 use super::passwords::Rules;

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use janua_base::rate::Rate;
-use janua_state::frame::limits::{ActionLimit, Bucket};
+use janua_state::frame::level::Bucket;
+use janua_state::frame::limits::ActionLimit;
 use janua_state::identity::organizations::InvitationLimits;
 
 /// Limits for mails, by kind.

@@ -13,7 +13,8 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::event::Event;
 use janua_state::frame::event_type::{EventType, matches};
 use janua_state::frame::feature_set::Feature;
-use janua_state::frame::limits::{Exhausted, Level};
+use janua_state::frame::level::Level;
+use janua_state::frame::limits::Exhausted;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::identity::audit;
 use janua_webhooks_state::{

@@ -10,7 +10,7 @@ use garde::Validate;
 use http::StatusCode;
 use janua_actors::mail::PostLoginRedirect;
 use janua_actors::pkce;
-use janua_base::ids::UserId;
+use janua_base::ids::{MagicLinkId, UserId};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
@@ -27,7 +27,6 @@ use janua_identity::magic_links::{
     LinkRequest, MagicLinkResult, MagicLinks, TTL_SECONDS, USUAL_TTL,
 };
 use janua_identity::mfa::LoginResult;
-use janua_state::features::magic_links::MagicLinkId;
 use janua_state::identity::users::Profile;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

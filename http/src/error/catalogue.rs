@@ -8,7 +8,7 @@ use std::borrow::Cow;
 
 use http::StatusCode as S;
 use janua_state::frame::command::Rejection;
-use janua_state::frame::limits::{Bucket, Level};
+use janua_state::frame::level::{Bucket, Level};
 use janua_state::frame::size::{MAX_CHANGES, MAX_READ_BYTES, MAX_REPLY_BYTES};
 
 use super::code::{Row, Sample, catalogue, row};

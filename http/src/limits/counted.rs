@@ -2,7 +2,8 @@
 //! the limits.
 
 use janua_state::frame::command::Rejection;
-use janua_state::frame::limits::{Bucket, Exhausted, Level};
+use janua_state::frame::level::{Bucket, Level};
+use janua_state::frame::limits::Exhausted;
 
 use super::RateLimitStatus;
 use crate::error::Error;

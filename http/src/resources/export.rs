@@ -3,7 +3,7 @@
 use janua_actors::personal_data::Export;
 use janua_base::ids::DeviceId;
 use janua_base::timestamp::Timestamp;
-use janua_state::features::upstream::Identity;
+use janua_state::identity::linked_accounts::Identity;
 use janua_state::identity::users::Device;
 use serde::Serialize;
 use serde_json::Value;

@@ -10,9 +10,8 @@ use std::time::Duration;
 use futures::future::try_join_all;
 use janua_base::ids::ShardId;
 use janua_base::timestamp::Timestamp;
-use janua_state::composition::state_machine::ShardTime;
 use janua_state::frame::command::EncodedCommand;
-use janua_state::identity::cluster::SetTime;
+use janua_state::identity::cluster::{SetTime, ShardTime};
 use tokio::time::sleep;
 
 use super::Inner;

@@ -2,10 +2,10 @@
 
 use janua_base::error::StorageError;
 use janua_base::timestamp::Timestamp;
+use janua_state::features::audit::EventFilter;
 use janua_state::frame::event::Event;
 use janua_state::frame::event_type::{EventType, matches};
 use janua_state::frame::view::View;
-use janua_state::identity::audit::EventFilter;
 
 use crate::{Cursor, DeliveryLog, Webhook};
 

@@ -4,9 +4,9 @@ use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::event_stream::StreamRequest;
 use janua_engine::View as ShardView;
+use janua_state::features::audit::{EventBatch, EventFilter};
 use janua_state::frame::authorization::Authorization;
 use janua_state::frame::event::EventType;
-use janua_state::identity::audit::{EventBatch, EventFilter};
 
 use super::Audit;
 

@@ -7,13 +7,12 @@ use janua_actors::error::RequestError;
 use janua_actors::tenant::{LimitKey, TenantRef};
 use janua_base::ids::EventId;
 use janua_engine::View as ShardView;
+use janua_state::features::audit::EventFilter;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::event::Event;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::identity::audit;
-use janua_state::identity::audit::{
-    AuditKey, EventFilter, Head, HeadLine, Proof, SignedHead, Verification,
-};
+use janua_state::identity::audit::{AuditKey, Head, HeadLine, Proof, SignedHead, Verification};
 
 /// Number of events in one chunk of an export.
 const EVENTS_PER_CHUNK: usize = 200;

@@ -18,7 +18,7 @@ use janua_base::timestamp::Timestamp;
 use janua_services::hashing::Plaintext;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::Rejection;
-use janua_state::frame::limits::Level;
+use janua_state::frame::level::Level;
 use janua_state::frame::one_time_token::OneTimeToken;
 use janua_state::frame::outbox::TokenMail;
 use janua_state::frame::pagination::{Page, PageRequest};

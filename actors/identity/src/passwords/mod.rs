@@ -11,9 +11,11 @@ use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
 use janua_services::fair::Party;
 use janua_services::hashing::Plaintext;
+use janua_state::features::password_login::LogIn;
 use janua_state::frame::command::Rejection;
+use janua_state::identity::passwords;
 use janua_state::identity::passwords::{
-    self, LogIn, RecordFailedLogin, RecordFailedReauthentication, SetPassword,
+    RecordFailedLogin, RecordFailedReauthentication, SetPassword,
 };
 use janua_state::identity::users::User;
 pub use policy::{MAX_PASSWORD_LENGTH, Rules};

@@ -7,10 +7,9 @@ use janua_base::secret::Secret;
 use janua_base::upstream_account::Account;
 use janua_saml::Reason;
 use janua_services::upstream::{CodeExchange, LoginDemand};
-use janua_state::features::upstream::{Flow, Release};
+use janua_state::features::upstream::{Flow, RecordTestLogin, Release, VerifiedLogin};
 use janua_state::frame::command::Rejection;
-use janua_state::identity::single_sign_on::RecordTestLogin;
-use janua_state::identity::single_sign_on::saml::{Failure, VerifiedLogin};
+use janua_state::identity::single_sign_on::saml::Failure;
 
 use super::start::FlowSecrets;
 use super::{FlowProvider, ProviderResponse, UpstreamLogins};

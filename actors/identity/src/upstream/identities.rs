@@ -5,8 +5,9 @@ use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::runtime::SessionCaller;
 use janua_services::hashing::Plaintext;
-use janua_state::features::upstream::{Identity, Unlink};
+use janua_state::features::upstream::Unlink;
 use janua_state::frame::command::Rejection;
+use janua_state::identity::linked_accounts::Identity;
 
 use super::UpstreamLogins;
 use crate::reauthentication::Reauthentication;

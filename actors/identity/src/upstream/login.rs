@@ -10,11 +10,12 @@ use janua_base::pkce::Proof;
 use janua_base::secret::Secret;
 use janua_base::upstream_account::Account;
 use janua_state::features::upstream::{
-    CompleteLink, CompleteProviderLogin, FlowOutcome, Identity, LinkedIdentity, NextStep,
-    PendingLink, RedeemCode,
+    CompleteLink, CompleteProviderLogin, FlowOutcome, LinkedIdentity, NextStep, PendingLink,
+    RedeemCode,
 };
 use janua_state::frame::command::Rejection;
 use janua_state::frame::one_time_token::OneTimeToken;
+use janua_state::identity::linked_accounts::Identity;
 use janua_state::identity::users::Profile;
 
 use super::UpstreamLogins;

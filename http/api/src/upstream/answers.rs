@@ -6,7 +6,7 @@ use janua_base::timestamp::Timestamp;
 use janua_http::serialize;
 use janua_identity::mfa::LoginResult;
 use janua_identity::upstream::ProviderLogin;
-use janua_state::features::upstream::Identity;
+use janua_state::identity::linked_accounts::Identity;
 use janua_state::identity::users::Profile;
 use serde::Serialize;
 use utoipa::ToSchema;

@@ -15,8 +15,9 @@ use janua_http::query::Query;
 use janua_http::resources::{ManagedUser, UserStatus};
 use janua_identity::sessions::Sessions;
 use janua_identity::users::{NewUser, Search, UserUpdate, Users};
+use janua_state::features::accounts::Action;
 use janua_state::frame::permission::Permission;
-use janua_state::identity::users::{Action, Changes, Order, Status};
+use janua_state::identity::users::{Changes, Order, Status};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -16,9 +16,9 @@ use janua_http::serialize;
 use janua_identity::organizations::{OrganizationFilter, OrganizationInfo, Organizations};
 use janua_identity::sessions::Sessions;
 use janua_identity::users::{SupportMail, Users};
+use janua_state::features::accounts::Credential;
 use janua_state::frame::event::Event;
 use janua_state::frame::pagination::{Page, PageRequest};
-use janua_state::identity::users::Credential;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -10,7 +10,7 @@ use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
 use janua_identity::upstream::UpstreamLogins;
-use janua_state::features::upstream::Identity;
+use janua_state::identity::linked_accounts::Identity;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

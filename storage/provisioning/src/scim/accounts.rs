@@ -1,12 +1,13 @@
 //! Effect of a directory on the accounts of managed members.
 
 use janua_base::ids::UserId;
+use janua_state::features::accounts::UpdateAccount;
 use janua_state::frame::command::{ApplyError, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::identity::email_verification;
 use janua_state::identity::groups::{IndexedAttribute, Scope};
 use janua_state::identity::impact::Impact;
-use janua_state::identity::users::{Changes, EmailOwner, NewUser, Profile, UpdateAccount, User};
+use janua_state::identity::users::{Changes, EmailOwner, NewUser, Profile, User};
 
 use super::{UserData, authority};
 

@@ -3,6 +3,7 @@
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
+use janua_state::features::accounts::{Delete, EndSessions};
 use janua_state::frame::command::{ApplyError, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::feature_set::Feature;
@@ -11,7 +12,7 @@ use janua_state::frame::view::View;
 use janua_state::identity::groups::Scope;
 use janua_state::identity::impact::Impact;
 use janua_state::identity::organizations::Member;
-use janua_state::identity::users::{Delete, EndSessions, Profile, Status, UPDATED, User};
+use janua_state::identity::users::{Profile, Status, UPDATED, User};
 use serde::{Deserialize, Serialize};
 
 use super::index::{self, IndexedValues};

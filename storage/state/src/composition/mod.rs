@@ -2,15 +2,15 @@
 
 pub mod state_machine;
 
-use crate::features::{backups, magic_links, mfa, passkeys, password_reset, phones, upstream};
+use janua_provisioning_state::scim;
+
+use crate::features::{magic_links, mfa, passkeys, password_reset, phones, upstream};
 use crate::frame::capability::Capability;
 use crate::frame::{expiry, idempotency, limits, one_time_token, outbox, subject_index};
-use crate::identity::authorship;
 use crate::identity::{
-    api_keys, audit, budget, cluster, device_tokens, email_verification, growth, organizations,
-    passwords, roles, sessions, single_sign_on, statistics, tenants, users,
+    api_keys, audit, authorship, backups, budget, cluster, device_tokens, email_verification,
+    growth, organizations, passwords, roles, sessions, single_sign_on, statistics, tenants, users,
 };
-use janua_provisioning_state::scim;
 
 /// The capabilities of the core.
 ///

@@ -1,6 +1,5 @@
 //! The third floor: capabilities that build on identity.
 
-pub mod backups;
 pub mod magic_links;
 pub mod mfa;
 pub mod passkeys;

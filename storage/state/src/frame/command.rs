@@ -17,7 +17,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::Origin;
 use crate::frame::feature_set::Features;
 use crate::frame::idempotency::IdempotencyKey;
-use crate::frame::limits::Level;
+use crate::frame::level::Level;
 use crate::frame::outbox::Channel;
 use crate::frame::permission::Permission;
 use crate::frame::priority::Priority;

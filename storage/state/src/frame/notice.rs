@@ -12,7 +12,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
-use crate::frame::limits::{ActionLimit, Bucket};
+use crate::frame::level::Bucket;
+use crate::frame::limits::ActionLimit;
 use crate::frame::outbox::{self, Content, Urgency};
 use crate::frame::subject_index::Subject;
 use crate::identity::organizations::Organization;

@@ -10,19 +10,19 @@ use std::net::IpAddr;
 
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
-use janua_base::ids::{MessageId, OrganizationId, TenantNumber, UserId};
+use janua_base::ids::{MagicLinkId, MessageId, OrganizationId, TenantNumber, UserId};
 use janua_base::key_part::KeyPart;
 use janua_base::rate::Rate;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::features::magic_links::MagicLinkId;
 use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
-use crate::frame::limits::{ActionLimit, Bucket, Level};
+use crate::frame::level::{Bucket, Level};
+use crate::frame::limits::ActionLimit;
 use crate::frame::notice::Notice;
 use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
 use crate::frame::record::{Bound, Record};

@@ -1,7 +1,9 @@
 //! Steps that many tests share: an organization with members, and the first proof of an address.
 
+use janua_base::ids::MagicLinkId;
+
 use super::*;
-use crate::features::magic_links::{MagicLink, MagicLinkId, Redeem};
+use crate::features::magic_links::{MagicLink, Redeem};
 use crate::features::upstream::NextStep;
 use crate::frame::notice::Notice;
 use crate::frame::outbox::{Content, Message};

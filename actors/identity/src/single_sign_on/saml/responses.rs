@@ -16,12 +16,13 @@ use janua_base::ids::ConnectionId;
 use janua_base::secret::{Purpose, Secret};
 use janua_base::upstream_account::Account;
 use janua_saml::{Assertion, AttributeMapping, Reason, Validation};
-use janua_state::features::upstream::{Flow, FlowOutcome, NextStep};
+use janua_state::features::upstream::{
+    AcceptResponse, AssertionId, Flow, FlowOutcome, LogInUnsolicited, NextStep, ReceivedResponse,
+    VerifiedLogin,
+};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::single_sign_on::Connection;
-use janua_state::identity::single_sign_on::saml::{
-    AcceptResponse, AssertionId, Failure, LogInUnsolicited, ReceivedResponse, VerifiedLogin,
-};
+use janua_state::identity::single_sign_on::saml::Failure;
 use url::form_urlencoded::Serializer;
 
 use super::{Saml, request_id};

@@ -1,7 +1,7 @@
 //! Response to an import.
 
 use janua_http::error::{Code, Detail, Error};
-use janua_state::identity::users::{ImportOutcome, ImportResult};
+use janua_state::features::accounts::{ImportOutcome, ImportResult};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

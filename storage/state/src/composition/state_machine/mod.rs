@@ -2,7 +2,6 @@
 //! records after it. Everything that differs between two nodes, such as time and randomness, is
 //! part of the proposal.
 
-mod shard_time;
 #[cfg(test)]
 mod tests;
 
@@ -11,7 +10,6 @@ use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 use janua_provisioning_state::scim;
-pub use shard_time::ShardTime;
 
 use crate::frame::authorization::{Authorization, Principal};
 use crate::frame::command::{ApplyError, Charge, EncodedCommand, Outcome, Proposal, Rejection};

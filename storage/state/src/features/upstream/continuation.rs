@@ -7,13 +7,14 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{Identity, LinkedIdentity};
+use super::LinkedIdentity;
 use crate::features::mfa::{self, LoginOutcome, NewLogin};
 use crate::frame::command::{ApplyError, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::one_time_token::{Grant, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
+use crate::identity::linked_accounts::Identity;
 use crate::identity::sessions::{LOGGED_IN, LOGIN_FAILED, Method, SessionTransfer};
 use crate::identity::users::User;
 

@@ -5,11 +5,11 @@ use janua_base::ids::{SessionId, UserId};
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
+use crate::features::upstream::ReceivedResponse;
 use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
-use crate::identity::single_sign_on::saml::ReceivedResponse;
 
 /// Time within which the browser must return, in milliseconds.
 const FLOW_TTL_MS: u64 = 10 * 60 * 1000;

@@ -5,13 +5,13 @@ use janua_base::secret::SecretHash;
 use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
-use super::identity::IdentityOwner;
+use super::FlowOutcome;
 use super::login::adopt_verification;
-use super::{CODE_TTL_MS, FlowOutcome, Identity};
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
+use crate::frame::one_time_token::{CODE_TTL_MS, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
+use crate::identity::linked_accounts::{Identity, IdentityOwner};
 use crate::identity::single_sign_on;
 use crate::identity::users::{Profile, Status};
 

@@ -13,13 +13,13 @@ use janua_base::ids::UserId;
 use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
-use super::address_subjects::adopt_permanent_id;
-use super::identity::IdentityOwner;
-use super::{CompletedLogin, FlowOutcome, Identity, NextStep};
+use super::{CompletedLogin, FlowOutcome, NextStep};
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::outbox::OutgoingMessage;
+use crate::identity::linked_accounts::address_subjects::adopt_permanent_id;
+use crate::identity::linked_accounts::{Identity, IdentityOwner};
 use crate::identity::sessions::Method;
 use crate::identity::users::{NewUser, Status, User};
 use crate::identity::{email_verification, single_sign_on, users};

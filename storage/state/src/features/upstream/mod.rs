@@ -1,18 +1,14 @@
 //! Login through other providers (RFC 6749, OpenID Connect Core). Nodes call the providers; the commands contain what
 //! was verified.
 
-mod address_subjects;
 mod continuation;
 mod flow;
-mod identity;
 mod link;
 mod login;
+mod saml_responses;
 
-pub(crate) use address_subjects::unlink_address;
 pub use continuation::{CODE_TTL_MS, CompletedLogin, FlowOutcome, LoginCode, NextStep, RedeemCode};
 pub use flow::{Begin, Claim, Flow, Purpose, Release};
-pub use identity::{Identity, Unlink};
-pub(crate) use identity::{IdentityOwner, unlink, unlink_former_organizations};
 pub use link::{CompleteLink, LinkIdentity, LinkedIdentity, OfferLink, PendingLink};
 pub use login::CompleteProviderLogin;
 

@@ -2,13 +2,11 @@
 //! as digests, so that they can be erased and the chain still verifies.
 
 mod audience;
-mod candidates;
 mod canonical;
 mod export;
 mod head;
 pub(crate) mod index;
 mod payload;
-mod query;
 mod recording;
 mod resources;
 mod retention;
@@ -26,7 +24,6 @@ use janua_base::ids::{EventId, TenantNumber, UserId};
 use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 pub use payload::{API_VERSION, to_json, to_payload};
-pub use query::{EventBatch, EventFilter};
 pub use retention::{Checkpoint, DEFAULT_RETENTION_DAYS};
 pub(crate) use retention::{Retention, configure as configure_retention};
 use serde::{Deserialize, Serialize};

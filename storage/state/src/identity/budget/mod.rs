@@ -25,7 +25,7 @@ use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, RecordType};
 use crate::frame::command::{ApplyError, Charge, EncodedCommand, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::limits::{Bucket, Level};
+use crate::frame::level::{Bucket, Level};
 use crate::frame::record::{Bound, Record};
 use crate::identity::growth;
 use crate::identity::organizations::Member;

@@ -18,10 +18,11 @@ use crate::frame::event_type::Resource;
 use crate::frame::event_type::details::{EMAIL, PROVIDER};
 use crate::frame::limits::ActionLimit;
 use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
-use crate::frame::outbox::{MailRequested, OutgoingMessage, TokenMail, Urgency};
+use crate::frame::outbox::{OutgoingMessage, TokenMail, Urgency};
 use crate::frame::size::Growth;
 use crate::frame::subject_index::Subject;
 use crate::frame::{outbox, subject_index};
+use crate::identity::email_verification::MailRequested;
 use crate::identity::users::{EmailOwner, RegisteredUser, Registration, Status, User};
 use crate::identity::{passwords, users};
 

@@ -13,7 +13,8 @@ use serde::{Deserialize, Serialize};
 use crate::frame::authorization::Principal;
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
-use crate::frame::limits::{ActionLimit, Bucket, Level};
+use crate::frame::level::{Bucket, Level};
+use crate::frame::limits::ActionLimit;
 use crate::frame::view::View;
 
 /// Limits that apply to each organization and to each inviting user.

@@ -7,10 +7,9 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{Holder, Method, NewSession, Session, StartedSession, start};
-use crate::features::upstream::CODE_TTL_MS;
 use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::one_time_token::{Grant, OneTimeToken, TokenPayload};
+use crate::frame::one_time_token::{CODE_TTL_MS, Grant, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
 use crate::identity::users::User;
 

@@ -21,7 +21,7 @@ pub use janua_provisioning_state::setup_links::{
 pub(crate) use janua_provisioning_state::setup_links::{SETUP_PERMISSIONS, require_setup_link};
 pub(crate) use login::{enabled_connection, remap};
 pub use protocol::{ConnectionChanges, OidcSettings, Protocol};
-pub use test_logins::{RecordTestLogin, TestLogin, TestResult};
+pub use test_logins::{TestLogin, TestResult};
 
 use crate::frame::capability::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::frame::event::EventType;

@@ -4,12 +4,13 @@ use janua_base::upstream_account::Account;
 use janua_provisioning_state::scim::ScimUser;
 
 use super::Connection;
-use crate::features::upstream::Identity;
+use crate::features::accounts::UpdateAccount;
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::identity::groups::Scope;
+use crate::identity::linked_accounts::Identity;
 use crate::identity::organizations::{self, Member};
-use crate::identity::users::{Changes, EmailOwner, UpdateAccount, User};
+use crate::identity::users::{Changes, EmailOwner, User};
 
 impl Connection {
     /// Gives a user the address and the name of a login. An address that the user cannot have is ignored.

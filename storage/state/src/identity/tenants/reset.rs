@@ -7,7 +7,6 @@ use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
 use super::{Cluster, Create, SigningKey, TENANT_ID, Tenant};
-use crate::features::backups;
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::EventType;
@@ -15,7 +14,7 @@ use crate::frame::event_type::DetailType;
 use crate::frame::priority::Priority;
 use crate::frame::record::{self, Bound, Record};
 use crate::identity::audit::Epoch;
-use crate::identity::cluster;
+use crate::identity::{backups, cluster};
 
 /// A tenant was restored from an earlier state.
 pub const RESTORED: EventType =

@@ -13,7 +13,6 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{BootstrapKey, CREATED, DELETED};
-use crate::features::backups::RECOVERY_KEY_SET;
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
@@ -21,6 +20,7 @@ use crate::frame::priority::Priority;
 use crate::frame::record::{self, Bound, Record};
 use crate::frame::size::Growth;
 use crate::frame::view::View;
+use crate::identity::backups::RECOVERY_KEY_SET;
 
 /// A tenant, by its id. Slug and name are copies for the search.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,10 +1,8 @@
 //! Accounts and profiles.
 
 mod activity;
-mod administration;
 mod erasure;
 mod external_ids;
-mod import;
 mod registration;
 pub mod search;
 mod support;
@@ -13,11 +11,7 @@ mod suspension;
 use std::collections::BTreeSet;
 
 pub use activity::{Activity, RecordActivity};
-pub(crate) use administration::change_email;
-pub use administration::{Action, Create, Delete, EndSessions, Manage, ManagedUser, UpdateAccount};
-pub use erasure::delete;
-pub use erasure::{Erasure, FormerAddress};
-pub use import::{Import, ImportOutcome, ImportResult, ImportedUser};
+pub use erasure::{Erasure, FormerAddress, delete};
 use janua_base::error::StorageError;
 use janua_base::ids::{DeviceId, UserId};
 use janua_base::password::Password;

@@ -1,9 +1,10 @@
 //! The budget of an account's changes.
 
 use super::*;
+use crate::features::accounts::Update;
 use crate::frame::idempotency::{RecordedOutcome, Retention};
 use crate::identity::sessions::Revoke;
-use crate::identity::users::{Changes, DeleteOwnAccount, Update};
+use crate::identity::users::{Changes, DeleteOwnAccount};
 
 fn limited_account() -> World {
     let mut world = World::new();

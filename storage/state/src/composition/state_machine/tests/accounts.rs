@@ -1,8 +1,9 @@
 //! Accounts and their sessions.
 
 use super::*;
+use crate::features::accounts::Update;
 use crate::identity::sessions::{EndedSession, LogOut, Session};
-use crate::identity::users::{Changes, DeleteOwnAccount, Update};
+use crate::identity::users::{Changes, DeleteOwnAccount};
 
 #[test]
 fn an_address_is_registered_once() {

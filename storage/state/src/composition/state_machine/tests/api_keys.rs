@@ -2,10 +2,10 @@
 
 use super::key_management::{create, encode, key, revoke, rotate, update};
 use super::*;
+use crate::features::accounts::{Action, Delete, Import, ImportedUser, Manage};
 use crate::frame::authorization::Authorization;
 use crate::frame::permission::{Permission, Permissions};
 use crate::identity::api_keys::ApiKey;
-use crate::identity::users::{Action, Delete, Import, ImportedUser, Manage};
 
 fn permissions(names: &[&str]) -> Permissions {
     names.iter().map(|name| name.parse::<Permission>().expect("a permission")).collect()

@@ -1,7 +1,7 @@
 //! The records of the cluster: its data version, nodes, backups and events.
 
 use super::*;
-use crate::features::backups::{BackupHistory, BackupResult, FinishBackup, Scheduled, StartBackup};
+use crate::identity::backups::{BackupHistory, BackupResult, FinishBackup, Scheduled, StartBackup};
 use crate::identity::cluster::{
     self, AgreeOnVersion, Announce, DeliveryPause, Drain, Join, Maintenance, Node, PauseDeliveries,
     ReadReplicas, RecordMaintenance, Remove, ResumeDeliveries, SetPlacement, SetShardMap, ShardMap,

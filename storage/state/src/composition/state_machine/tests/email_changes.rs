@@ -3,12 +3,12 @@
 use super::fixtures::{set_password, update_account};
 use super::mails::{confirm_as, limit, mail, outgoing};
 use super::*;
+use crate::features::accounts::EndSessions;
 use crate::features::password_reset;
-use crate::frame::limits::Bucket;
+use crate::frame::level::Bucket;
 use crate::frame::outbox::{Channel, Length, MAX_WAITING_ORDINARY, Message, MessagePayer, Urgency};
 use crate::identity::email_verification::{Confirm, Confirmation, RequestChange};
 use crate::identity::sessions::Revoke;
-use crate::identity::users::EndSessions;
 
 pub(super) fn request_change(number: u16) -> RequestChange {
     RequestChange {

@@ -2,16 +2,16 @@
 
 use std::ops::Range;
 
-use janua_base::ids::OrganizationId;
+use janua_base::ids::{MagicLinkId, OrganizationId};
 use janua_provisioning_state::scim::{Change, ContinueGroup, GroupData, Write};
 
 use super::*;
-use crate::features::magic_links::{MagicLink, MagicLinkId};
+use crate::features::accounts::Delete;
+use crate::features::magic_links::MagicLink;
 use crate::frame::event::Detail;
 use crate::identity::groups::{GroupId, GroupMember, Scope, UserGroup};
 use crate::identity::organizations::{self, Member, Organization};
 use crate::identity::roles::{CustomRoleId, RoleId, SystemRole};
-use crate::identity::users::Delete;
 
 const ADMIN: RoleId = RoleId::System(SystemRole::Admin);
 const MEMBER: RoleId = RoleId::System(SystemRole::Member);
@@ -122,7 +122,7 @@ fn an_atomic_command_beyond_the_limit_is_rejected_and_changes_nothing() {
 
 #[test]
 fn an_import_stops_when_its_entry_is_full() {
-    use crate::identity::users::{Import, ImportedUser};
+    use crate::features::accounts::{Import, ImportedUser};
 
     let mut world = World::new();
     let user = |number| ImportedUser::with_email(employee(number), format!("{number}@example.com"));
@@ -134,7 +134,8 @@ fn an_import_stops_when_its_entry_is_full() {
 
 #[test]
 fn any_command_beyond_the_limit_is_rejected() {
-    use crate::identity::users::{Activity, Import, ImportedUser, RecordActivity};
+    use crate::features::accounts::{Import, ImportedUser};
+    use crate::identity::users::{Activity, RecordActivity};
 
     let mut world = World::new();
     let user = |number| ImportedUser::with_email(employee(number), format!("{number}@example.com"));
@@ -237,7 +238,7 @@ fn the_deletion_of_a_large_organization_reports_every_member() {
 
 #[test]
 fn one_event_reaches_all_organizations_of_a_user() {
-    use crate::identity::users::{Action, Manage};
+    use crate::features::accounts::{Action, Manage};
 
     let mut world = World::with_employees(0);
     (2..=100).for_each(|number| world.add_organization(number));

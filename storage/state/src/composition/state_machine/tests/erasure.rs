@@ -3,9 +3,10 @@
 
 use super::fixtures::MAGIC_LINK;
 use super::*;
+use crate::features::accounts::{Delete, UpdateAccount};
 use crate::frame::outbox::{Channel, Message, Remove};
 use crate::frame::subject_index::SubjectEntry;
-use crate::identity::users::{Changes, Delete, DeleteOwnAccount, UpdateAccount};
+use crate::identity::users::{Changes, DeleteOwnAccount};
 
 impl World {
     /// The numbers of mails that wait, and of those that are stored.

@@ -7,10 +7,12 @@ use janua_base::records::Visit;
 
 use super::fixtures::update_account;
 use super::*;
+use crate::features::accounts::Update;
+use crate::features::audit::EventFilter;
 use crate::frame::pagination::PageRequest;
-use crate::identity::audit::{EventFilter, index};
+use crate::identity::audit::index;
 use crate::identity::sessions::LOGIN_FAILED;
-use crate::identity::users::{Changes, DeleteOwnAccount, Erasure, Update};
+use crate::identity::users::{Changes, DeleteOwnAccount, Erasure};
 
 /// Records that count how many of them are read.
 struct Counted<'a> {

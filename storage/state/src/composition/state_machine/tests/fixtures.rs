@@ -7,6 +7,7 @@ use janua_base::rate::Rate;
 use janua_base::upstream_account::Account;
 
 use super::*;
+use crate::features::accounts::{Update, UpdateAccount};
 use crate::features::mfa::{Enable, Enroll, FirstFactor};
 use crate::features::passkeys::{AllowedUser, Ceremony, CeremonyPurpose, Passkey};
 use crate::features::phones::SendCode;
@@ -14,12 +15,13 @@ use crate::features::upstream::{
     CompleteLink, CompleteProviderLogin, Flow, NextStep, OfferLink, Purpose,
 };
 use crate::features::{magic_links, passkeys, password_reset, upstream};
-use crate::frame::limits::{ActionLimit, Bucket};
+use crate::frame::level::Bucket;
+use crate::frame::limits::ActionLimit;
 use crate::frame::outbox::{Channel, Length, OutgoingMessage};
 use crate::identity::email_verification::{AccountProof, Confirm, Verification};
 use crate::identity::passwords::SetPassword;
 use crate::identity::sessions::{Method, Transfer};
-use crate::identity::users::{Changes, Update, UpdateAccount};
+use crate::identity::users::Changes;
 
 /// Numbers of the tokens of `with_all_pending`.
 pub(super) const MAGIC_LINK: u8 = 3;

@@ -6,12 +6,12 @@ use janua_base::rate::Rate;
 use super::*;
 use crate::features::upstream::{FlowOutcome, NextStep};
 use crate::features::{magic_links, password_reset};
-use crate::frame::limits::{ActionLimit, Bucket, Counter, Level};
+use crate::frame::level::{Bucket, Level};
+use crate::frame::limits::{ActionLimit, Counter};
 use crate::frame::outbox::{
-    Channel, Length, MAX_STORED, MAX_WAITING, MailRequested, Message, OutgoingMessage, Remove,
-    TokenMail,
+    Channel, Length, MAX_STORED, MAX_WAITING, Message, OutgoingMessage, Remove, TokenMail,
 };
-use crate::identity::email_verification::{self, AccountProof, Confirmation};
+use crate::identity::email_verification::{self, AccountProof, Confirmation, MailRequested};
 use crate::identity::users::DeleteOwnAccount;
 
 pub(super) fn outgoing(number: u16, channel: Channel) -> OutgoingMessage {

@@ -1,23 +1,26 @@
 //! Ownership of accounts: a stranger registers another person's address, and its owner signs in, by
 //! any proof and in any order.
 
+use janua_base::ids::MagicLinkId;
+
 use super::fixtures::{
     account_of_owner, confirm, enable, enroll, link, log_in_with_provider, provider_login,
     register_passkey, reset, set_password, update_account,
 };
 use super::mails::{confirm_as, limit, mail, outgoing};
 use super::*;
-use crate::features::magic_links::{MagicLink, MagicLinkId, Redeem};
+use crate::features::accounts::{EndSessions, Import, ImportedUser};
+use crate::features::magic_links::{MagicLink, Redeem};
 use crate::features::mfa::{Disown, Proof, VerifySecondFactor};
 use crate::features::passkeys::{CredentialOwner, Passkey};
 use crate::features::password_reset::{Complete, Reset};
 use crate::features::phones::PhoneCode;
-use crate::features::upstream::{FlowOutcome, Identity, IdentityOwner, LinkIdentity, NextStep};
-use crate::frame::limits::Bucket;
+use crate::features::upstream::{FlowOutcome, LinkIdentity, NextStep};
+use crate::frame::level::Bucket;
 use crate::frame::outbox::{Channel, Message};
 use crate::identity::email_verification::{Confirm, RequestChange};
+use crate::identity::linked_accounts::{Identity, IdentityOwner};
 use crate::identity::sessions::Session;
-use crate::identity::users::{EndSessions, Import, ImportedUser};
 
 /// The temporary token of the owner's login.
 const OWNER: u8 = 61;

@@ -9,10 +9,11 @@ use janua_base::records::Visit;
 
 use super::fixtures::text_message;
 use super::*;
+use crate::features::accounts::Update;
 use crate::features::phones::SendCode;
 use crate::frame::outbox::{Channel, Message, Remove};
 use crate::frame::subject_index::SubjectEntry;
-use crate::identity::users::{Changes, DeleteOwnAccount, Update};
+use crate::identity::users::{Changes, DeleteOwnAccount};
 
 /// Records that count the entries that are visited.
 struct Counted<'a> {

@@ -7,12 +7,13 @@ use super::fixtures::{
     passkey, register_passkey, reset, set_password, update_account,
 };
 use super::*;
+use crate::features::accounts::{Action, EndSessions, Manage, Update};
 use crate::features::passkeys::Remove;
 use crate::features::phones::{PhoneCode, SentCodes};
 use crate::features::upstream::{FlowOutcome, RedeemCode, Unlink};
 use crate::frame::outbox::Channel;
 use crate::identity::sessions::{EndedSession, Revoke, Session};
-use crate::identity::users::{Action, Changes, DeleteOwnAccount, EndSessions, Manage, Update};
+use crate::identity::users::{Changes, DeleteOwnAccount};
 
 /// The pending tokens that grant access.
 const GRANTS: [u8; 3] = [MAGIC_LINK, FIRST_FACTOR, TRANSFER];

@@ -6,10 +6,11 @@ use janua_base::error::StorageError;
 use janua_base::records::Visit;
 
 use super::*;
+use crate::features::accounts::Update;
 use crate::frame::size::{MAX_READ_BYTES, MAX_REPLY_BYTES};
 use crate::identity::organizations::{self, Create, Member, SettingsChanges, Timeouts};
 use crate::identity::roles::{RoleId, SystemRole};
-use crate::identity::users::{Changes, DeleteOwnAccount, Erasure, Update};
+use crate::identity::users::{Changes, DeleteOwnAccount, Erasure};
 
 /// Records that count their reads.
 struct CountedRecords<'a>(&'a dyn Records, AtomicUsize);

@@ -9,7 +9,8 @@ use crate::features::mfa::RenewBackupCodes;
 use crate::features::passkeys::RecordInvalidSignature;
 use crate::features::upstream::{Claim, Release};
 use crate::features::{passkeys, phones};
-use crate::frame::limits::{ActionLimit, Bucket};
+use crate::frame::level::Bucket;
+use crate::frame::limits::ActionLimit;
 use crate::frame::outbox::Channel;
 use crate::identity::tenants::{
     Algorithm, Cause, Configure, ResetTenantKeys, RotateSigningKey, SigningKey, Tenant,

@@ -1,8 +1,9 @@
 //! Requests that are sent again: they receive the recorded outcome and change nothing.
 
 use super::*;
+use crate::features::accounts::Update;
 use crate::frame::idempotency::{OutcomeOfUser, RecordedOutcome, Retention};
-use crate::identity::users::{Changes, DeleteOwnAccount, Erasure, FormerAddress, Update};
+use crate::identity::users::{Changes, DeleteOwnAccount, Erasure, FormerAddress};
 
 /// The key of a client.
 fn key(digest: u8) -> IdempotencyKey {

@@ -1,9 +1,9 @@
 //! Counters of a tenant.
 
 use super::*;
+use crate::features::accounts::{Create, Delete, Import, ImportedUser};
 use crate::identity::organizations;
 use crate::identity::statistics::{DayCounts, KEPT_DAYS, Totals};
-use crate::identity::users::{Create, Delete, Import, ImportedUser};
 
 impl World {
     /// Sign-ups, logins and failed logins of the last days.

@@ -2,8 +2,9 @@
 
 use super::fixtures::{account, passkey};
 use super::*;
+use crate::features::accounts::{Credential, Delete, RemoveCredential, Update};
+use crate::identity::users::Changes;
 use crate::identity::users::search::{NameHolder, NewestFirst};
-use crate::identity::users::{Changes, Credential, Delete, RemoveCredential, Update};
 
 #[test]
 fn the_index_of_names_follows_the_profile_and_ends_with_it() {

@@ -1,7 +1,6 @@
 //! The state of SAML connections. Nodes parse and verify XML; the commands contain the results.
 
 mod reminders;
-mod responses;
 mod rollover;
 
 use std::time::Duration;
@@ -14,9 +13,6 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 pub use self::reminders::CertificateReminder;
-pub use self::responses::{
-    AcceptResponse, AssertionId, LogInUnsolicited, ReceivedResponse, UsedAssertion, VerifiedLogin,
-};
 pub use self::rollover::{BeginRefresh, RecordRefresh, RefreshTimer};
 use crate::frame::context::ApplyContext;
 

@@ -3,10 +3,11 @@
 use janua_provisioning_state::scim::{Change, Write};
 
 use super::*;
+use crate::features::accounts::Update;
 use crate::features::upstream::LinkIdentity;
 use crate::identity::organizations::{AcceptInvitation, Leave};
 use crate::identity::sessions::SelectOrganization;
-use crate::identity::users::{Changes, Update};
+use crate::identity::users::Changes;
 
 pub(super) const ACTIONS: &[Action] = &[
     ("user logs in by mail", |model| model.log_in_honestly(Model::log_in_by_mail)),

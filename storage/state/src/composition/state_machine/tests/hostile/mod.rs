@@ -11,16 +11,17 @@ mod stranger;
 
 use std::collections::BTreeSet;
 
-use janua_base::ids::{ConnectionId, OrganizationId};
+use janua_base::ids::{ConnectionId, MagicLinkId, OrganizationId};
 use janua_base::rate::Rate;
 use janua_base::upstream_account::Account;
 use janua_provisioning_state::scim::{IssueToken, UserData};
 
 use super::fixtures::account;
 use super::*;
-use crate::features::magic_links::{self, MagicLinkId};
+use crate::features::magic_links;
 use crate::features::upstream::{CompleteProviderLogin, FlowOutcome, NextStep};
-use crate::frame::limits::{ActionLimit, Bucket};
+use crate::frame::level::Bucket;
+use crate::frame::limits::ActionLimit;
 use crate::frame::permission::Permissions;
 use crate::identity::groups::IndexedValues;
 use crate::identity::organizations::{self, Invitation, InvitationId, InvitationLimits, Invite};

@@ -12,6 +12,7 @@ mod strangers;
 use janua_base::ids::OrganizationId;
 
 use super::*;
+use crate::features::accounts::Update as UpdateProfile;
 use crate::frame::outbox::Channel;
 use crate::frame::pagination::PageRequest;
 use crate::frame::permission::{Permission, Permissions};
@@ -25,9 +26,7 @@ use crate::identity::roles::{
     AssignRole, CreateRole, CustomRoleId, DefinePermission, DeleteRole, DeletedRole,
     PermissionDefinition, Role, RoleId, SystemRole, UnassignRole, UpdateRole,
 };
-use crate::identity::users::{
-    Changes as ProfileChanges, DeleteOwnAccount, Update as UpdateProfile,
-};
+use crate::identity::users::{Changes as ProfileChanges, DeleteOwnAccount};
 
 const OWNER: RoleId = RoleId::System(SystemRole::Owner);
 const ADMIN: RoleId = RoleId::System(SystemRole::Admin);

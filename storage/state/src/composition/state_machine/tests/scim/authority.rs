@@ -1,9 +1,9 @@
 //! Authority of a directory over managed members and guests.
 
 use super::*;
+use crate::features::accounts::{Action, Manage};
 use crate::identity::organizations::{Leave, RemoveMember, SetRole};
 use crate::identity::single_sign_on::RemoveDomain;
-use crate::identity::users::{Action, Manage};
 
 const ADMIN: RoleId = RoleId::System(SystemRole::Admin);
 const MEMBER: RoleId = RoleId::System(SystemRole::Member);

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::*;
-use crate::identity::users::{Action, Manage};
+use crate::features::accounts::{Action, Manage};
 
 impl World {
     /// The start (true) and the end of each suspension of user 2.

@@ -17,12 +17,11 @@ use janua_base::upstream_account::Account;
 
 use super::fixtures::account;
 use super::*;
-use crate::features::upstream::{
-    CompleteProviderLogin, FlowOutcome, Identity, NextStep, RedeemCode,
-};
+use crate::features::password_login::LogIn;
+use crate::features::upstream::{CompleteProviderLogin, FlowOutcome, NextStep, RedeemCode};
 use crate::frame::permission::Permission;
+use crate::identity::linked_accounts::Identity;
 use crate::identity::organizations::{Member, SettingsChanges, Update};
-use crate::identity::passwords::LogIn;
 use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::single_sign_on::{
     AddDomain, Connection, ConnectionChanges, CreateConnection, DeleteConnection, Domain,

@@ -2,14 +2,16 @@
 
 use super::setup_links::create_link;
 use super::*;
-use crate::features::upstream::{Begin, Flow, Purpose};
+use crate::features::accounts::Delete;
+use crate::features::upstream::{
+    AcceptResponse, AssertionId, Begin, Flow, LogInUnsolicited, Purpose, ReceivedResponse,
+    UsedAssertion, VerifiedLogin,
+};
 use crate::frame::notice::NoticeKind;
 use crate::identity::single_sign_on::saml::{
-    AcceptResponse, AssertionId, BeginRefresh, Certificate, CertificateReminder, Failure,
-    IdpMetadata, LogInUnsolicited, ReceivedResponse, RecordRefresh, RefreshTimer, SamlSettings,
-    UsedAssertion, VerifiedLogin, Warning,
+    BeginRefresh, Certificate, CertificateReminder, Failure, IdpMetadata, RecordRefresh,
+    RefreshTimer, SamlSettings, Warning,
 };
-use crate::identity::users::Delete;
 
 const URL: &str = "https://login1.example/metadata";
 const EXPIRING: &str = "organization.connection_expiring";

@@ -4,8 +4,9 @@ use janua_provisioning_state::scim::{RecordRequest, ScimClientRequests};
 use janua_provisioning_state::setup_links::{CompleteSetup, CreateSetupLink, RevokeSetupLinks};
 
 use super::*;
+use crate::features::upstream::RecordTestLogin;
 use crate::identity::organizations::InvitationLimits;
-use crate::identity::single_sign_on::{RecordTestLogin, TestLogin, TestResult};
+use crate::identity::single_sign_on::{TestLogin, TestResult};
 
 impl World {
     fn record_request(&mut self, status: u16) {

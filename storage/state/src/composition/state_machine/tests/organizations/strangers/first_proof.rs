@@ -4,7 +4,8 @@ use janua_base::ids::ConnectionId;
 use janua_base::rate::Rate;
 
 use super::*;
-use crate::frame::limits::{ActionLimit, Bucket};
+use crate::frame::level::Bucket;
+use crate::frame::limits::ActionLimit;
 use crate::identity::email_verification::AccountProof;
 use crate::identity::organizations::FrozenAccount;
 use crate::identity::sessions::SelectOrganization;

@@ -11,12 +11,12 @@ use janua_provisioning_state::setup_links::{CreateSetupLink, SetupLink};
 
 use super::*;
 use crate::composition::state_machine::tests::fixtures::update_account;
+use crate::features::accounts::{Action, Manage};
+use crate::features::audit::EventFilter;
 use crate::frame::notice::{Item, NoticeKind};
 use crate::frame::outbox::Message;
-use crate::identity::audit::EventFilter;
 use crate::identity::organizations::InvitationLimits;
 use crate::identity::single_sign_on::DomainOwner;
-use crate::identity::users::{Action, Manage};
 use crate::identity::{email_verification, users};
 
 const SCIM: SecretHash = SecretHash([201; 32]);

@@ -7,11 +7,11 @@ use janua_base::ids::{EventId, OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 
 use super::candidates::Candidates;
-use super::index::first_position;
-use super::{Head, chain_hash};
 use crate::frame::event::{ACTOR, Event, EventType, Visibility};
 use crate::frame::pagination::{MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
 use crate::frame::view::View;
+use crate::identity::audit::index::first_position;
+use crate::identity::audit::{Head, chain_hash};
 
 /// Maximum number of events that one read of a stream, a count or the search for the last event inspects.
 const INSPECTED: usize = 1000;

@@ -1,6 +1,7 @@
 //! Accounts at providers that are linked to users. The subject identifies an account: names and addresses change,
 //! subjects do not (OpenID Connect Core §5.7). `address_subjects` has the exception.
 
+mod address_subjects;
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::secret::SecretHash;
@@ -8,13 +9,13 @@ use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
-use super::{LINKED, UNLINKED};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::record::{Bound, Record};
 use crate::frame::subject_index;
 use crate::frame::view::View;
+use crate::identity::linked_accounts::{LINKED, UNLINKED};
 use crate::identity::organizations::Member;
 use crate::identity::single_sign_on::{Connection, ConnectionOwner};
 use crate::identity::users::{Profile, User};

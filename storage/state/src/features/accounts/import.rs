@@ -16,13 +16,9 @@ use janua_base::transaction::Transaction;
 use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Changes, NewUser, Profile, Status, SuspendedBy, UPDATED, UpdateAccount, User, reactivate,
-    suspend,
-};
+use super::UpdateAccount;
 use crate::features::mfa::{self, Factors};
 use crate::features::passkeys::Passkey;
-use crate::features::upstream::Identity;
 use crate::frame::authorization::Authorization;
 use crate::frame::command::{ApplyError, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
@@ -31,8 +27,12 @@ use crate::frame::priority::Priority;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::impact::Impact;
+use crate::identity::linked_accounts::Identity;
 use crate::identity::organizations::{Member, Organization};
 use crate::identity::roles::{RoleId, SystemRole};
+use crate::identity::users::{
+    Changes, NewUser, Profile, Status, SuspendedBy, UPDATED, User, reactivate, suspend,
+};
 
 /// Time for which no import restores a deleted account.
 const DELETION_TTL: Duration = Duration::from_secs(365 * 24 * 3600);

@@ -5,8 +5,8 @@ use std::ops::Range;
 use janua_base::error::StorageError;
 
 use super::EventFilter;
-use super::index::{Criterion, EventList};
 use crate::frame::view::View;
+use crate::identity::audit::index::{Criterion, EventList};
 
 /// A part of an index, or of the whole log.
 struct Part<'v> {

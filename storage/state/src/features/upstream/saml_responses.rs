@@ -8,13 +8,13 @@ use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
-use super::Failure;
 use crate::features::upstream::{CompleteProviderLogin, Flow, FlowOutcome};
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::OneTimeToken;
 use crate::frame::record::{Bound, Record};
 use crate::frame::subject_index::{self, Subject};
+use crate::identity::single_sign_on::saml::Failure;
 use crate::identity::single_sign_on::{Connection, Protocol};
 
 /// An assertion that was accepted. The record remains until the assertion expires.

@@ -5,10 +5,6 @@ use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Changes, EmailOwner, NewUser, Profile, Status, SuspendedBy, UPDATED, User, erasure, reactivate,
-    search, suspend,
-};
 use crate::features::passkeys::Passkey;
 use crate::features::{mfa, phones, upstream};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
@@ -20,6 +16,10 @@ use crate::frame::view::View;
 use crate::identity::organizations::suspensions;
 use crate::identity::passwords::Lockout;
 use crate::identity::sessions::EndReason;
+use crate::identity::users::{
+    Changes, EmailOwner, NewUser, Profile, Status, SuspendedBy, UPDATED, User, erasure, reactivate,
+    search, suspend,
+};
 use crate::identity::{device_tokens, email_verification, organizations, passwords, sessions};
 
 /// Creates an account.

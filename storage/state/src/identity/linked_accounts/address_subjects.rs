@@ -5,8 +5,8 @@
 use janua_base::error::StorageError;
 use janua_base::upstream_account::Account;
 
-use super::identity::{Identity, IdentityOwner};
 use crate::frame::context::ApplyContext;
+use crate::identity::linked_accounts::{Identity, IdentityOwner};
 use crate::identity::users::Profile;
 
 /// Ends the links that depend on the email address which a user is about to leave for `new`.

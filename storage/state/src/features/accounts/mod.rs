@@ -1,0 +1,4 @@
+//! X
+
+mod administration;
+mod import;

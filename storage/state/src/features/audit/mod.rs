@@ -1,0 +1,4 @@
+//! X
+
+mod candidates;
+mod query;
