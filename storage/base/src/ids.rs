@@ -88,6 +88,9 @@ declare_ids! {
     SessionId = "sess_";
     /// A device that a user has logged in from.
     DeviceId = "dev_";
+    /// A magic link. The client that requested it receives this id, and the reader of the mail
+    /// receives the token.
+    MagicLinkId = "ml_";
     /// An organization of a tenant.
     OrganizationId = "org_";
     /// A connection of an organization to its identity provider.

@@ -1,5 +1,6 @@
 //! Clients and their grants.
 
+use janua_state::features::accounts;
 use janua_state::identity::users;
 use janua_state::testing::HOUR;
 
@@ -117,7 +118,7 @@ fn a_deleted_account_leaves_only_its_logout() {
     let mut scene = Scene::new();
     let changes = users::Changes { first_name: Some(Some("Ann".into())), ..Default::default() };
     scene.pass(HOUR);
-    scene.propose_as(acting(1), users::Update { changes }).unwrap();
+    scene.propose_as(acting(1), accounts::Update { changes }).unwrap();
     assert_eq!(scene.authorize(2, approval(1, "profile")).claims.updated, Some(scene.now));
     scene.propose_as(acting(1), users::DeleteOwnAccount { verified: Some(1) }).unwrap();
     let left = [

@@ -4,12 +4,15 @@ pub mod state_machine;
 
 use janua_provisioning_state::scim;
 
-use crate::features::{magic_links, mfa, passkeys, password_reset, phones, upstream};
+use crate::features::{
+    accounts, magic_links, mfa, passkeys, password_login, password_reset, phones, upstream,
+};
 use crate::frame::capability::Capability;
 use crate::frame::{expiry, idempotency, limits, one_time_token, outbox, subject_index};
 use crate::identity::{
     api_keys, audit, authorship, backups, budget, cluster, device_tokens, email_verification,
-    growth, organizations, passwords, roles, sessions, single_sign_on, statistics, tenants, users,
+    growth, linked_accounts, organizations, passwords, proofs, roles, sessions, single_sign_on,
+    statistics, tenants, users,
 };
 
 /// The capabilities of the core.
@@ -31,8 +34,10 @@ pub(crate) static CORE: &[&Capability] = &[
     &one_time_token::CAPABILITY,
     &password_reset::CAPABILITY,
     &passwords::CAPABILITY,
+    &password_login::CAPABILITY,
     &passkeys::CAPABILITY,
     &upstream::CAPABILITY,
+    &linked_accounts::CAPABILITY,
     &sessions::CAPABILITY,
     &device_tokens::CAPABILITY,
     &mfa::CAPABILITY,
@@ -44,8 +49,10 @@ pub(crate) static CORE: &[&Capability] = &[
     &single_sign_on::CAPABILITY,
     &statistics::CAPABILITY,
     &subject_index::CAPABILITY,
+    &proofs::CAPABILITY,
     &tenants::CAPABILITY,
     &users::CAPABILITY,
+    &accounts::CAPABILITY,
     &authorship::CAPABILITY,
     #[cfg(test)]
     &crate::testing::CAPABILITY,

@@ -1,6 +1,6 @@
 //! Login by a mailed link.
 
-use janua_base::ids::UserId;
+use janua_base::ids::{MagicLinkId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -25,12 +25,6 @@ pub const CAPABILITY: Capability = Capability {
     tokens: &[TokenType::of::<MagicLink>()],
     ..Capability::EMPTY
 };
-
-janua_base::declare_ids! {
-    /// A magic link. The client that requested it receives this id, and the reader of the mail
-    /// receives the token.
-    MagicLinkId = "ml_";
-}
 
 /// Payload of the token in a link. It logs in any reader of the address's mail.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,8 +1,11 @@
 //! The third floor: capabilities that build on identity.
 
+pub mod accounts;
+pub mod audit;
 pub mod magic_links;
 pub mod mfa;
 pub mod passkeys;
+pub mod password_login;
 pub mod password_reset;
 pub mod phones;
 pub mod upstream;

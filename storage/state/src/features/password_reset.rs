@@ -10,13 +10,13 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::limits::ActionLimit;
 use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
+use crate::frame::outbox;
 use crate::frame::outbox::{Channel, OutgoingMessage, TokenMail, Urgency};
 use crate::frame::subject_index::Subject;
-use crate::frame::{outbox, subject_index};
 use crate::identity::email_verification::MailRequested;
 use crate::identity::sessions::EndReason;
 use crate::identity::users::{Status, User};
-use crate::identity::{device_tokens, email_verification, passwords, sessions, users};
+use crate::identity::{device_tokens, email_verification, passwords, proofs, sessions, users};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -125,7 +125,7 @@ impl Command for Complete {
         device_tokens::end_all(context, reset.user);
         user.set_password(self.password, context.now);
         user.profile.pending_email = None;
-        subject_index::revoke_tokens(context, &user)?;
+        proofs::revoke_tokens(context, &user)?;
         context.record(PendingEvent::new(passwords::CHANGED, reset.user));
         user.save(context)?;
         Ok(ended)

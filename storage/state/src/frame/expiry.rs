@@ -158,3 +158,26 @@ fn remove(
     context.delete_key(entry_key(at, key));
     Ok(is_removed)
 }
+
+/// Mark of a tenant whose erasure has started. It belongs to the shard's own records.
+///
+/// Decision: the mark outlasts the erasure, because a late command would write new records.
+///
+/// Invariant: only `Erase` changes such a tenant. Any other rule could take the missing records for damage, and stop
+/// the shard.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct PartialErasure(pub TenantNumber);
+
+impl Record for PartialErasure {
+    const KIND: u16 = 188;
+    const BOUND: Bound = Bound::Servers;
+    type Key<'a> = TenantNumber;
+}
+
+impl ApplyContext<'_, '_> {
+    /// True from the first step of a tenant's erasure, and also after the last one.
+    pub fn is_tenant_erased(&self, tenant: TenantNumber) -> Result<bool, StorageError> {
+        let key = record::key::<PartialErasure>(TenantNumber::CLUSTER, tenant);
+        Ok(self.records().get(&key)?.is_some())
+    }
+}

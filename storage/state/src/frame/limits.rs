@@ -14,66 +14,13 @@ use serde::{Deserialize, Serialize};
 use crate::frame::capability::{Capability, RecordType};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
+use crate::frame::level::{Bucket, Level};
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 
 /// Registration of the counters.
 pub const CAPABILITY: Capability =
     Capability { records: &[RecordType::of::<Counter>()], ..Capability::EMPTY };
-
-/// Kind of a counted action. Append-only: its number is part of a key.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Bucket {
-    /// Requests for a new password.
-    PasswordReset,
-    /// Requests for a mail that verifies the address.
-    EmailVerification,
-    /// Requests for a magic link.
-    MagicLink,
-    /// Registrations. Limits only the mails that they cause.
-    Registration,
-    /// Requests for a verification mail without a session. Strangers who send them do not reduce
-    /// the owner's quota.
-    VerificationByAnybody,
-    /// Invitations that one address receives from one organization, or from one user.
-    Invitation,
-    /// Invitations that one organization or one user sends.
-    SentInvitations,
-    /// Mails and text messages that one user causes.
-    UserMessages,
-    /// Changes by one account, in all its sessions.
-    AccountChanges,
-    /// Changes by the directories and setup links of an organization.
-    OrganizationChanges,
-    /// Notices to the owners of an organization.
-    Notice,
-}
-
-impl Bucket {
-    /// The name in the headers of a response.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::PasswordReset => "password_reset",
-            // Each of them is counted separately.
-            Self::EmailVerification
-            | Self::VerificationByAnybody
-            | Self::Registration
-            | Self::UserMessages
-            | Self::Invitation => "email_verification",
-            Self::MagicLink => "magic_link",
-            Self::AccountChanges => "account_changes",
-            Self::OrganizationChanges => "organization_changes",
-            Self::Notice => "notice",
-            Self::SentInvitations => "invitations",
-        }
-    }
-}
-
-impl From<Bucket> for &'static str {
-    fn from(bucket: Bucket) -> Self {
-        bucket.name()
-    }
-}
 
 /// The rate of one kind of action. An extension that counts in memory uses the name of its limit as the bucket.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -89,19 +36,6 @@ pub struct ActionLimit<B = Bucket> {
 pub struct Counter {
     /// Time at which the full burst is available again, in Unix microseconds.
     full_at: u64,
-}
-
-/// Remaining quota of an address.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Level<B = Bucket> {
-    /// The kind of counted action.
-    pub bucket: B,
-    /// Size of the burst.
-    pub limit: u32,
-    /// The remaining number of actions.
-    pub remaining: u32,
-    /// Time at which the full burst is available again.
-    pub full_at: Timestamp,
 }
 
 /// An action beyond its limit.

@@ -11,6 +11,7 @@ pub mod event_type;
 pub mod expiry;
 pub mod feature_set;
 pub mod idempotency;
+pub mod level;
 pub mod limits;
 pub mod notice;
 pub mod one_time_token;

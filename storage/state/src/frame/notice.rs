@@ -2,31 +2,9 @@
 //!
 //! Decision: they contain no secret and are not encrypted, because `apply` has no key.
 
-use std::time::Duration;
-
-use janua_base::error::StorageError;
-use janua_base::ids::{ConnectionId, MessageId, OrganizationId};
-use janua_base::rate::Rate;
+use janua_base::ids::{ConnectionId, OrganizationId};
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
-
-use crate::frame::command::ApplyError;
-use crate::frame::context::ApplyContext;
-use crate::frame::level::Bucket;
-use crate::frame::limits::ActionLimit;
-use crate::frame::outbox::{self, Content, Urgency};
-use crate::frame::subject_index::Subject;
-use crate::identity::organizations::Organization;
-
-/// Time for which a notice is worth sending, in milliseconds.
-const TTL_MS: u64 = 7 * 24 * 3_600_000;
-
-/// Maximum number of items that one notice lists.
-const MAX_ITEMS: usize = 50;
-
-/// Limit of the notices to an owner. Members can cause any number of them.
-const OWNER_NOTICES: ActionLimit =
-    ActionLimit { bucket: Bucket::Notice, rate: Rate::new(20, Duration::from_secs(3600)) };
 
 /// Cause of a notice. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -85,90 +63,4 @@ pub struct Notice {
     pub sections: Vec<Section>,
     /// True if the list is incomplete.
     pub has_more: bool,
-}
-
-impl Notice {
-    pub(crate) fn new(kind: NoticeKind, to: &str) -> Self {
-        Self { kind, to: to.into(), sections: Vec::new(), has_more: false }
-    }
-
-    /// True if there is nothing to report.
-    pub(crate) fn is_empty(&self) -> bool {
-        self.sections.is_empty() && !self.has_more
-    }
-
-    /// Adds items to the list.
-    pub(crate) fn list(&mut self, organization: &Organization, mut items: Vec<Item>) {
-        let listed: usize = self.sections.iter().map(|section| section.items.len()).sum();
-        self.has_more |= listed + items.len() > MAX_ITEMS;
-        items.truncate(MAX_ITEMS - listed);
-        if !items.is_empty() {
-            let name = organization.name.clone();
-            self.sections.push(Section { organization: organization.id, name, items });
-        }
-    }
-
-    /// Writes the mail into the outbox. A full outbox drops it, and does not reject its cause.
-    pub(crate) fn send(self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
-        match self.try_send(context) {
-            Err(ApplyError::Storage(error)) => Err(error),
-            _ => Ok(()),
-        }
-    }
-
-    fn try_send(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        // A stranger can register an address, and create many organizations. These then share one count.
-        let is_proven =
-            context.view().user_by_email(&self.to)?.is_some_and(|user| user.owner_verified);
-        let scope =
-            |one: &Section| if is_proven { one.organization.to_string() } else { "*".into() };
-        let limited = match (self.kind, &*self.sections) {
-            (NoticeKind::ScimTokenEnded, [one]) => Some(format!("{} {}", scope(one), self.to)),
-            // A separate count, so that the member cannot use it up with SCIM tokens before leaving.
-            (NoticeKind::AuthorLeft, [one]) => Some(format!("left {} {}", scope(one), self.to)),
-            (NoticeKind::CertificateExpiring, _) => Some(self.to.clone()),
-            _ => None,
-        };
-        let urgency =
-            if is_proven || limited.is_none() { Urgency::Urgent } else { Urgency::Ordinary };
-        if let Some(key) = limited {
-            OWNER_NOTICES.take(context, &key)?;
-        }
-        // Each cause has an event, and each notice adds changes. The id is therefore unique.
-        let position = (u128::from(context.last_sequence()?) << 16) | context.cost() as u128;
-        let id = MessageId::new(context.now.0, (position << 32) | u128::from(context.tenant.0));
-        let (to, channel) = (self.to.clone(), context.mail_channel);
-        outbox::add(
-            context,
-            Subject::Address(&to),
-            (channel, id),
-            Content::Notice(self),
-            TTL_MS,
-            urgency,
-        )
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::frame::outbox::Message;
-    use crate::testing::World;
-
-    #[test]
-    fn more_organizations_bring_an_unproven_address_no_more_notices() {
-        let mut world = World::new();
-        world.register_guest(1);
-        for number in 0..25 {
-            let mut notice = Notice::new(NoticeKind::AuthorLeft, "guest1@elsewhere.example");
-            let organization = OrganizationId::from_bytes([number; 16]);
-            notice.sections.push(Section { organization, name: "Acme".into(), items: Vec::new() });
-            // Each notice needs its own id.
-            world.pass(Duration::from_secs(1));
-            world.change(|context| Ok(notice.send(context)?));
-        }
-        let mails = world.list::<Message>(());
-        assert_eq!(mails.len(), 20);
-        assert!(mails.iter().all(|mail| mail.urgency == Urgency::Ordinary));
-    }
 }

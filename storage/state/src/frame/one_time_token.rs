@@ -16,12 +16,16 @@ use crate::frame::capability::{Capability, RecordType};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
-use crate::frame::subject_index::{self, Subject};
+use crate::frame::subject_index;
+use crate::frame::subject_index::Subject;
 use crate::identity::sessions::Session;
 
 /// Registration of the records.
 pub const CAPABILITY: Capability =
     Capability { records: &[RecordType::of::<OneTimeToken>()], ..Capability::EMPTY };
+
+/// Lifetime of a code, in milliseconds (RFC 6749 §4.1.2 recommends ten minutes at most).
+pub const CODE_TTL_MS: u64 = 60_000;
 
 /// Data of a token. The capability that issues the token declares it.
 pub trait TokenPayload: Serialize + DeserializeOwned {
@@ -50,18 +54,6 @@ pub enum Grant {
         user: UserId,
         session: SessionId,
     },
-}
-
-impl Grant {
-    /// True while the token grants access.
-    pub(crate) fn is_live(&self, context: &ApplyContext<'_, '_>) -> Result<bool, StorageError> {
-        match self {
-            Self::Nothing => Ok(false),
-            Self::Login => Ok(true),
-            // The response to a code whose session has ended names the reason.
-            Self::Session { user, session } => context.contains::<Session>((*user, *session)),
-        }
-    }
 }
 
 /// A token, under the hash of its secret.

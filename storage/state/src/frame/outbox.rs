@@ -10,7 +10,7 @@ use std::net::IpAddr;
 
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
-use janua_base::ids::{MagicLinkId, MessageId, OrganizationId, TenantNumber, UserId};
+use janua_base::ids::{MessageId, OrganizationId, TenantNumber, UserId};
 use janua_base::key_part::KeyPart;
 use janua_base::rate::Rate;
 use janua_base::secret::SecretHash;
@@ -21,7 +21,7 @@ use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
-use crate::frame::level::{Bucket, Level};
+use crate::frame::level::Bucket;
 use crate::frame::limits::ActionLimit;
 use crate::frame::notice::Notice;
 use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
@@ -213,21 +213,6 @@ pub struct OutgoingMessage {
 pub struct TokenMail {
     pub token: SecretHash,
     pub mail: OutgoingMessage,
-}
-
-/// Reply to a request for a mail. It does not depend on whether the address has an account.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct MailRequested {
-    /// State of the limit of the address, if there is one.
-    pub level: Option<Level>,
-    /// Id and expiry of the magic link, if one was requested.
-    pub link: Option<(MagicLinkId, Timestamp)>,
-}
-
-impl Reply for MailRequested {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
 }
 
 /// Removes a message that was sent, or that will never be.

@@ -13,22 +13,18 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::frame::capability::{Capability, Hooks, RecordType};
+use crate::frame::capability::{Capability, RecordType};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::OneTimeToken;
 use crate::frame::outbox::Message;
 use crate::frame::record::{Bound, Record};
 use crate::frame::{capability, record};
-use crate::identity::users::{Profile, User};
+use crate::identity::users::User;
 
 /// Registration of the index.
 pub const CAPABILITY: Capability = Capability {
     records: &[RecordType::of::<SubjectEntry>(), RecordType::of::<PendingRemoval>()],
-    hooks: Hooks {
-        revoke_access: Some(|context, user| revoke_tokens(context, user)),
-        ..Hooks::NONE
-    },
     ..Capability::EMPTY
 };
 
@@ -148,24 +144,6 @@ pub(crate) fn erase(
         remove(context, Subject::UserChallenge(id), |_, _| Ok(true))?;
     }
     remove(context, subject, |_, _| Ok(true))
-}
-
-/// Revokes the tokens that grant access because of an earlier proof.
-///
-/// Invariant: a proof is valid only while nothing about the user has changed. A first factor, a
-/// code or a link ends with a new password, a suspension, or the end of all sessions. It also ends
-/// with a change of the login methods, or when the owner of the address takes over the account.
-pub(crate) fn revoke_tokens(
-    context: &mut ApplyContext<'_, '_>,
-    user: &User,
-) -> Result<(), ApplyError> {
-    let Profile { id, email, .. } = &user.profile;
-    for subject in [Subject::User(*id), Subject::Address(email)] {
-        remove_tokens(context, subject, |context, token| {
-            Ok(token.used.is_none() && token.grant.is_live(context)?)
-        })?;
-    }
-    Ok(())
 }
 
 /// Removes the text messages to a user that were not sent yet. Mails are listed under their address.

@@ -1,4 +1,4 @@
-//! Passwords: login, failed attempts, and changes of the password. Nodes verify and hash passwords; the commands
+//! Passwords: failed attempts and changes of the password. Nodes verify and hash passwords; the commands
 //! contain the result, with the generation of the password that was verified.
 
 use std::time::Duration;
@@ -10,7 +10,6 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::features::mfa::{self, LoginOutcome, NewLogin};
 use crate::frame::capability::{Capability, CommandType, Hooks, RecordType};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
@@ -18,16 +17,14 @@ use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::details::{EMAIL, METHOD, REASON};
 use crate::frame::event_type::{DetailType, Resource};
 use crate::frame::record::{Bound, Record};
-use crate::frame::subject_index;
 use crate::frame::view::View;
-use crate::identity::sessions::{EndReason, LOGIN_FAILED, Method, NewCookie};
-use crate::identity::users::{Status, User};
-use crate::identity::{device_tokens, sessions};
+use crate::identity::sessions::{EndReason, LOGIN_FAILED, NewCookie};
+use crate::identity::users::User;
+use crate::identity::{device_tokens, proofs, sessions};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
     commands: &[
-        CommandType::of::<LogIn>(),
         CommandType::of::<RecordFailedLogin>(),
         CommandType::of::<RecordFailedReauthentication>(),
         CommandType::of::<SetPassword>(),
@@ -89,18 +86,6 @@ impl Record for Lockout {
     }
 }
 
-/// Logs in with a password that was verified.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LogIn {
-    pub user: UserId,
-    /// Generation of the password.
-    pub verified: u32,
-    /// New hash of the same password with the current hashing parameters, as a PHC string.
-    pub rehashed: Option<String>,
-    /// The new session, or the token for the second factor.
-    pub new: NewLogin,
-}
-
 /// Counts a wrong password at a login.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordFailedLogin {
@@ -133,12 +118,6 @@ pub struct SetPassword {
     /// True if every other session ends.
     pub log_out_others: bool,
     pub cookie: NewCookie,
-}
-
-impl std::fmt::Debug for LogIn {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("LogIn").field("user", &self.user).finish_non_exhaustive()
-    }
 }
 
 impl std::fmt::Debug for SetPassword {
@@ -221,31 +200,6 @@ pub(crate) fn confirmed_user(
     Ok(user)
 }
 
-impl Command for LogIn {
-    const NAME: &'static str = "passwords.log_in";
-    type Reply = LoginOutcome;
-
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<LoginOutcome, ApplyError> {
-        let mut user = context.get::<User>(self.user)?.ok_or(Rejection::InvalidCredentials)?;
-        let token = self.new.session.device_token.presented;
-        let counter = context.view().login_counter(&user.profile.email, Some(self.user), token)?;
-        let lockout = require_unlocked(context, &counter)?;
-        user.require_password(Some(self.verified))?;
-        if user.status == Status::Suspended {
-            return Err(Rejection::AccountSuspended.into());
-        }
-        if lockout.is_some() {
-            context.delete::<Lockout>(&counter);
-        }
-        if let (Some(password), Some(phc)) = (&mut user.password, self.rehashed) {
-            password.phc = phc;
-        }
-        let outcome = mfa::log_in(context, &mut user, Method::Password, self.new)?;
-        user.save(context)?;
-        Ok(outcome)
-    }
-}
-
 impl Command for RecordFailedLogin {
     const NAME: &'static str = "passwords.record_failed_login";
     type Reply = ();
@@ -318,7 +272,7 @@ impl Command for SetPassword {
         } else {
             0
         };
-        subject_index::revoke_tokens(context, &user)?;
+        proofs::revoke_tokens(context, &user)?;
         user.save(context)?;
         Ok(ended)
     }
@@ -328,7 +282,7 @@ impl Command for SetPassword {
 ///
 /// Invariant: while an address is locked, no response distinguishes valid passwords from wrong
 /// ones.
-pub(super) fn require_unlocked(
+pub(crate) fn require_unlocked(
     context: &ApplyContext<'_, '_>,
     name: &str,
 ) -> Result<Option<Lockout>, ApplyError> {

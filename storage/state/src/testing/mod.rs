@@ -13,8 +13,7 @@ use std::fmt::Debug;
 use std::time::Duration;
 
 pub use commands::{CAPABILITY, Register, take_hook_calls};
-use janua_base::encryption::{Encrypted, Key};
-use janua_base::ids::{DeviceId, SessionId, TenantNumber, UserId};
+use janua_base::ids::TenantNumber;
 use janua_base::key_part::KeyPart;
 use janua_base::rate::Rate;
 use janua_base::refresh_token::{PresentedToken, TokenHashes};
@@ -24,7 +23,8 @@ use janua_base::transaction::{Changes, Transaction};
 pub use values::*;
 
 use crate::composition::state_machine::apply;
-use crate::features::mfa::{LoginOutcome, NewLogin};
+use crate::features::mfa::LoginOutcome;
+use crate::features::password_login;
 use crate::frame::authorization::{Authorization, Principal};
 use crate::frame::capability::Capability;
 use crate::frame::command::{
@@ -40,13 +40,11 @@ use crate::frame::outbox::Channel;
 use crate::frame::record::Record;
 use crate::frame::view::View;
 use crate::frame::{capability, expiry, record};
+use crate::identity::audit;
 use crate::identity::organizations::quota;
-use crate::identity::passwords::{LockoutPolicy, RecordFailedLogin};
-use crate::identity::sessions::{
-    AccessGrant, NewSession, Refresh, RefreshedSession, Session, StartedSession,
-};
-use crate::identity::users::{NewUser, Registration, User};
-use crate::identity::{audit, passwords};
+use crate::identity::passwords::RecordFailedLogin;
+use crate::identity::sessions::{AccessGrant, Refresh, RefreshedSession, Session, StartedSession};
+use crate::identity::users::User;
 
 /// A command of any type, and the party that proposes it.
 #[derive(Debug, Clone)]
@@ -239,7 +237,7 @@ impl World {
     pub fn log_in(&mut self, number: u8, session: u8, max: u32) -> Result<LoginOutcome, Rejection> {
         let mut new = new_login(session, temporary(session));
         new.session.max = max;
-        let log_in = passwords::LogIn { user: user(number), verified: 1, rehashed: None, new };
+        let log_in = password_login::LogIn { user: user(number), verified: 1, rehashed: None, new };
         self.propose(log_in)
     }
 

@@ -20,6 +20,7 @@ use crate::frame::priority::Priority;
 use crate::frame::record::Record;
 use crate::frame::size::MAX_READ_BYTES;
 use crate::frame::{capability, idempotency};
+use crate::identity::cluster::ShardTime;
 use crate::identity::growth::SizeChanges;
 use crate::identity::organizations::quota;
 use crate::identity::{audit, budget};

@@ -1,26 +1,26 @@
 //! Administration of accounts by other principals.
 
 use janua_base::error::StorageError;
-use janua_base::ids::UserId;
+use janua_base::ids::{CredentialId, SessionId, UserId};
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::features::passkeys::Passkey;
-use crate::features::{mfa, phones, upstream};
+use crate::features::{mfa, passkeys, phones, upstream};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::priority::Priority;
-use crate::frame::subject_index;
 use crate::frame::view::View;
 use crate::identity::organizations::suspensions;
 use crate::identity::passwords::Lockout;
 use crate::identity::sessions::EndReason;
 use crate::identity::users::{
-    Changes, EmailOwner, NewUser, Profile, Status, SuspendedBy, UPDATED, User, erasure, reactivate,
-    search, suspend,
+    Changes, NewUser, Profile, Status, SuspendedBy, UPDATED, User, reactivate, search, suspend,
 };
-use crate::identity::{device_tokens, email_verification, organizations, passwords, sessions};
+use crate::identity::{
+    device_tokens, email_verification, organizations, passwords, proofs, sessions, users,
+};
 
 /// Creates an account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -168,7 +168,7 @@ impl Command for UpdateAccount {
             phones::withdraw(context, self.user)?;
         }
         if let Some(email) = self.email.filter(|email| *email != user.profile.email) {
-            change_email(context, &mut user, email)?;
+            users::change_email(context, &mut user, email)?;
             email_verification::end_undo_links(context, self.user)?;
             fields.push("email");
         }
@@ -201,32 +201,11 @@ impl Command for UpdateAccount {
             passwords::unlock(context, &user)?;
             context.record(PendingEvent::new(passwords::CHANGED, self.user));
             sessions::end_all(context, &mut user, None, EndReason::PasswordChanged)?;
-            subject_index::revoke_tokens(context, &user)?;
+            proofs::revoke_tokens(context, &user)?;
         }
         user.save(context)?;
         Ok(ManagedUser::new(&context.view(), user, context.now)?)
     }
-}
-
-/// Replaces the address of a user by an unverified one. The caller saves the user.
-pub(crate) fn change_email(
-    context: &mut ApplyContext<'_, '_>,
-    user: &mut User,
-    email: String,
-) -> Result<(), ApplyError> {
-    if context.contains::<EmailOwner>(&email)? {
-        return Err(Rejection::EmailAlreadyExists.into());
-    }
-    context.delete::<EmailOwner>(&user.profile.email);
-    erasure::give_up_address(context, user)?;
-    upstream::unlink_address(context, &user.profile, &email)?;
-    subject_index::revoke_tokens(context, user)?;
-    context.put::<EmailOwner>(&email, &EmailOwner(user.profile.id))?;
-    user.profile.email = email;
-    user.profile.email_verified = false;
-    user.profile.pending_email = None;
-    user.owner_verified = false;
-    Ok(upstream::unlink_former_organizations(context, &user.profile)?)
 }
 
 fn set(name: &'static str, field: &mut bool, value: Option<bool>, changed: &mut Vec<&'static str>) {
@@ -274,7 +253,7 @@ impl Command for EndSessions {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
         let mut user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
         let ended = sessions::end_all(context, &mut user, None, EndReason::Revoked)?;
-        subject_index::revoke_tokens(context, &user)?;
+        proofs::revoke_tokens(context, &user)?;
         user.save(context)?;
         Ok(ended)
     }
@@ -288,6 +267,37 @@ impl Command for Delete {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
         organizations::require_other_owners(context, self.user)?;
-        erasure::delete(context, user)
+        users::delete(context, user)
+    }
+}
+
+/// A login method or session of a user. Append-only.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Credential {
+    Passkey(CredentialId),
+    /// The account at the provider with this name.
+    Identity(String),
+    Session(SessionId),
+}
+
+/// Removes a credential of another person, by the rules that apply to that person.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RemoveCredential {
+    pub user: UserId,
+    pub credential: Credential,
+}
+
+impl Command for RemoveCredential {
+    const NAME: &'static str = "users.remove_credential";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
+        match self.credential {
+            Credential::Passkey(id) => passkeys::remove(context, &user, id),
+            Credential::Identity(provider) => upstream::unlink(context, &user, &provider),
+            Credential::Session(id) => sessions::revoke(context, user, id),
+        }
     }
 }

@@ -3,8 +3,6 @@
 //! Invariant: an import changes an account only while the account is as an import has left it. After the first login
 //! or any other change, it can only suspend the account. It never merges two accounts.
 
-use std::time::Duration;
-
 use janua_base::codec;
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
@@ -17,57 +15,23 @@ use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
 use super::UpdateAccount;
-use crate::features::mfa::{self, Factors};
+use crate::features::mfa;
+use crate::features::mfa::Factors;
 use crate::features::passkeys::Passkey;
 use crate::frame::authorization::Authorization;
 use crate::frame::command::{ApplyError, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::priority::Priority;
-use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::impact::Impact;
 use crate::identity::linked_accounts::Identity;
 use crate::identity::organizations::{Member, Organization};
 use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::users::{
-    Changes, NewUser, Profile, Status, SuspendedBy, UPDATED, User, reactivate, suspend,
+    Changes, DeletedImport, NewUser, Profile, Status, SuspendedBy, UPDATED, User, reactivate,
+    suspend,
 };
-
-/// Time for which no import restores a deleted account.
-const DELETION_TTL: Duration = Duration::from_secs(365 * 24 * 3600);
-
-/// Marker of an imported account that was used and then deleted. Its key is the digest of the external id.
-///
-/// Decision: an account without a login leaves no marker, so a faulty import can be deleted and repeated.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct DeletedImport(Timestamp);
-
-impl Record for DeletedImport {
-    const KIND: u16 = 190;
-    const BOUND: Bound = Bound::Per("Event");
-    type Key<'a> = SecretHash;
-
-    fn expires(&self) -> Option<Timestamp> {
-        Some(self.0.after(DELETION_TTL))
-    }
-}
-
-impl DeletedImport {
-    /// Leaves the marker for an account that ends, if it needs one.
-    pub(super) fn mark(
-        context: &mut ApplyContext<'_, '_>,
-        user: &User,
-    ) -> Result<(), StorageError> {
-        match &user.external_id {
-            Some(id) if user.import_digest.is_some() && !user.devices.is_empty() => {
-                let marker = Self(context.now);
-                context.put::<Self>(SecretHash::of(id), &marker)
-            }
-            _ => Ok(()),
-        }
-    }
-}
 
 /// Imports accounts of another system.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,4 +1,60 @@
-//! X
+//! Commands that change an account together with its login methods: updates, administration and import.
 
 mod administration;
 mod import;
+
+pub use administration::{
+    Action, Create, Credential, Delete, EndSessions, Manage, ManagedUser, RemoveCredential,
+    UpdateAccount,
+};
+pub use import::{Import, ImportOutcome, ImportResult, ImportedUser};
+use serde::{Deserialize, Serialize};
+
+use crate::features::phones;
+use crate::frame::capability::{Capability, CommandType};
+use crate::frame::command::{ApplyError, Command, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::PendingEvent;
+use crate::identity::users::{Changes, Profile, UPDATED, search};
+
+/// Registration of the capability.
+pub const CAPABILITY: Capability = Capability {
+    commands: &[
+        CommandType::of::<Update>(),
+        CommandType::of::<Create>(),
+        CommandType::of::<Import>(),
+        CommandType::of::<UpdateAccount>(),
+        CommandType::of::<Manage>(),
+        CommandType::of::<EndSessions>(),
+        CommandType::of::<Delete>(),
+        CommandType::of::<RemoveCredential>(),
+    ],
+    ..Capability::EMPTY
+};
+
+/// Changes the profile of the current user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Update {
+    pub changes: Changes,
+}
+
+impl Command for Update {
+    const NAME: &'static str = "users.update";
+    type Reply = Profile;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Profile, ApplyError> {
+        let mut user = context.user()?;
+        let before = user.profile.clone();
+        let fields = self.changes.merge_into(&mut user.profile);
+        search::update(context, &before, &user.profile)?;
+        if fields.contains(&"phoneNumber") {
+            phones::withdraw(context, user.profile.id)?;
+        }
+        if !fields.is_empty() {
+            let updated = PendingEvent::new(UPDATED, user.profile.id);
+            context.record(updated.with("fields", fields.join(",").as_str()));
+            user.save(context)?;
+        }
+        Ok(user.profile)
+    }
+}

@@ -1,4 +1,6 @@
-//! X
+//! Queries of the audit log. The floor below writes its events and indexes.
 
 mod candidates;
 mod query;
+
+pub use query::{EventBatch, EventFilter};

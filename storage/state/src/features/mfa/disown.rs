@@ -15,7 +15,7 @@ use super::start_session;
 use super::verification::{find_first_factor, unlock};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::subject_index;
+use crate::identity::proofs;
 use crate::identity::sessions::{NewSession, StartedSession};
 use crate::identity::users::User;
 
@@ -59,7 +59,7 @@ impl Command for Disown {
         token.consume(context, self.temp_token)?;
         disable(context, &mut user)?;
         unlock(context, first.user)?;
-        subject_index::revoke_tokens(context, &user)?;
+        proofs::revoke_tokens(context, &user)?;
         let new =
             NewSession { connection: first.connection, auth_time: first.auth_time, ..self.new };
         let started = start_session(context, &mut user, vec![first.method], new)?;

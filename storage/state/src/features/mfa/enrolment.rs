@@ -14,11 +14,10 @@ use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::notice::{Notice, NoticeKind};
-use crate::frame::subject_index;
 use crate::identity::passwords::{LockoutPolicy, confirmed_user};
 use crate::identity::sessions::{EndReason, Method};
 use crate::identity::users::User;
-use crate::identity::{device_tokens, sessions, users};
+use crate::identity::{device_tokens, proofs, sessions, users};
 
 /// Time within which a new app must present its first code.
 const PENDING_FOR: Duration = Duration::from_secs(3600);
@@ -176,7 +175,7 @@ pub(crate) fn reset(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Resu
     unlock(context, user.profile.id)?;
     device_tokens::end_all(context, user.profile.id);
     sessions::end_all(context, user, None, EndReason::Revoked)?;
-    subject_index::revoke_tokens(context, user)?;
+    proofs::revoke_tokens(context, user)?;
     if user.profile.mfa_enabled {
         disable(context, user)?;
         Notice::new(NoticeKind::MfaReset, &user.profile.email).send(context)?;

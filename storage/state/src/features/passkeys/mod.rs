@@ -12,7 +12,8 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::features::mfa::{self, LoginOutcome, NewLogin};
+use crate::features::mfa;
+use crate::features::mfa::{LoginOutcome, NewLogin};
 use crate::frame::capability::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
@@ -20,11 +21,10 @@ use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
 use crate::frame::one_time_token::OneTimeToken;
 use crate::frame::record::{Bound, Record};
-use crate::frame::subject_index;
 use crate::frame::view::View;
 use crate::identity::sessions::Method;
 use crate::identity::users::User;
-use crate::identity::{device_tokens, users};
+use crate::identity::{device_tokens, proofs, users};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -320,7 +320,7 @@ pub(crate) fn remove(
     let passkey = context.get::<Passkey>((user.profile.id, id))?.ok_or(Rejection::NotFound)?;
     user.require_other_login_method(context)?;
     passkey.remove_from_account(context);
-    subject_index::revoke_tokens(context, user)
+    proofs::revoke_tokens(context, user)
 }
 
 impl View<'_> {

@@ -8,18 +8,16 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::LinkedIdentity;
-use crate::features::mfa::{self, LoginOutcome, NewLogin};
+use crate::features::mfa;
+use crate::features::mfa::{LoginOutcome, NewLogin};
 use crate::frame::command::{ApplyError, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
-use crate::frame::one_time_token::{Grant, OneTimeToken, TokenPayload};
+use crate::frame::one_time_token::{CODE_TTL_MS, Grant, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
 use crate::identity::linked_accounts::Identity;
 use crate::identity::sessions::{LOGGED_IN, LOGIN_FAILED, Method, SessionTransfer};
 use crate::identity::users::User;
-
-/// Lifetime of a code, in milliseconds (RFC 6749 §4.1.2 recommends ten minutes at most).
-pub const CODE_TTL_MS: u64 = 60_000;
 
 /// The next step of a completed login. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -7,13 +7,13 @@ use serde::{Deserialize, Serialize};
 
 use super::FlowOutcome;
 use super::login::adopt_verification;
-use crate::frame::command::{ApplyError, Command, Rejection};
+use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::{CODE_TTL_MS, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
 use crate::identity::linked_accounts::{Identity, IdentityOwner};
-use crate::identity::single_sign_on;
-use crate::identity::users::{Profile, Status};
+use crate::identity::users::{Profile, Status, User};
+use crate::identity::{proofs, single_sign_on};
 
 /// Links an account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -122,4 +122,34 @@ fn link(
     user.save(context)?;
     let linked = LinkedIdentity { profile: user.profile, identity };
     Ok(FlowOutcome::Linked(Box::new(linked)))
+}
+
+/// Unlinks an account at a provider from the current user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Unlink {
+    pub provider: String,
+}
+
+impl Command for Unlink {
+    const NAME: &'static str = "oauth.unlink";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let user = context.user()?;
+        unlink(context, &user, &self.provider)
+    }
+}
+
+/// Unlinks the account at a provider, unless it is the last login method.
+pub(crate) fn unlink(
+    context: &mut ApplyContext<'_, '_>,
+    user: &User,
+    provider: &str,
+) -> Result<(), ApplyError> {
+    let identity = context.get::<Identity>((user.profile.id, provider))?;
+    let identity = identity.ok_or(Rejection::NotFound)?;
+    user.require_other_login_method(context)?;
+    identity.unlink(context);
+    proofs::revoke_tokens(context, user)
 }

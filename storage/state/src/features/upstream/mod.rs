@@ -6,15 +6,19 @@ mod flow;
 mod link;
 mod login;
 mod saml_responses;
+mod test_login;
 
-pub use continuation::{CODE_TTL_MS, CompletedLogin, FlowOutcome, LoginCode, NextStep, RedeemCode};
+pub use continuation::{CompletedLogin, FlowOutcome, LoginCode, NextStep, RedeemCode};
 pub use flow::{Begin, Claim, Flow, Purpose, Release};
-pub use link::{CompleteLink, LinkIdentity, LinkedIdentity, OfferLink, PendingLink};
+pub(crate) use link::unlink;
+pub use link::{CompleteLink, LinkIdentity, LinkedIdentity, OfferLink, PendingLink, Unlink};
 pub use login::CompleteProviderLogin;
+pub use saml_responses::{
+    AcceptResponse, AssertionId, LogInUnsolicited, ReceivedResponse, UsedAssertion, VerifiedLogin,
+};
+pub use test_login::RecordTestLogin;
 
-use crate::frame::capability::{Capability, CommandType, Hooks, RecordType, TokenType};
-use crate::frame::event::EventType;
-use crate::frame::event_type::details::PROVIDER;
+use crate::frame::capability::{Capability, CommandType, RecordType, TokenType};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -28,29 +32,15 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<OfferLink>(),
         CommandType::of::<CompleteLink>(),
         CommandType::of::<Unlink>(),
+        CommandType::of::<RecordTestLogin>(),
+        CommandType::of::<AcceptResponse>(),
+        CommandType::of::<LogInUnsolicited>(),
     ],
-    records: &[RecordType::of::<Identity>(), RecordType::of::<IdentityOwner>()],
+    records: &[RecordType::of::<UsedAssertion>()],
     tokens: &[
         TokenType::of::<Flow>(),
         TokenType::of::<LoginCode>(),
         TokenType::of::<PendingLink>(),
     ],
-    events: &[LINKED, UNLINKED],
-    hooks: Hooks {
-        erase_user: Some(identity::erase),
-        revoke_access: Some(identity::unlink_all),
-        ..Hooks::NONE
-    },
     ..Capability::EMPTY
 };
-
-/// An account at a provider was linked.
-pub const LINKED: EventType =
-    EventType::new("user.oauth_linked", "Account at an identity provider linked")
-        .published_as("auth.oauth_linked")
-        .with(&[PROVIDER]);
-/// An account at a provider was unlinked.
-pub const UNLINKED: EventType =
-    EventType::new("user.oauth_unlinked", "Account at an identity provider unlinked")
-        .published_as("auth.oauth_unlinked")
-        .with(&[PROVIDER]);

@@ -157,7 +157,7 @@ fn digest(text: &str) -> [u8; 16] {
 
 /// The events that meet a criterion, in the order of their sequences.
 #[derive(Clone, Copy)]
-pub(super) struct EventList<'v> {
+pub(crate) struct EventList<'v> {
     view: View<'v>,
     key: [u8; 17],
     pub bounds: ListBounds,
@@ -201,7 +201,7 @@ impl<'v> EventList<'v> {
 }
 
 /// The first position in a sorted range for which `is_before` is false.
-pub(super) fn first_position(
+pub(crate) fn first_position(
     mut low: u64,
     mut high: u64,
     is_before: impl Fn(u64) -> Result<bool, StorageError>,
@@ -229,7 +229,7 @@ impl View<'_> {
     }
 
     /// Visits the events of an organization or, without one, all events after a sequence, and reads no others.
-    pub(super) fn visit_events(
+    pub(crate) fn visit_events(
         &self,
         organization: Option<OrganizationId>,
         after: u64,

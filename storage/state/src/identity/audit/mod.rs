@@ -38,9 +38,10 @@ use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, RecordType};
 use crate::frame::context::ApplyContext;
 use crate::frame::effect::Topic;
-use crate::frame::event::{Detail, Event, Origin, PendingEvent, Personal};
+use crate::frame::event::{Detail, Event, Origin, PendingEvent, Personal, Visibility};
 use crate::frame::event_type::{EventType, Resource};
 use crate::frame::record::{Bound, Record};
+use crate::frame::snapshot::Snapshot;
 use crate::frame::view::View;
 
 /// Registration of the capability.
@@ -212,7 +213,7 @@ fn first_16_bytes(bytes: &[u8]) -> [u8; 16] {
 
 /// SHA-256 of the previous hash and the event's canonical JSON (RFC 8785), which contains the
 /// digests of personal values.
-fn chain_hash(previous: &[u8; 32], event: &Event) -> [u8; 32] {
+pub(crate) fn chain_hash(previous: &[u8; 32], event: &Event) -> [u8; 32] {
     let canonical = canonical::write(event, Form::Chained);
     Sha256::new().chain_update(previous).chain_update(&canonical).finalize().into()
 }

@@ -8,8 +8,8 @@ use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::index;
-use super::tree::{self, BLOCK};
+use super::tree::BLOCK;
+use super::{index, tree};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::event::Event;
@@ -145,7 +145,7 @@ impl View<'_> {
     }
 
     /// Hash of an event in the chain. Hashes of removed events are kept only as far as they are necessary.
-    pub(super) fn chain_hash_of(&self, sequence: u64) -> Result<Option<[u8; 32]>, StorageError> {
+    pub(crate) fn chain_hash_of(&self, sequence: u64) -> Result<Option<[u8; 32]>, StorageError> {
         if sequence == 0 {
             return Ok(Some([0; 32]));
         }

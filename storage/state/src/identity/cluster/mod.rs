@@ -29,12 +29,12 @@ use serde::{Deserialize, Serialize};
 use settings::AgreedVersion;
 pub use settings::{AgreeOnVersion, agreed};
 
+pub use self::shard_time::ShardTime;
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
-use crate::identity::cluster::ShardTime;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {

@@ -5,8 +5,9 @@ mod ownership;
 
 pub(crate) use change::end_undo_links;
 pub use change::{EarlierEmail, RequestChange};
-use janua_base::ids::UserId;
+use janua_base::ids::{MagicLinkId, UserId};
 use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 pub(crate) use ownership::{claim, remove_access, verify};
 use serde::{Deserialize, Serialize};
 
@@ -16,13 +17,13 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::EventType;
 use crate::frame::event_type::Resource;
 use crate::frame::event_type::details::{EMAIL, PROVIDER};
+use crate::frame::level::Level;
 use crate::frame::limits::ActionLimit;
 use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
 use crate::frame::outbox::{OutgoingMessage, TokenMail, Urgency};
 use crate::frame::size::Growth;
 use crate::frame::subject_index::Subject;
 use crate::frame::{outbox, subject_index};
-use crate::identity::email_verification::MailRequested;
 use crate::identity::users::{EmailOwner, RegisteredUser, Registration, Status, User};
 use crate::identity::{passwords, users};
 
@@ -283,5 +284,20 @@ impl Confirm {
             return Err(Rejection::InvalidToken.into());
         }
         Ok(context.get::<User>(id)?.ok_or(Rejection::InvalidToken)?)
+    }
+}
+
+/// Reply to a request for a mail. It does not depend on whether the address has an account.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MailRequested {
+    /// State of the limit of the address, if there is one.
+    pub level: Option<Level>,
+    /// Id and expiry of the magic link, if one was requested.
+    pub link: Option<(MagicLinkId, Timestamp)>,
+}
+
+impl Reply for MailRequested {
+    fn user(&self) -> Option<UserId> {
+        None
     }
 }

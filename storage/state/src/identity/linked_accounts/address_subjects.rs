@@ -29,7 +29,7 @@ pub(crate) fn unlink_address(
 }
 
 /// Gives the first permanent id from a connection to the link whose subject is the email address of the login.
-pub(super) fn adopt_permanent_id(
+pub(crate) fn adopt_permanent_id(
     context: &mut ApplyContext<'_, '_>,
     account: &Account,
 ) -> Result<(), StorageError> {
@@ -57,7 +57,7 @@ pub(super) fn adopt_permanent_id(
 
 impl Identity {
     /// True if the subject is an email address, and the connection now sends a permanent id or the user's own address.
-    pub(super) fn is_replaced_by(&self, account: &Account, profile: &Profile) -> bool {
+    pub(crate) fn is_replaced_by(&self, account: &Account, profile: &Profile) -> bool {
         account.connection().is_some()
             && self.account.subject != account.subject
             && self.account.subject_address().is_some()
@@ -65,7 +65,7 @@ impl Identity {
     }
 
     /// True if the subject is the email address of a login, although the linked user had another one at the provider.
-    pub(super) fn has_new_holder(&self, account: &Account, profile: &Profile) -> bool {
+    pub(crate) fn has_new_holder(&self, account: &Account, profile: &Profile) -> bool {
         self.depends_on_domain
             && account.email != self.account.email
             && account.email.as_ref().is_some_and(|email| *email != profile.email)

@@ -2,6 +2,7 @@
 //! subjects do not (OpenID Connect Core §5.7). `address_subjects` has the exception.
 
 mod address_subjects;
+pub(crate) use address_subjects::{adopt_permanent_id, unlink_address};
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::secret::SecretHash;
@@ -9,16 +10,35 @@ use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
-use crate::frame::command::{ApplyError, Charge, Command, Rejection};
+use crate::frame::capability::{Capability, Hooks, RecordType};
+use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::event::PendingEvent;
+use crate::frame::event::{EventType, PendingEvent};
+use crate::frame::event_type::details::PROVIDER;
 use crate::frame::record::{Bound, Record};
-use crate::frame::subject_index;
 use crate::frame::view::View;
-use crate::identity::linked_accounts::{LINKED, UNLINKED};
 use crate::identity::organizations::Member;
 use crate::identity::single_sign_on::{Connection, ConnectionOwner};
 use crate::identity::users::{Profile, User};
+
+/// Registration of the capability.
+pub const CAPABILITY: Capability = Capability {
+    records: &[RecordType::of::<Identity>(), RecordType::of::<IdentityOwner>()],
+    events: &[LINKED, UNLINKED],
+    hooks: Hooks { erase_user: Some(erase), revoke_access: Some(unlink_all), ..Hooks::NONE },
+    ..Capability::EMPTY
+};
+
+/// An account at a provider was linked.
+pub const LINKED: EventType =
+    EventType::new("user.oauth_linked", "Account at an identity provider linked")
+        .published_as("auth.oauth_linked")
+        .with(&[PROVIDER]);
+/// An account at a provider was unlinked.
+pub const UNLINKED: EventType =
+    EventType::new("user.oauth_unlinked", "Account at an identity provider unlinked")
+        .published_as("auth.oauth_unlinked")
+        .with(&[PROVIDER]);
 
 /// A linked account at a provider. A user has at most one for each provider.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,7 +65,7 @@ impl Record for Identity {
 
 /// The user to whom an account at a provider is linked, by the digest of the account.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct IdentityOwner(pub(super) UserId);
+pub struct IdentityOwner(pub(crate) UserId);
 
 impl Record for IdentityOwner {
     const KIND: u16 = 41;
@@ -53,15 +73,9 @@ impl Record for IdentityOwner {
     type Key<'a> = SecretHash;
 }
 
-/// Unlinks an account at a provider from the current user.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Unlink {
-    pub provider: String,
-}
-
 impl IdentityOwner {
     /// Assigns an account to the user.
-    pub(super) fn link(
+    pub(crate) fn link(
         self,
         context: &mut ApplyContext<'_, '_>,
         account: &Account,
@@ -72,7 +86,7 @@ impl IdentityOwner {
     }
 
     /// Finds the user to whom an account is linked. A link that has ended is removed.
-    pub(super) fn find(
+    pub(crate) fn find(
         context: &mut ApplyContext<'_, '_>,
         account: &Account,
     ) -> Result<Option<UserId>, StorageError> {
@@ -143,7 +157,7 @@ impl Identity {
     }
 
     /// Records a login with an account, and links the account if it is not linked yet.
-    pub(super) fn save(
+    pub(crate) fn save(
         context: &mut ApplyContext<'_, '_>,
         profile: &Profile,
         mut account: Account,
@@ -222,7 +236,7 @@ impl Identity {
     }
 
     /// True if the user can sign in with the account. A connection may have been disabled or deleted.
-    pub(super) fn is_usable(&self, view: &View<'_>) -> Result<bool, StorageError> {
+    pub(crate) fn is_usable(&self, view: &View<'_>) -> Result<bool, StorageError> {
         let Some(id) = self.account.connection() else { return Ok(true) };
         let is_enabled = view.connection(id)?.is_some_and(|connection| connection.is_enabled);
         match view.get::<User>(self.user)? {
@@ -231,7 +245,7 @@ impl Identity {
         }
     }
 
-    pub(super) fn unlink(&self, context: &mut ApplyContext<'_, '_>) {
+    pub(crate) fn unlink(&self, context: &mut ApplyContext<'_, '_>) {
         self.delete(context);
         let unlinked = PendingEvent::new(UNLINKED, self.user);
         context.record(unlinked.with("provider", self.account.provider.as_str()));
@@ -241,30 +255,6 @@ impl Identity {
         context.delete::<IdentityOwner>(self.account.digest());
         context.delete::<Self>((self.user, &self.account.provider));
     }
-}
-
-impl Command for Unlink {
-    const NAME: &'static str = "oauth.unlink";
-    const CHARGE: Charge = Charge::Exempt;
-    type Reply = ();
-
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let user = context.user()?;
-        unlink(context, &user, &self.provider)
-    }
-}
-
-/// Unlinks the account at a provider, unless it is the last login method.
-pub(crate) fn unlink(
-    context: &mut ApplyContext<'_, '_>,
-    user: &User,
-    provider: &str,
-) -> Result<(), ApplyError> {
-    let identity = context.get::<Identity>((user.profile.id, provider))?;
-    let identity = identity.ok_or(Rejection::NotFound)?;
-    user.require_other_login_method(context)?;
-    identity.unlink(context);
-    subject_index::revoke_tokens(context, user)
 }
 
 impl View<'_> {
@@ -281,10 +271,7 @@ impl View<'_> {
 }
 
 /// Unlinks the accounts of a user whose account continues.
-pub(super) fn unlink_all(
-    context: &mut ApplyContext<'_, '_>,
-    user: &mut User,
-) -> Result<(), ApplyError> {
+fn unlink_all(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
     for identity in context.list::<Identity>(user.profile.id)? {
         identity.unlink(context);
     }
@@ -305,7 +292,7 @@ pub(crate) fn unlink_former_organizations(
 }
 
 /// Removes the linked accounts of a user whose account ends.
-pub(super) fn erase(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyError> {
+fn erase(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyError> {
     for identity in context.list::<Identity>(user.profile.id)? {
         identity.delete(context);
     }

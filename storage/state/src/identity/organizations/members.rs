@@ -11,14 +11,13 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::counts::{MemberCounts, RoleHolder};
-use super::earlier_memberships::{self, Admission};
+use super::earlier_memberships::Admission;
 use super::lifecycle::MAX_PER_USER;
 use super::role_sources::RoleSources;
 use super::{
     MEMBER_ADDED, MEMBER_REMOVED, Memberships, Organization, ROLE_CHANGED, authors, demotions,
-    event, invitees, search, withdrawal,
+    earlier_memberships, event, invitees, search, withdrawal,
 };
-use crate::features::upstream;
 use crate::frame::command::{ApplyError, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
@@ -26,8 +25,8 @@ use crate::frame::permission::Permissions;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::roles::{Role, RoleId, SystemRole};
-use crate::identity::sessions;
 use crate::identity::users::{Profile, User};
+use crate::identity::{linked_accounts, sessions};
 
 pub(super) const OWNER: RoleId = RoleId::System(SystemRole::Owner);
 
@@ -206,7 +205,7 @@ impl Member {
             if has_origin && user.owner_verified {
                 invitees::revoke(context, &user.profile.email, self.organization)?;
             }
-            upstream::unlink_former_organizations(context, &user.profile)?;
+            linked_accounts::unlink_former_organizations(context, &user.profile)?;
             sessions::end_restricted(context, user, self.organization)?;
         }
         Ok(())

@@ -17,8 +17,9 @@ use crate::frame::event::PendingEvent;
 use crate::frame::priority::Priority;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
-use crate::frame::{capability, record, subject_index};
+use crate::frame::{capability, record};
 use crate::identity::organizations::{Timeouts, access};
+use crate::identity::proofs;
 use crate::identity::users::User;
 
 /// Minimum time for which the tokens of an ended session are distinguished from unknown ones.
@@ -214,7 +215,7 @@ impl Command for RevokeOthers {
         let mut user = context.user()?;
         let session = self.cookie.replace(context, &mut user, EndReason::Revoked)?;
         let ended = end_all(context, &mut user, Some(session), EndReason::Revoked)?;
-        subject_index::revoke_tokens(context, &user)?;
+        proofs::revoke_tokens(context, &user)?;
         user.save(context)?;
         Ok(ended)
     }

@@ -24,8 +24,7 @@ use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::authorship::Ending;
 use crate::identity::groups::Remapping;
-use crate::identity::organizations::Member;
-use crate::identity::organizations::Withdrawal;
+use crate::identity::organizations::{Member, Withdrawal};
 use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::{organizations, roles};
 
@@ -128,7 +127,7 @@ impl Connection {
     }
 
     /// Writes the record. Another mapping applies to the existing groups and members.
-    pub(super) fn put(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+    pub(crate) fn put(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         let before = context.get::<Self>((self.organization, self.id))?;
         if before.as_ref().map_or(&[][..], Self::active_mapping) != self.active_mapping() {
             Remapping::start(context, self.organization)?;

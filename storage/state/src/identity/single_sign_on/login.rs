@@ -8,7 +8,8 @@ use super::Connection;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
-use crate::identity::organizations::{self, LoginGroup, Member, RoleSources};
+use crate::identity::organizations;
+use crate::identity::organizations::{LoginGroup, Member, RoleSources};
 use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::users::User;
 
@@ -48,7 +49,7 @@ pub(crate) fn remap(
 
 impl Connection {
     /// Marks the address of an account as unverified if it belongs to no domain of the organization.
-    pub(super) fn check_address(
+    pub(crate) fn check_address(
         &self,
         context: &ApplyContext<'_, '_>,
         account: &mut Account,
@@ -80,7 +81,7 @@ impl Connection {
     }
 
     /// The role with which a user with these groups joins.
-    pub(super) fn role(&self, view: &View<'_>, groups: &[String]) -> Result<RoleId, StorageError> {
+    pub(crate) fn role(&self, view: &View<'_>, groups: &[String]) -> Result<RoleId, StorageError> {
         let mapped = self.mapped_groups(view, |name| groups.contains(name))?;
         mapped.first().map_or_else(|| self.existing_default_role(view), |group| Ok(group.role))
     }

@@ -25,6 +25,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::details::FIELDS;
 use crate::frame::event_type::{DetailType, Resource};
+use crate::frame::expiry::PartialErasure;
 use crate::frame::priority::Priority;
 use crate::frame::record::{Bound, Record};
 use crate::frame::size::Growth;
@@ -62,7 +63,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<IncompleteTenant>(),
         RecordType::of::<BackupRecipient>(),
         RecordType::of::<TenantCount>(),
-        RecordType::of::<reset::PartialErasure>(),
+        RecordType::of::<PartialErasure>(),
     ],
     events: &[CREATED, UPDATED, DELETED, SIGNING_KEYS_REVOKED, RESTORED],
     ..Capability::EMPTY

@@ -11,8 +11,9 @@ use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::EventType;
 use crate::frame::event_type::DetailType;
+use crate::frame::expiry::PartialErasure;
 use crate::frame::priority::Priority;
-use crate::frame::record::{self, Bound, Record};
+use crate::frame::record;
 use crate::identity::audit::Epoch;
 use crate::identity::{backups, cluster};
 
@@ -123,28 +124,7 @@ impl Command for ResetTenantKeys {
     }
 }
 
-/// Mark of a tenant whose erasure has started. It belongs to the shard's own records.
-///
-/// Decision: the mark outlasts the erasure, because a late command would write new records.
-///
-/// Invariant: only `Erase` changes such a tenant. Any other rule could take the missing records for damage, and stop
-/// the shard.
-#[derive(Debug, Serialize, Deserialize)]
-pub(super) struct PartialErasure(TenantNumber);
-
-impl Record for PartialErasure {
-    const KIND: u16 = 188;
-    const BOUND: Bound = Bound::Servers;
-    type Key<'a> = TenantNumber;
-}
-
 impl ApplyContext<'_, '_> {
-    /// True from the first step of a tenant's erasure, and also after the last one.
-    pub fn is_tenant_erased(&self, tenant: TenantNumber) -> Result<bool, StorageError> {
-        let key = record::key::<PartialErasure>(TenantNumber::CLUSTER, tenant);
-        Ok(self.records().get(&key)?.is_some())
-    }
-
     /// Returns false if the erasure of the tenant forbids a command. `Create` removes the mark of a complete erasure,
     /// because a restored registry can assign that number again.
     pub(crate) fn admit_command(&mut self, name: &str) -> Result<bool, StorageError> {

@@ -9,8 +9,7 @@ use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{DELETED, EmailOwner, Profile, User, search};
-use crate::features::accounts::import::DeletedImport;
+use super::{DELETED, DeletedImport, EmailOwner, Profile, User, search};
 use crate::frame::command::ApplyError;
 use crate::frame::context::{ApplyContext, Relations};
 use crate::frame::event::{Event, PendingEvent};

@@ -1,7 +1,11 @@
 //! Index of users by their id in another system. Several users may have the same one.
 
+use std::time::Duration;
+
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::User;
@@ -39,7 +43,7 @@ impl User {
     }
 
     /// Changes the external id and its index. The caller saves the user.
-    pub(super) fn set_external_id(
+    pub(crate) fn set_external_id(
         &mut self,
         context: &mut ApplyContext<'_, '_>,
         id: Option<String>,
@@ -55,7 +59,7 @@ impl User {
 
 impl View<'_> {
     /// The oldest user with an external id.
-    pub(super) fn first_user_with_external_id(
+    pub(crate) fn first_user_with_external_id(
         &self,
         id: &str,
     ) -> Result<Option<User>, StorageError> {
@@ -79,5 +83,40 @@ impl Snapshot {
         let directory_id = kept.map(|(organization, id)| (organization, id.to_owned()));
         Self { directory_id, ..self }
             .with("externalId", user.shown_external_id().filter(|id| is_kept(id)))
+    }
+}
+
+/// Time for which no import restores a deleted account.
+const DELETION_TTL: Duration = Duration::from_secs(365 * 24 * 3600);
+
+/// Marker of an imported account that was used and then deleted. Its key is the digest of the external id.
+///
+/// Decision: an account without a login leaves no marker, so a faulty import can be deleted and repeated.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct DeletedImport(Timestamp);
+
+impl Record for DeletedImport {
+    const KIND: u16 = 190;
+    const BOUND: Bound = Bound::Per("Event");
+    type Key<'a> = SecretHash;
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.0.after(DELETION_TTL))
+    }
+}
+
+impl DeletedImport {
+    /// Leaves the marker for an account that ends, if it needs one.
+    pub(crate) fn mark(
+        context: &mut ApplyContext<'_, '_>,
+        user: &User,
+    ) -> Result<(), StorageError> {
+        match &user.external_id {
+            Some(id) if user.import_digest.is_some() && !user.devices.is_empty() => {
+                let marker = Self(context.now);
+                context.put::<Self>(SecretHash::of(id), &marker)
+            }
+            _ => Ok(()),
+        }
     }
 }

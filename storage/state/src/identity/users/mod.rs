@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 
 pub use activity::{Activity, RecordActivity};
 pub use erasure::{Erasure, FormerAddress, delete};
+pub(crate) use external_ids::DeletedImport;
 use janua_base::error::StorageError;
 use janua_base::ids::{DeviceId, UserId};
 use janua_base::password::Password;
@@ -20,43 +21,31 @@ use janua_base::timestamp::Timestamp;
 pub use registration::{NewUser, RegisteredUser, Registration};
 pub use search::Order;
 use serde::{Deserialize, Serialize};
+pub use support::MAIL_SENT;
 pub(crate) use support::record_mail;
-pub use support::{Credential, MAIL_SENT, RemoveCredential};
 pub use suspension::SuspendedBy;
 pub(crate) use suspension::{reactivate, suspend};
 
 use crate::features::passkeys::Passkey;
-use crate::features::phones;
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
-use crate::frame::event::{EventType, PendingEvent};
+use crate::frame::event::EventType;
 use crate::frame::event_type::Resource;
 use crate::frame::event_type::details::{EMAIL, FIELDS, METHOD, PROVIDER};
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
-use crate::identity::organizations;
 use crate::identity::passwords::confirmed_user;
+use crate::identity::{linked_accounts, organizations, proofs};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
-    commands: &[
-        CommandType::of::<Update>(),
-        CommandType::of::<DeleteOwnAccount>(),
-        CommandType::of::<RecordActivity>(),
-        CommandType::of::<Create>(),
-        CommandType::of::<Import>(),
-        CommandType::of::<UpdateAccount>(),
-        CommandType::of::<Manage>(),
-        CommandType::of::<EndSessions>(),
-        CommandType::of::<Delete>(),
-        CommandType::of::<RemoveCredential>(),
-    ],
+    commands: &[CommandType::of::<DeleteOwnAccount>(), CommandType::of::<RecordActivity>()],
     records: &[
         RecordType::of::<User>(),
         RecordType::of::<EmailOwner>(),
         RecordType::of::<external_ids::ExternalIdHolder>(),
-        RecordType::of::<import::DeletedImport>(),
+        RecordType::of::<DeletedImport>(),
         RecordType::of::<Erasure>(),
         RecordType::of::<FormerAddress>(),
         RecordType::of::<search::NameHolder>(),
@@ -221,12 +210,6 @@ pub struct Changes {
     pub metadata: Option<String>,
 }
 
-/// Changes the profile of the current user.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Update {
-    pub changes: Changes,
-}
-
 /// Deletes the account of the current user, after they have confirmed their identity.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeleteOwnAccount {
@@ -288,30 +271,9 @@ impl User {
     }
 }
 
-impl Command for Update {
-    const NAME: &'static str = "users.update";
-    type Reply = Profile;
-
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Profile, ApplyError> {
-        let mut user = context.user()?;
-        let before = user.profile.clone();
-        let fields = self.changes.merge_into(&mut user.profile);
-        search::update(context, &before, &user.profile)?;
-        if fields.contains(&"phoneNumber") {
-            phones::withdraw(context, user.profile.id)?;
-        }
-        if !fields.is_empty() {
-            let updated = PendingEvent::new(UPDATED, user.profile.id);
-            context.record(updated.with("fields", fields.join(",").as_str()));
-            user.save(context)?;
-        }
-        Ok(user.profile)
-    }
-}
-
 impl Changes {
     /// Changes the profile and returns the names of the changed fields.
-    pub(super) fn merge_into(self, profile: &mut Profile) -> Vec<&'static str> {
+    pub(crate) fn merge_into(self, profile: &mut Profile) -> Vec<&'static str> {
         let mut changed = Vec::new();
         let mut set = |name, field: &mut Option<String>, value: Option<Option<String>>| {
             if let Some(value) = value
@@ -359,4 +321,25 @@ impl View<'_> {
             None => Ok(None),
         }
     }
+}
+
+/// Replaces the address of a user by an unverified one. The caller saves the user.
+pub(crate) fn change_email(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    email: String,
+) -> Result<(), ApplyError> {
+    if context.contains::<EmailOwner>(&email)? {
+        return Err(Rejection::EmailAlreadyExists.into());
+    }
+    context.delete::<EmailOwner>(&user.profile.email);
+    erasure::give_up_address(context, user)?;
+    linked_accounts::unlink_address(context, &user.profile, &email)?;
+    proofs::revoke_tokens(context, user)?;
+    context.put::<EmailOwner>(&email, &EmailOwner(user.profile.id))?;
+    user.profile.email = email;
+    user.profile.email_verified = false;
+    user.profile.pending_email = None;
+    user.owner_verified = false;
+    Ok(linked_accounts::unlink_former_organizations(context, &user.profile)?)
 }

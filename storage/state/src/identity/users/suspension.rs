@@ -9,10 +9,10 @@ use super::{REACTIVATED, SUSPENDED, Status, UPDATED, User};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
-use crate::frame::subject_index;
 use crate::identity::impact::Impact;
 use crate::identity::organizations::{suspensions, withdrawal};
-use crate::identity::sessions::{self, EndReason};
+use crate::identity::sessions::EndReason;
+use crate::identity::{proofs, sessions};
 
 /// The author of a suspension.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -63,7 +63,7 @@ pub(crate) fn reactivate(
     user.suspended_by.retain(|other| author != SuspendedBy::Server && *other != author);
     if user.suspended_by.is_empty() && user.status != Status::Active {
         user.status = Status::Active;
-        subject_index::revoke_tokens(context, user)?;
+        proofs::revoke_tokens(context, user)?;
         context.record(PendingEvent::new(REACTIVATED, user.profile.id));
     }
     for ended in before.difference(&user.suspended_by) {

@@ -3,6 +3,7 @@
 use janua_base::pkce::Proof;
 
 use super::*;
+use crate::features::password_login;
 use crate::features::upstream::{FlowOutcome, RedeemCode};
 use crate::identity::sessions::{
     Browser, BrowserLogin, EndReason, EndedSession, Holder, LogOut, NewCookie, PresentedCookie,
@@ -74,7 +75,7 @@ impl World {
     fn log_in_on_page(&mut self, number: u8, id: u8, presented: (u8, u8)) -> StartedSession {
         let mut new = new_login(id, temporary(id));
         new.session.browser = browser_login(id, Some(presented));
-        let log_in = passwords::LogIn { user: user(number), verified: 1, rehashed: None, new };
+        let log_in = password_login::LogIn { user: user(number), verified: 1, rehashed: None, new };
         started(self.propose(log_in))
     }
 }

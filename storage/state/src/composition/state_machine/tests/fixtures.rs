@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use janua_base::ids::{CredentialId, MessageId};
+use janua_base::ids::{CredentialId, MagicLinkId, MessageId};
 use janua_base::rate::Rate;
 use janua_base::upstream_account::Account;
 
@@ -67,7 +67,7 @@ pub(super) fn request_reset(number: u8, channel: Channel) -> Request {
 
 fn send_link(number: u8) -> Request {
     let send = magic_links::Send {
-        id: magic_links::MagicLinkId::new(1, number.into()),
+        id: MagicLinkId::new(1, number.into()),
         email: email(number),
         redirect_url: None,
         may_sign_up: true,

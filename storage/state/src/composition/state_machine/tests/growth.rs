@@ -3,6 +3,7 @@
 use super::mails::register;
 use super::*;
 use crate::composition::state_machine::is_urgent;
+use crate::features::accounts;
 use crate::frame::administrator::Role;
 use crate::frame::capability::registry;
 use crate::identity::growth::TenantStorage;
@@ -27,7 +28,7 @@ impl World {
     fn set_name_length(&mut self, length: usize) -> Result<(), Rejection> {
         let changes =
             users::Changes { first_name: Some(Some("n".repeat(length))), ..Default::default() };
-        self.propose_as(acting(1), users::Update { changes }).map(drop)
+        self.propose_as(acting(1), accounts::Update { changes }).map(drop)
     }
 }
 
@@ -77,7 +78,7 @@ fn ordinary_writes_cannot_take_the_space_of_revocations() {
     for (Request { principal, command }, expected) in [
         (request(Principal::Anonymous, &register(1, None, 1)), false),
         (request(Principal::Anonymous, &world.refresh_command(1, 50)), false),
-        (request(acting(1), &users::Update { changes: users::Changes::default() }), false),
+        (request(acting(1), &accounts::Update { changes: users::Changes::default() }), false),
         (request(acting(1), &sessions::Revoke { session: session(1) }), true),
         (Request { principal: key, command: key_management::rotate(1, 2, DAY) }, false),
         (Request { principal: key, command: key_management::revoke(1) }, true),

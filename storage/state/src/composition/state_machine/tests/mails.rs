@@ -1,6 +1,6 @@
 //! The outbox, and the tokens in mails: used once, for one address, before their expiry.
 
-use janua_base::ids::MessageId;
+use janua_base::ids::{MagicLinkId, MessageId};
 use janua_base::rate::Rate;
 
 use super::*;
@@ -76,7 +76,7 @@ fn reset(number: u16) -> password_reset::Complete {
 
 fn send_link(address: String, number: u16, may_sign_up: bool) -> magic_links::Send {
     magic_links::Send {
-        id: magic_links::MagicLinkId::new(1, number.into()),
+        id: MagicLinkId::new(1, number.into()),
         email: address,
         redirect_url: None,
         may_sign_up,

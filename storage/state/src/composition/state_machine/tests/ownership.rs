@@ -13,6 +13,7 @@ use crate::features::accounts::{EndSessions, Import, ImportedUser};
 use crate::features::magic_links::{MagicLink, Redeem};
 use crate::features::mfa::{Disown, Proof, VerifySecondFactor};
 use crate::features::passkeys::{CredentialOwner, Passkey};
+use crate::features::password_login;
 use crate::features::password_reset::{Complete, Reset};
 use crate::features::phones::PhoneCode;
 use crate::features::upstream::{FlowOutcome, LinkIdentity, NextStep};
@@ -69,7 +70,7 @@ impl World {
     fn log_in_with_password(&mut self, session: u8, temp_token: u8) -> LoginOutcome {
         let (verified, new) =
             (self.user(1).generation(), new_login(session, secret(1, temp_token)));
-        let log_in = passwords::LogIn { user: user(1), verified, rehashed: None, new };
+        let log_in = password_login::LogIn { user: user(1), verified, rehashed: None, new };
         self.propose(log_in).expect("a login")
     }
 

@@ -7,6 +7,7 @@ use janua_base::records::Visit;
 
 use super::*;
 use crate::features::accounts::Update;
+use crate::features::password_login;
 use crate::frame::size::{MAX_READ_BYTES, MAX_REPLY_BYTES};
 use crate::identity::organizations::{self, Create, Member, SettingsChanges, Timeouts};
 use crate::identity::roles::{RoleId, SystemRole};
@@ -58,7 +59,8 @@ fn a_login_and_a_refresh_read_as_many_records_with_100_organizations_as_with_two
             authorization.check_with(&View::new(&records, TENANT), world.now, |context| {
                 authorization.verify(context)?;
                 refresh.apply(context)?;
-                passwords::LogIn { user: user(1), verified: 1, rehashed: None, new }.apply(context)
+                password_login::LogIn { user: user(1), verified: 1, rehashed: None, new }
+                    .apply(context)
             });
         applied.expect("a login");
         records.1.into_inner()

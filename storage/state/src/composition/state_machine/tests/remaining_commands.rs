@@ -8,7 +8,7 @@ use super::*;
 use crate::features::mfa::RenewBackupCodes;
 use crate::features::passkeys::RecordInvalidSignature;
 use crate::features::upstream::{Claim, Release};
-use crate::features::{passkeys, phones};
+use crate::features::{accounts, passkeys, phones};
 use crate::frame::level::Bucket;
 use crate::frame::limits::ActionLimit;
 use crate::frame::outbox::Channel;
@@ -46,7 +46,7 @@ fn changes_of_accounts_have_events() {
         ),
         request(anonymous, &Claim { state, provider: "acme".into(), claim }),
         request(anonymous, &Release { state, claim }),
-        request(Principal::Operator, &users::Create { user: new_user(2) }),
+        request(Principal::Operator, &accounts::Create { user: new_user(2) }),
         request(
             Principal::System,
             &RecordActivity {

@@ -3,6 +3,7 @@
 use janua_provisioning_state::scim::{Change, ScimUser, Write};
 
 use super::*;
+use crate::features::password_login;
 use crate::features::upstream::LinkIdentity;
 use crate::identity::email_verification::{AccountProof, Confirm, RequestChange};
 use crate::identity::groups::Scope;
@@ -105,7 +106,7 @@ fn log_in_with_password(model: &mut Model) -> Option<()> {
     let user = model.any_user()?;
     let verified = user.password.filter(|password| password.phc == HOSTILE_PASSWORD)?.generation;
     let new = new_login(model.step, temporary(model.step));
-    let log_in = passwords::LogIn { user: user.profile.id, verified, rehashed: None, new };
+    let log_in = password_login::LogIn { user: user.profile.id, verified, rehashed: None, new };
     let outcome = model.send(Principal::Anonymous, log_in)?;
     model.hostile.sessions.push(principal_of(&started(Ok::<_, ()>(outcome))));
     Some(())

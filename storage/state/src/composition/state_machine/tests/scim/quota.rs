@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::composition::state_machine::{is_urgent, outcome_without_effect};
+use crate::features::accounts;
 use crate::frame::capability::registry;
 use crate::frame::record::Bound;
 use crate::identity::organizations::{Changes, Update};
@@ -79,7 +80,7 @@ fn a_full_organization_blocks_no_login_refresh_or_profile_of_its_members() {
     world.set_quota(1);
     let before = world.used();
     let changes = users::Changes { first_name: Some(Some("n".repeat(90))), ..Default::default() };
-    world.propose_as(acting(1), users::Update { changes }).expect("a longer name");
+    world.propose_as(acting(1), accounts::Update { changes }).expect("a longer name");
     assert!(world.used() > before);
     let refresh = world.refresh_command(1, 50);
     world.propose_as(Principal::Anonymous, refresh).expect("a refresh");

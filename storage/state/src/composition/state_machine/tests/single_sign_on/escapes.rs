@@ -4,6 +4,7 @@ use super::super::email_changes::request_change;
 use super::super::mails::{confirm_as, mail};
 use super::role_sources::creation;
 use super::*;
+use crate::features::accounts;
 use crate::identity::email_verification::{Confirm, Confirmation, EarlierEmail};
 use crate::identity::organizations::{Leave, RemoveMember, SetRole};
 use crate::identity::users::{self, DeleteOwnAccount};
@@ -52,7 +53,7 @@ fn a_provisioned_member_does_not_escape_the_directory() {
 fn a_demotion_applies_to_the_next_account_with_the_address() {
     let escapes: [fn(&mut World); 4] = [
         |world| delete_account(world).expect("a deletion"),
-        |world| world.propose(users::Delete { user: user(5) }).expect("a deletion"),
+        |world| world.propose(accounts::Delete { user: user(5) }).expect("a deletion"),
         |world| assert_eq!(confirm_change(world), Ok(Confirmation::Changed)),
         |world| {
             world.must(request(acting(5), &Leave { organization: organization(1) }));

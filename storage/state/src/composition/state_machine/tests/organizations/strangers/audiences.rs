@@ -1,6 +1,7 @@
 //! The events that an organization reads about managed members and about guests.
 
 use super::*;
+use crate::features::accounts;
 
 /// Organization 1 with member 2, who also owns organization 2.
 fn with_member() -> World {
@@ -36,7 +37,9 @@ fn an_organization_reads_changes_of_a_guest_only_as_its_list_of_members_shows_th
                 .propose_as(Principal::Operator, Manage { user: user(2), action })
                 .expect("a user");
         }
-        world.propose_as(Principal::Operator, users::Delete { user: user(2) }).expect("a deletion");
+        world
+            .propose_as(Principal::Operator, accounts::Delete { user: user(2) })
+            .expect("a deletion");
     });
     let of_account: Vec<_> = seen.into_iter().filter(|one| one.name.starts_with("user.")).collect();
     let expected = ["user.updated", "user.suspended", "user.reactivated", "user.deleted"];
@@ -59,7 +62,9 @@ fn an_organization_reads_the_logins_of_a_managed_member_but_no_action_elsewhere(
     assert!(seen.iter().all(has_origin));
     assert_eq!(names(&world.seen_by(2, |world| use_account(world, 21))), ["user.updated"]);
     let seen = world.seen_by(1, |world| {
-        world.propose_as(Principal::Operator, users::Delete { user: user(2) }).expect("a deletion");
+        world
+            .propose_as(Principal::Operator, accounts::Delete { user: user(2) })
+            .expect("a deletion");
     });
     assert!(names(&seen).contains(&"session.revoked") && names(&seen).contains(&"user.deleted"));
 }

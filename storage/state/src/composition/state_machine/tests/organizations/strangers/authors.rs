@@ -5,6 +5,7 @@ use janua_provisioning_state::scim::RevokeToken;
 use janua_provisioning_state::setup_links::CompleteSetup;
 
 use super::*;
+use crate::features::accounts;
 use crate::identity::organizations::withdrawal::Withdrawal;
 
 /// Organization 1 with a second owner, who has issued one credential of each kind.
@@ -61,7 +62,7 @@ fn credentials_end_with_their_author_and_stay_invalid_when_the_author_returns() 
             set_suspended(world, false);
         }),
         ("deletion", |world| {
-            let delete = users::Delete { user: user(2) };
+            let delete = accounts::Delete { user: user(2) };
             world.propose_as(Principal::Operator, delete).expect("a deletion");
         }),
     ];

@@ -1,12 +1,13 @@
 //! The personal data that the deletion of an account erases from events, and the invitations that it leaves.
 
 use super::*;
+use crate::features::accounts;
 use crate::identity::email_verification::{AccountProof, Confirm, Verification};
 
 impl World {
     fn delete_account(&mut self, number: u8) {
         self.move_to("198.51.100.1");
-        self.propose_as(Principal::Operator, users::Delete { user: user(number) })
+        self.propose_as(Principal::Operator, accounts::Delete { user: user(number) })
             .expect("a deletion");
         self.finish_steps();
     }

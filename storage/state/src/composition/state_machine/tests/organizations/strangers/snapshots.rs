@@ -4,6 +4,8 @@ use janua_provisioning_state::scim::{Change, UserData, Write};
 use serde_json::{Value, json};
 
 use super::*;
+use crate::features::accounts;
+use crate::frame::event::Visibility;
 use crate::identity::groups::{IndexedAttribute, IndexedValues};
 use crate::identity::sessions::{AccessGrant, SelectOrganization};
 
@@ -41,7 +43,7 @@ impl World {
     }
 
     fn remove_account(&mut self, id: UserId) {
-        self.propose_as(Principal::Operator, users::Delete { user: id }).expect("a deletion");
+        self.propose_as(Principal::Operator, accounts::Delete { user: id }).expect("a deletion");
     }
 
     fn payloads(&self) -> String {
@@ -126,7 +128,7 @@ fn the_external_id_outlasts_the_erasure_only_in_the_deletion_and_only_without_an
     for (external_id, expected) in [("crm-7", json!("crm-7")), ("saml|a@b.example", Value::Null)] {
         let mut world = World::with_organization(&[]);
         let new = NewUser { external_id: Some(external_id.into()), ..new_user(2) };
-        world.propose_as(Principal::Operator, users::Create { user: new }).expect("a user");
+        world.propose_as(Principal::Operator, accounts::Create { user: new }).expect("a user");
         let add = AddMember { user: user(2), role: MEMBER, permissions: Permissions::default() };
         world.act(Principal::Operator, add).expect("a member");
         let seen = world.seen_by(1, |world| world.remove_account(user(2)));
@@ -145,7 +147,7 @@ fn an_erasure_spares_the_account_that_an_import_has_given_the_same_id() {
     let mut world = World::with_organization(&[MEMBER]);
     world.remove_account(user(2));
     let new = NewUser { id: user(2), ..new_user(3) };
-    world.propose_as(Principal::Operator, users::Create { user: new }).expect("a user");
+    world.propose_as(Principal::Operator, accounts::Create { user: new }).expect("a user");
     world.finish_steps();
     let created = objects(&world.all_events(), "user.created").pop().expect("an event");
     assert_eq!(created["email"], email(3));
@@ -169,7 +171,7 @@ fn neither_the_tenant_nor_another_organization_reads_the_id_of_a_directory() {
     let mut event = world.all_events().pop().expect("an event");
     let other = janua_base::ids::OrganizationId::from_bytes([0xee; 16]);
     assert!(!world.payloads().contains("dir-1"));
-    event.audience.push((other, audit::Visibility::Full));
+    event.audience.push((other, Visibility::Full));
     let shown = event.shown_to(Some(other)).expect("an event");
     assert_eq!(audit::to_payload(&shown)["data"]["object"]["externalId"], Value::Null);
 }

@@ -1,0 +1,60 @@
+//! Login with a password, which a second factor may follow.
+
+use janua_base::ids::UserId;
+use serde::{Deserialize, Serialize};
+
+use crate::features::mfa;
+use crate::features::mfa::{LoginOutcome, NewLogin};
+use crate::frame::capability::{Capability, CommandType};
+use crate::frame::command::{ApplyError, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::identity::passwords::{Lockout, require_unlocked};
+use crate::identity::sessions::Method;
+use crate::identity::users::{Status, User};
+
+/// Registration of the capability.
+pub const CAPABILITY: Capability =
+    Capability { commands: &[CommandType::of::<LogIn>()], ..Capability::EMPTY };
+
+/// Logs in with a password that was verified.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LogIn {
+    pub user: UserId,
+    /// Generation of the password.
+    pub verified: u32,
+    /// New hash of the same password with the current hashing parameters, as a PHC string.
+    pub rehashed: Option<String>,
+    /// The new session, or the token for the second factor.
+    pub new: NewLogin,
+}
+
+impl std::fmt::Debug for LogIn {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("LogIn").field("user", &self.user).finish_non_exhaustive()
+    }
+}
+
+impl Command for LogIn {
+    const NAME: &'static str = "passwords.log_in";
+    type Reply = LoginOutcome;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<LoginOutcome, ApplyError> {
+        let mut user = context.get::<User>(self.user)?.ok_or(Rejection::InvalidCredentials)?;
+        let token = self.new.session.device_token.presented;
+        let counter = context.view().login_counter(&user.profile.email, Some(self.user), token)?;
+        let lockout = require_unlocked(context, &counter)?;
+        user.require_password(Some(self.verified))?;
+        if user.status == Status::Suspended {
+            return Err(Rejection::AccountSuspended.into());
+        }
+        if lockout.is_some() {
+            context.delete::<Lockout>(&counter);
+        }
+        if let (Some(password), Some(phc)) = (&mut user.password, self.rehashed) {
+            password.phc = phc;
+        }
+        let outcome = mfa::log_in(context, &mut user, Method::Password, self.new)?;
+        user.save(context)?;
+        Ok(outcome)
+    }
+}

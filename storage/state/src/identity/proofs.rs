@@ -1,0 +1,50 @@
+//! The end of tokens that grant access because of an earlier proof.
+
+use janua_base::error::StorageError;
+
+use crate::frame::capability::{Capability, Hooks};
+use crate::frame::command::ApplyError;
+use crate::frame::context::ApplyContext;
+use crate::frame::one_time_token::Grant;
+use crate::frame::subject_index::{Subject, remove_tokens};
+use crate::identity::sessions::Session;
+use crate::identity::users::{Profile, User};
+
+/// Registration of the capability.
+pub const CAPABILITY: Capability = Capability {
+    hooks: Hooks {
+        revoke_access: Some(|context, user| revoke_tokens(context, user)),
+        ..Hooks::NONE
+    },
+    ..Capability::EMPTY
+};
+
+/// Revokes the tokens that grant access because of an earlier proof.
+///
+/// Invariant: a proof is valid only while nothing about the user has changed. A first factor, a
+/// code or a link ends with a new password, a suspension, or the end of all sessions. It also ends
+/// with a change of the login methods, or when the owner of the address takes over the account.
+pub(crate) fn revoke_tokens(
+    context: &mut ApplyContext<'_, '_>,
+    user: &User,
+) -> Result<(), ApplyError> {
+    let Profile { id, email, .. } = &user.profile;
+    for subject in [Subject::User(*id), Subject::Address(email)] {
+        remove_tokens(context, subject, |context, token| {
+            Ok(token.used.is_none() && token.grant.is_live(context)?)
+        })?;
+    }
+    Ok(())
+}
+
+impl Grant {
+    /// True while the token grants access.
+    fn is_live(&self, context: &ApplyContext<'_, '_>) -> Result<bool, StorageError> {
+        match self {
+            Self::Nothing => Ok(false),
+            Self::Login => Ok(true),
+            // The response to a code whose session has ended names the reason.
+            Self::Session { user, session } => context.contains::<Session>((*user, *session)),
+        }
+    }
+}
