@@ -29,8 +29,8 @@ pub enum Problem {
     TooLong,
     /// The value breaks another rule.
     Invalid,
-    /// The value breaks a rule of SCIM, which has a name for such errors (RFC 7644 §3.12).
-    Scim(&'static str),
+    /// The value breaks a rule of a protocol that has this name for the error.
+    Protocol(&'static str),
 }
 
 /// An invalid field of a request, with the reason.

@@ -1,4 +1,7 @@
-//! Use cases and side effects. Actors have no state that cannot be rebuilt from storage. They have
+//! The runtime: tenant and session actors, proposals, gateway, supervision, tokens and mail. The use cases are in
+//! `janua-identity` and in the extensions.
+//!
+//! Actors have no state that cannot be rebuilt from storage. They have
 //! bounded queues, and use time and randomness only through `janua_services::clock`.
 
 pub mod administrators;
@@ -10,6 +13,7 @@ mod cache_versions;
 mod cluster;
 pub mod context;
 mod deliveries;
+pub mod entity_tag;
 pub mod error;
 pub mod event_notifier;
 pub mod event_stream;
@@ -21,6 +25,7 @@ mod health;
 mod issuer;
 pub mod mail;
 mod open_streams;
+pub mod organization_selection;
 pub mod outbox;
 pub mod party;
 pub mod personal_data;

@@ -30,6 +30,7 @@ pub fn actors(options: ExtensionOptions) -> Vec<ExtensionFactory> {
     vec![
         janua_provisioning_actors::extension(),
         janua_console_actors::extension(options.console),
+        janua_identity::single_sign_on::extension(),
         janua_webhooks_actors::extension(options.webhooks),
         janua_openid_actors::extension(options.openid),
     ]

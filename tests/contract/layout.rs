@@ -37,7 +37,8 @@ fn nouns(directory: &str) -> BTreeSet<String> {
         entries.iter().filter_map(|entry| Some(entry.path().file_stem()?.to_str()?.to_owned()));
     stems
         .filter(|stem| {
-            !["mod", "main", "service", "examples", "shutdown", "tls"].contains(&stem.as_str())
+            !["mod", "lib", "main", "service", "examples", "shutdown", "tls"]
+                .contains(&stem.as_str())
         })
         .collect()
 }
@@ -57,7 +58,7 @@ fn a_capability_has_the_same_name_in_every_crate() {
     let behaviour = nouns("tests/api");
     let untested: Vec<_> = endpoint_nouns().difference(&behaviour).cloned().collect();
     assert!(untested.is_empty(), "endpoints without tests/api: {untested:?}");
-    let decided = nouns("actors/src/capability");
+    let decided = nouns("actors/identity/src");
     let untested: Vec<_> = decided.difference(&behaviour).cloned().collect();
     assert!(untested.is_empty(), "decisions without tests/api: {untested:?}");
     let recorded = nouns("storage/state/src/capability");
@@ -74,6 +75,20 @@ fn endpoint_nouns() -> BTreeSet<String> {
             .is_ok_and(|text| text.contains("pub fn capability("))
     };
     nouns("http/api/src").into_iter().filter(declares).collect()
+}
+
+/// A use case belongs to the handle of its capability.
+#[test]
+fn the_handle_of_a_tenant_has_at_most_a_hundred_methods() {
+    let mut methods = 0;
+    for path in sources(&workspace().join("actors/src")) {
+        let text = fs::read_to_string(path).unwrap();
+        for block in text.split("\nimpl TenantRef {").skip(1) {
+            let lines = block.lines().take_while(|line| *line != "}");
+            methods += lines.filter(|line| line.contains(" fn ")).count();
+        }
+    }
+    assert!((1..=100).contains(&methods), "TenantRef has {methods} methods");
 }
 
 #[test]

@@ -1,4 +1,5 @@
-//! Use cases of users, login methods, organizations, roles, single sign-on and audit.
+//! Use cases of users, login methods, sessions, organizations, roles, single sign-on, tenants, API keys and audit.
+//! Each capability has a handle, such as [`sessions::Sessions`].
 
 pub mod api_keys;
 pub mod audit;

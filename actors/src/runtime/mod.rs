@@ -21,6 +21,7 @@ use janua_services::hashing::HashingPool;
 use janua_services::outbound::Outbound;
 use janua_services::upstream::UpstreamClient;
 use janua_state::frame::effect::Effect;
+use janua_state::frame::feature_set::Features;
 use janua_state::frame::view::View;
 use janua_storage::replication;
 use parking_lot::RwLock;
@@ -102,14 +103,17 @@ pub struct LocalNode {
     pub(crate) scans: Scans,
     /// The pool that decodes large bodies of requests.
     pub(crate) large_bodies: Scans,
-    /// The pool for the XML and the keys of SAML.
-    pub saml: Scans,
 }
 
 /// Time for which a stopping node still answers other nodes.
 const FINISH: Duration = Duration::from_secs(3);
 
 impl LocalNode {
+    /// The setting `tenancy.organization_self_service`.
+    pub fn default_self_service(&self) -> Features {
+        self.defaults.organizations.self_service.iter().copied().collect()
+    }
+
     /// The handle of this node's actors, unless it was dropped.
     pub fn runtime(&self) -> Option<Runtime> {
         self.runtime.get()?.upgrade().map(Runtime)
@@ -219,7 +223,6 @@ impl Runtime {
             session_actors: SessionActors::new(options.session_actors, options.watched_sessions),
             runtime: OnceLock::new(),
             scans: Scans::new("scans"),
-            saml: Scans::new("saml"),
             large_bodies: Scans::new("large_bodies"),
         });
         node.create_extensions(options.extensions)?;

@@ -2,17 +2,9 @@
 
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_actors::runtime::LocalNode;
 use janua_state::frame::feature_set::Features;
 
 use super::Organizations;
-
-impl LocalNode {
-    /// The setting `tenancy.organization_self_service`.
-    pub(crate) fn default_self_service(&self) -> Features {
-        self.defaults.organizations.self_service.iter().copied().collect()
-    }
-}
 
 impl Organizations<'_> {
     /// Returns the features that the caller may set up in the organization of the request.

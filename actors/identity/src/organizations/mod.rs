@@ -20,7 +20,7 @@ use janua_state::identity::roles::RoleId;
 pub use lifecycle::NewOrganization;
 pub use members::{MemberInfo, Members};
 pub use search::OrganizationFilter;
-pub use selection::{AccessToken, SELECTOR};
+pub use selection::AccessToken;
 
 /// The organizations of a tenant.
 #[derive(Clone, Copy)]

@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use janua_actors::error::RequestError;
+use janua_actors::organization_selection::SELECTOR;
 use janua_actors::runtime::SessionCaller;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_state::frame::command::Rejection;
@@ -13,7 +14,6 @@ use janua_state::identity::roles::Source;
 use janua_state::identity::users::{Status, User};
 
 use super::Roles;
-use crate::organizations::SELECTOR;
 
 const READ_USERS: Permission = Permission::new("users:read");
 

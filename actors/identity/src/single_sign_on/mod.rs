@@ -10,5 +10,4 @@ pub use changes::{ConnectionKind, ConnectionUpdate};
 pub use connections::Connections;
 pub use discovery::Discovery;
 pub use domains::{Domains, txt_name, without_scheme};
-pub(crate) use saml::ScheduledRefresh;
-pub use saml::{MetadataSource, NextPage, PostedResponse, Saml, ServiceProviderUrls};
+pub use saml::{MetadataSource, NextPage, PostedResponse, Saml, ServiceProviderUrls, extension};

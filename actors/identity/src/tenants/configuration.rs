@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use janua_actors::context::Context;
+use janua_actors::entity_tag::is_same_version;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::settings::{Settings, encrypt_settings, merge};
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::secret::Secret;
-use janua_provisioning_actors::scim::write::is_same_version;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::growth::TenantStorage;
 use janua_state::identity::tenants::{

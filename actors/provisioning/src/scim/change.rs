@@ -1,5 +1,6 @@
 //! Computation of the change that one operation requests.
 
+use janua_actors::entity_tag::is_same_version;
 use janua_actors::error::RequestError;
 use janua_base::ids::UserId;
 use janua_provisioning_state::scim::{Change, ScimAccount, UserData};
@@ -17,7 +18,7 @@ use super::address;
 use super::error::{is_bound, request_error};
 use super::members::{WantedMembers, is_members};
 use super::resource::{self, Reader, ResourceId, user_attributes};
-use super::write::{Action, Operation, is_same_version};
+use super::write::{Action, Operation};
 
 /// The number of passes over a stored resource that each change of it costs.
 const PASSES: usize = 4;

@@ -8,7 +8,7 @@ use janua_state::frame::command::Rejection;
 pub(super) fn is_bound(error: &RequestError) -> bool {
     let RequestError::Rejected(rejection, details) = error else { return false };
     *rejection == Rejection::TooManyChanges
-        || details.iter().any(|detail| detail.problem == Problem::Scim(TOO_MANY))
+        || details.iter().any(|detail| detail.problem == Problem::Protocol(TOO_MANY))
 }
 
 /// Creates an error with its SCIM type.
@@ -17,7 +17,7 @@ pub fn scim_error(
     field: impl Into<String>,
     message: impl Into<String>,
 ) -> RequestError {
-    let detail = Detail::new(field, message).of_kind(Problem::Scim(scim_type));
+    let detail = Detail::new(field, message).of_kind(Problem::Protocol(scim_type));
     RequestError::Rejected(Rejection::InvalidInput, vec![detail])
 }
 

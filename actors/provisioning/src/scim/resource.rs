@@ -190,7 +190,7 @@ impl Reader<'_> {
             let other = self.view.get::<ScimGroup>((self.scope, GroupId::from_bytes(id)))?;
             if other.is_some_and(|other| other.indexed == data.indexed) {
                 let detail = Detail::new("displayName", "is already used by another group");
-                let details = vec![detail.of_kind(Problem::Scim(UNIQUENESS))];
+                let details = vec![detail.of_kind(Problem::Protocol(UNIQUENESS))];
                 return Err(RequestError::Rejected(Rejection::MemberAlreadyExists, details));
             }
         }

@@ -7,7 +7,7 @@ use http::{HeaderValue, StatusCode};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
-use janua_http::fields::{Confirmation, Password};
+use janua_http::fields::{Confirmation, FieldValue, Password};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, json};
 use janua_http::resources::Exported;

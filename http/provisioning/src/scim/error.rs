@@ -69,7 +69,7 @@ pub fn status(error: &Error) -> StatusCode {
 
 fn scim_type(error: &Error) -> Option<&'static str> {
     let named = error.details().iter().find_map(|detail| match detail.problem {
-        Problem::Scim(name) => Some(name),
+        Problem::Protocol(name) => Some(name),
         _ => None,
     });
     let is_malformed = error.details().iter().any(|detail| detail.field == "body");

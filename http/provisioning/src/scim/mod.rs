@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use http::StatusCode;
 use http::header::{ETAG, IF_MATCH, IF_NONE_MATCH};
+use janua_actors::entity_tag::is_same_version;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{self, Access, Endpoint, Limit};
@@ -24,7 +25,7 @@ use janua_http::openapi::Tag;
 use janua_http::output::Response;
 use janua_http::query::Query;
 use janua_provisioning_actors::scim::resource::ResourceId;
-use janua_provisioning_actors::scim::write::{Action, Operation, is_same_version};
+use janua_provisioning_actors::scim::write::{Action, Operation};
 use janua_provisioning_actors::scim::{SERVICE_PATH, ScimService};
 use janua_scim::projection::Projection;
 use janua_scim::schema::ResourceType;

@@ -20,6 +20,7 @@ use janua_state::identity::single_sign_on::saml::{
 };
 
 use super::Saml;
+use super::extension::SamlRuntime;
 use crate::single_sign_on::Connections;
 
 /// Maximum size of all certificates of a provider in bytes. Many commands read the connections of an organization.
@@ -75,7 +76,8 @@ pub(crate) async fn read_metadata(
         }
         MetadataSource::Xml(xml) => (xml.into_bytes(), None),
     };
-    let parsed = node.saml.run(party, move || IdentityProvider::from_metadata(&xml)).await?;
+    let pool = &node.extension::<SamlRuntime>()?.pool;
+    let parsed = pool.run(party, move || IdentityProvider::from_metadata(&xml)).await?;
     let IdentityProvider { entity_id, sso_url, wants_signed_requests, certificates } =
         parsed.map_err(|problem| RequestError::field(field, problem.to_string()))?;
     if !node.outbound.allows_in_browser(&sso_url) {

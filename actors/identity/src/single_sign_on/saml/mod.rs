@@ -3,6 +3,7 @@
 //! XML and RSA occupy a core, and strangers supply their input. They run in the pool `saml`, in the share of the
 //! connection's organization.
 
+mod extension;
 mod metadata;
 mod responses;
 
@@ -16,8 +17,9 @@ use janua_state::identity::single_sign_on::Connection;
 use janua_state::identity::single_sign_on::saml::{IdpMetadata, SamlSettings, Warning};
 use zeroize::Zeroizing;
 
+use self::extension::SamlRuntime;
+pub use self::extension::extension;
 pub use self::metadata::MetadataSource;
-pub(crate) use self::metadata::ScheduledRefresh;
 pub(super) use self::metadata::read_metadata;
 pub use self::responses::{NextPage, PostedResponse};
 use crate::single_sign_on::Connections;
@@ -90,8 +92,8 @@ impl<'a> Saml<'a> {
         let node = self.tenant.node();
         let (party, now) =
             (self.tenant.party(Some(organization)).in_background(), node.clock.now());
-        let pair =
-            node.saml.run(party, move || KeyPair::generate(now)).await?.map_err(unavailable)?;
+        let pool = &node.extension::<SamlRuntime>()?.pool;
+        let pair = pool.run(party, move || KeyPair::generate(now)).await?.map_err(unavailable)?;
         let (cached, nonce) = (self.tenant.cached().await?, node.clock.random());
         let private_key = cached.key.encrypt(nonce, &key_context(id), &pair.private_key)?;
         Ok(SamlSettings::new(private_key, pair.certificate))
@@ -112,7 +114,8 @@ impl<'a> Saml<'a> {
             peers.urls.service_provider().login_url(&peers.private_key, &peers.idp, &request)
         };
         let party = self.tenant.party(Some(connection.organization));
-        self.tenant.node().saml.run(party, build).await?.map_err(unavailable)
+        let pool = &self.tenant.node().extension::<SamlRuntime>()?.pool;
+        pool.run(party, build).await?.map_err(unavailable)
     }
 
     async fn peers(self, connection: &Connection) -> Result<Peers, RequestError> {

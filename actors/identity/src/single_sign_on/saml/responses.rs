@@ -25,6 +25,7 @@ use janua_state::identity::single_sign_on::Connection;
 use janua_state::identity::single_sign_on::saml::Failure;
 use url::form_urlencoded::Serializer;
 
+use super::extension::SamlRuntime;
 use super::{Saml, request_id};
 use crate::single_sign_on::Connections;
 use crate::upstream::{CallbackRedirect, Outcome, UpstreamLogins};
@@ -223,7 +224,8 @@ impl Saml<'_> {
             };
             validation.validate(&response).map_or_else(Verdict::Invalid, Verdict::Valid)
         };
-        node.saml.run(self.tenant.party(Some(connection.organization)), validate).await
+        let pool = &node.extension::<SamlRuntime>()?.pool;
+        pool.run(self.tenant.party(Some(connection.organization)), validate).await
     }
 }
 
