@@ -4,11 +4,10 @@ use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use janua_state::features::mfa::Factors;
-use janua_state::features::passkeys::Passkey;
 use janua_state::features::upstream::Identity;
 use janua_state::frame::view::View;
 use janua_state::identity::sessions::Session;
-use janua_state::identity::users::{Device, ManagedUser};
+use janua_state::identity::users::{Device, ManagedUser, Passkey};
 use serde_json::Value;
 
 /// All data about a user.

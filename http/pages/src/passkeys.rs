@@ -17,7 +17,7 @@ use janua_http::webauthn::{
     AttestedCredential, CreationOptions, RequestOptions, Selection, SignedCredential,
 };
 use janua_identity::passkeys::{PasskeyOwner, Passkeys};
-use janua_state::features::passkeys::Passkey;
+use janua_state::identity::users::Passkey;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use utoipa::ToSchema;

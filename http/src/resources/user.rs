@@ -2,7 +2,6 @@
 
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
-use janua_state::features::accounts;
 use janua_state::identity::users;
 use serde::{Serialize, Serializer};
 use utoipa::openapi::{RefOr, Schema};
@@ -70,7 +69,7 @@ impl<'a> Profile<'a> {
 }
 
 /// A user, with the fields that administrators can read.
-pub struct ManagedUser(pub accounts::ManagedUser);
+pub struct ManagedUser(pub users::ManagedUser);
 
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
@@ -102,8 +101,8 @@ struct ManagedUserBody<'a> {
     app_metadata: &'a str,
 }
 
-impl From<accounts::ManagedUser> for ManagedUser {
-    fn from(user: accounts::ManagedUser) -> Self {
+impl From<users::ManagedUser> for ManagedUser {
+    fn from(user: users::ManagedUser) -> Self {
         Self(user)
     }
 }

@@ -10,7 +10,6 @@ mod role_losses;
 #[cfg(test)]
 mod tests;
 
-use janua_state::frame::administrator::Grant;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -18,8 +17,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::{SessionId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use janua_state::features::passkeys::Passkey;
-use janua_state::frame::administrator::AdministratorId;
+use janua_state::frame::administrator::{AdministratorId, Grant};
 use janua_state::frame::capability::{Capability, CommandType, RecordType, TokenType};
 use janua_state::frame::command::{ApplyError, Command, Rejection, Reply};
 use janua_state::frame::context::ApplyContext;
@@ -30,7 +28,7 @@ use janua_state::frame::record;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
 use janua_state::identity::sessions::{Method, Session};
-use janua_state::identity::users::User;
+use janua_state::identity::users::{Passkey, User};
 use serde::{Deserialize, Serialize};
 
 pub use self::accounts::{Invite, InvitedAccount, Remove, Update};

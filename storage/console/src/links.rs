@@ -4,7 +4,7 @@ use janua_base::encryption::Encrypted;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_state::features::mfa;
-use janua_state::features::passkeys::{CeremonyPurpose, Passkey};
+use janua_state::features::passkeys::CeremonyPurpose;
 use janua_state::frame::administrator::{AdministratorId, Grant};
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{ApplyError, Command, Rejection};
@@ -14,7 +14,7 @@ use janua_state::frame::subject_index::Subject;
 use janua_state::frame::view::View;
 use janua_state::identity::passwords;
 use janua_state::identity::sessions::{Method, NewSession, StartedSession};
-use janua_state::identity::users::User;
+use janua_state::identity::users::{Passkey, User};
 use serde::{Deserialize, Serialize};
 
 use super::accounts::rename;

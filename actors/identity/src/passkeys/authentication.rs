@@ -7,9 +7,10 @@ use janua_actors::webauthn::{AssertionResponse, LogInOptions};
 use janua_base::email::EmailAddress;
 use janua_base::secret::Secret;
 use janua_state::features::passkeys::{
-    AllowedUser, Assertion, CeremonyPurpose, LogIn, POSSIBLE_CLONE, Passkey,
+    AllowedUser, Assertion, CeremonyPurpose, LogIn, POSSIBLE_CLONE,
 };
 use janua_state::frame::command::Rejection;
+use janua_state::identity::users::Passkey;
 
 use super::relying_party::{ClientData, TIMEOUT, VerificationError, decoy_credentials};
 use super::{Passkeys, PendingCeremony, options};

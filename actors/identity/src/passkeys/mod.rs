@@ -15,9 +15,10 @@ use janua_base::ids::{CredentialId, UserId};
 use janua_base::secret::{Secret, SecretHash};
 use janua_services::hashing::Plaintext;
 use janua_state::features::passkeys::{
-    Begin, Ceremony, CeremonyPurpose, Passkey, RecordInvalidSignature, Remove, Rename,
+    Begin, Ceremony, CeremonyPurpose, RecordInvalidSignature, Remove, Rename,
 };
 use janua_state::frame::command::Rejection;
+use janua_state::identity::users::Passkey;
 use relying_party::{Challenge, RelyingParty};
 use serde::Serialize;
 use serde::de::DeserializeOwned;

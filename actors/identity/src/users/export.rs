@@ -6,13 +6,12 @@ use janua_actors::error::RequestError;
 use janua_actors::personal_data::Export;
 use janua_actors::runtime::SessionCaller;
 use janua_services::fair::Party;
-use janua_state::features::accounts::ManagedUser;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::event::{ACTOR, Event};
 use janua_state::frame::pagination::PageRequest;
 use janua_state::identity::audit;
 use janua_state::identity::linked_accounts::Identity;
-use janua_state::identity::users::User;
+use janua_state::identity::users::{ManagedUser, User};
 use serde_json::Value;
 
 use super::Users;

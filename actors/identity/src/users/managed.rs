@@ -8,12 +8,10 @@ use janua_actors::tenant::LimitKey;
 use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
 use janua_services::hashing::Plaintext;
-use janua_state::features::accounts::{
-    Action, Create, Delete, EndSessions, Manage, ManagedUser, UpdateAccount,
-};
+use janua_state::features::accounts::{Action, Create, Delete, EndSessions, Manage, UpdateAccount};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::users as storage;
-use janua_state::identity::users::{Changes, User};
+use janua_state::identity::users::{Changes, ManagedUser, User};
 
 use super::Users;
 use crate::passwords::{Passwords, Rules};

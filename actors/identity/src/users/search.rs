@@ -9,10 +9,9 @@ use janua_base::email::EmailAddress;
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
-use janua_state::features::accounts::ManagedUser;
 use janua_state::frame::pagination::{Cursor, MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
 use janua_state::frame::view::View;
-use janua_state::identity::users::{Order, Status, User};
+use janua_state::identity::users::{ManagedUser, Order, Status, User};
 use unicode_normalization::UnicodeNormalization;
 
 use super::Users;

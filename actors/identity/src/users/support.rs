@@ -9,13 +9,12 @@ use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use janua_state::features::accounts::{Credential, RemoveCredential};
 use janua_state::features::audit::EventFilter;
-use janua_state::features::passkeys::Passkey;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::event::Event;
 use janua_state::identity::email_verification::MailRequested;
 use janua_state::identity::linked_accounts::Identity;
 use janua_state::identity::sessions::LOGIN_FAILED;
-use janua_state::identity::users::{Status, User};
+use janua_state::identity::users::{Passkey, Status, User};
 
 use super::Users;
 use crate::email_verification::EmailVerification;

@@ -17,7 +17,6 @@ use serde::{Deserialize, Serialize};
 use super::UpdateAccount;
 use crate::features::mfa;
 use crate::features::mfa::Factors;
-use crate::features::passkeys::Passkey;
 use crate::frame::authorization::Authorization;
 use crate::frame::command::{ApplyError, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
@@ -29,8 +28,8 @@ use crate::identity::linked_accounts::Identity;
 use crate::identity::organizations::{Member, Organization};
 use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::users::{
-    Changes, DeletedImport, NewUser, Profile, Status, SuspendedBy, UPDATED, User, reactivate,
-    suspend,
+    Changes, DeletedImport, NewUser, Passkey, Profile, Status, SuspendedBy, UPDATED, User,
+    reactivate, suspend,
 };
 
 /// Imports accounts of another system.

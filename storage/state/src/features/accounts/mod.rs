@@ -4,8 +4,7 @@ mod administration;
 mod import;
 
 pub use administration::{
-    Action, Create, Credential, Delete, EndSessions, Manage, ManagedUser, RemoveCredential,
-    UpdateAccount,
+    Action, Create, Credential, Delete, EndSessions, Manage, RemoveCredential, UpdateAccount,
 };
 pub use import::{Import, ImportOutcome, ImportResult, ImportedUser};
 use serde::{Deserialize, Serialize};

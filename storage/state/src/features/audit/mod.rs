@@ -2,5 +2,7 @@
 
 mod candidates;
 mod query;
+#[cfg(test)]
+mod tests;
 
 pub use query::{EventBatch, EventFilter};

@@ -6,8 +6,7 @@ mod factors;
 mod verification;
 
 pub use disown::Disown;
-pub use enrolment::{Disable, Enable, Enroll, RenewBackupCodes};
-pub use enrolment::{disable, replace_app};
+pub use enrolment::{Disable, Enable, Enroll, RenewBackupCodes, disable, replace_app};
 pub(crate) use enrolment::{import_app, reset};
 pub use factors::{FactorVerification, Factors, Totp, VERIFICATION_TTL};
 use janua_base::error::StorageError;
@@ -16,10 +15,8 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 pub(crate) use verification::FailedCodes;
-pub use verification::unlock;
-pub use verification::{GUESSES, Proof, StepUp, VerifySecondFactor};
+pub use verification::{GUESSES, Proof, StepUp, VerifySecondFactor, unlock};
 
-use crate::features::passkeys::Passkey;
 use crate::frame::capability::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::frame::command::{ApplyError, Rejection, Reply};
 use crate::frame::context::ApplyContext;
@@ -33,7 +30,7 @@ use crate::identity::organizations::access::{self, Authentication};
 use crate::identity::sessions::{
     self, LOGGED_IN, LOGIN_FAILED, Method, NewSession, StartedSession,
 };
-use crate::identity::users::{Profile, Status, User};
+use crate::identity::users::{Passkey, Profile, Status, User};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {

@@ -5,14 +5,13 @@ use janua_base::ids::{CredentialId, SessionId, UserId};
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
-use super::Passkey;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
 use crate::identity::sessions::LOGIN_FAILED;
-use crate::identity::users::{Status, User};
+use crate::identity::users::{Passkey, Status, User};
 
 /// Lifetime of a challenge, in milliseconds.
 pub const CHALLENGE_TTL_MS: u64 = 5 * 60 * 1000;

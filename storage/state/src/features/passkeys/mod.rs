@@ -9,7 +9,6 @@ pub use ceremony::{
 use janua_base::error::StorageError;
 use janua_base::ids::{CredentialId, UserId};
 use janua_base::secret::SecretHash;
-use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::features::mfa;
@@ -23,7 +22,7 @@ use crate::frame::one_time_token::OneTimeToken;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::sessions::Method;
-use crate::identity::users::User;
+use crate::identity::users::{Passkey, User};
 use crate::identity::{device_tokens, proofs, users};
 
 /// Registration of the capability.
@@ -57,39 +56,6 @@ pub const REMOVED: EventType = EventType::new("user.passkey_removed", "Passkey r
 
 /// Maximum number of passkeys of one account.
 pub const MAX_PASSKEYS: usize = 50;
-
-/// A passkey of a user.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Passkey {
-    /// The server's id of the passkey.
-    pub id: CredentialId,
-    /// The owner of the passkey.
-    pub user: UserId,
-    /// The authenticator's credential id: at most 1023 bytes (WebAuthn §5.8.3).
-    pub credential: Vec<u8>,
-    /// The display name that its owner chose.
-    pub name: String,
-    /// The public key and the other data that the verifier stores, as JSON.
-    pub verifier: String,
-    /// The authenticator's signature counter when it was last used; 0 where it has none.
-    pub counter: u32,
-    /// True if the passkey can be copied to other devices of its owner.
-    pub backup_eligible: bool,
-    /// True if the passkey was copied.
-    pub backed_up: bool,
-    /// The transports of the authenticator, as it reported them.
-    pub transports: Vec<String>,
-    /// Time of the registration.
-    pub created: Timestamp,
-    /// Time of the last use.
-    pub last_used: Option<Timestamp>,
-}
-
-impl Record for Passkey {
-    const KIND: u16 = 38;
-    const BOUND: Bound = Bound::Count(MAX_PASSKEYS);
-    type Key<'a> = (UserId, CredentialId);
-}
 
 impl Reply for Passkey {
     fn user(&self) -> Option<UserId> {

@@ -5,6 +5,7 @@ mod continuation;
 mod flow;
 mod link;
 mod login;
+mod profile;
 mod saml_responses;
 mod test_login;
 

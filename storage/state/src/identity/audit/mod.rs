@@ -11,7 +11,7 @@ mod recording;
 mod resources;
 mod retention;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 mod tree;
 
 use std::ops::ControlFlow;

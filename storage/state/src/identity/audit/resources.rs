@@ -8,7 +8,6 @@ use std::str::FromStr;
 use janua_base::error::StorageError;
 use janua_base::timestamp::Timestamp;
 
-use crate::features::accounts::ManagedUser;
 use crate::frame::event::PendingEvent;
 use crate::frame::event_type::Resource;
 use crate::frame::permission::{Permission, Permissions};
@@ -20,7 +19,7 @@ use crate::identity::organizations::{Invitation, Member, Organization};
 use crate::identity::roles::{PermissionDefinition, RoleId};
 use crate::identity::single_sign_on::{Connection, Domain};
 use crate::identity::tenants::Tenant;
-use crate::identity::users::{Status, User};
+use crate::identity::users::{ManagedUser, Status, User};
 
 /// The result of a read: `None` if the command has also deleted the resource.
 type Found = Result<Option<Snapshot>, StorageError>;

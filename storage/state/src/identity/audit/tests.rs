@@ -8,21 +8,19 @@ use janua_base::transaction::Transaction;
 
 use super::*;
 use crate::frame::authorization::Principal;
-use crate::frame::event::EventType;
-use crate::frame::pagination::{Page, PageRequest};
 use crate::frame::record;
 use crate::identity::sessions::{LOGGED_IN, LOGGED_OUT};
 use crate::identity::users;
 
-pub(super) type Memory = BTreeMap<Vec<u8>, Vec<u8>>;
-const TENANT: TenantNumber = TenantNumber(1);
-const START: Timestamp = Timestamp(1_736_937_000_000);
+pub(crate) type Memory = BTreeMap<Vec<u8>, Vec<u8>>;
+pub(crate) const TENANT: TenantNumber = TenantNumber(1);
+pub(crate) const START: Timestamp = Timestamp(1_736_937_000_000);
 
-fn user(number: u64) -> UserId {
+pub(crate) fn user(number: u64) -> UserId {
     UserId::new(1, number.into())
 }
 
-fn append_to(memory: &mut Memory, now: Timestamp, events: Vec<PendingEvent>) {
+pub(crate) fn append_to(memory: &mut Memory, now: Timestamp, events: Vec<PendingEvent>) {
     let origin = Origin { ip_address: Some("192.0.2.1".into()), user_agent: None };
     let mut transaction = Transaction::new(memory);
     let mut context = ApplyContext::new(&mut transaction, TENANT, now, &Principal::System.into());
@@ -44,7 +42,7 @@ fn chain_of_three() -> Memory {
 }
 
 /// A chain with one event a second. Its user and type depend on the sequence.
-pub(super) fn chain_of(length: u64) -> Memory {
+pub(crate) fn chain_of(length: u64) -> Memory {
     let mut memory = Memory::new();
     for number in 1..=length {
         let event_type = if number.is_multiple_of(2) { LOGGED_IN } else { LOGGED_OUT };
@@ -165,16 +163,6 @@ fn every_changed_byte_of_an_export_is_found() {
 }
 
 #[test]
-fn an_event_is_found_by_its_id() {
-    let memory = chain_of(20);
-    let view = View::new(&memory, TENANT);
-    for event in view.events_after(0, 20).expect("events") {
-        assert_eq!(view.event_by_id(event.id).expect("a read"), Some(event));
-    }
-    assert_eq!(view.event_by_id(EventId::new(START.0 + 3000, 5)).expect("a read"), None);
-}
-
-#[test]
 fn the_documented_events_are_valid() {
     let page = include_str!("../../../../../docs/behaviour/audit.md");
     let lines = exported(&chain_of_three());
@@ -185,80 +173,4 @@ fn the_documented_events_are_valid() {
             lines[1..4].join("\n")
         );
     }
-}
-
-fn page(memory: &Memory, filter: &EventFilter, request: &PageRequest) -> Page<u64> {
-    let page = View::new(memory, TENANT).find_events(filter, request).expect("a page");
-    let valid = |(event, is_valid): (Event, bool)| Ok::<_, ()>(is_valid.then_some(event.sequence));
-    page.try_filter_map(valid).expect("sequences")
-}
-
-#[test]
-fn all_filters_combine() {
-    let memory = chain_of(60);
-    let all = View::new(&memory, TENANT).events_after(0, 60).expect("events");
-    let times = [None, Some(Timestamp(START.0 + 20_000)), Some(Timestamp(START.0 + 45_999))];
-    let types: [Vec<EventType>; 3] = [vec![], vec![LOGGED_IN], vec![LOGGED_IN, LOGGED_OUT]];
-    for user in [None, Some(user(1)), Some(user(7))] {
-        for types in &types {
-            for (from, to) in times.iter().flat_map(|from| times.map(|to| (*from, to))) {
-                let filter =
-                    EventFilter { user, types: types.clone(), from, to, ..EventFilter::default() };
-                let in_time = |event: &&Event| {
-                    from.is_none_or(|from| event.time >= from)
-                        && to.is_none_or(|to| event.time.unix_seconds() <= to.unix_seconds())
-                };
-                let expected =
-                    all.iter().rev().filter(in_time).filter(|event| filter.matches(event));
-                let expected: Vec<_> = expected.map(|event| event.sequence).collect();
-                let request = PageRequest { offset: 3, limit: 5, cursor: None };
-                let found = page(&memory, &filter, &request);
-                let items: Vec<_> = expected.iter().copied().skip(3).take(5).collect();
-                assert_eq!(
-                    (found.items, found.total as usize),
-                    (items, expected.len()),
-                    "{filter:?}"
-                );
-                assert_eq!(found.next.is_some(), expected.len() > 8, "{filter:?}");
-            }
-        }
-    }
-}
-
-#[test]
-fn pages_by_cursor_repeat_no_event_while_others_arrive() {
-    let by_user = EventFilter { user: Some(user(1)), ..EventFilter::default() };
-    let by_both = EventFilter { types: vec![LOGGED_IN], ..by_user.clone() };
-    for filter in [EventFilter::default(), by_user, by_both] {
-        let mut memory = chain_of(30);
-        let all = page(&memory, &filter, &PageRequest::all());
-        assert_eq!((all.items.len(), &all.next), (all.total as usize, &None));
-        let mut request = PageRequest { limit: 2, ..PageRequest::default() };
-        let mut found = Vec::new();
-        loop {
-            let Page { items, total, next } = page(&memory, &filter, &request);
-            assert_eq!(total, all.total, "{filter:?}");
-            found.extend(items);
-            request.cursor = next;
-            if request.cursor.is_none() {
-                break;
-            }
-            let newer = PendingEvent::new(LOGGED_IN, user(1));
-            append_to(&mut memory, Timestamp(START.0 + 60_000), vec![newer]);
-        }
-        assert_eq!(found, all.items, "{filter:?}");
-    }
-}
-
-#[test]
-fn the_next_events_continue_behind_the_last_inspected_one() {
-    let memory = chain_of(10);
-    let view = View::new(&memory, TENANT);
-    let filter = EventFilter { types: vec![LOGGED_IN], ..EventFilter::default() };
-    let batch = view.next_events(&filter, 1, 2).expect("a batch");
-    let sequences: Vec<_> = batch.events.iter().map(|event| event.sequence).collect();
-    assert_eq!((sequences, batch.last, batch.has_more), (vec![2, 4], 4, true));
-    let batch = view.next_events(&filter, 9, 2).expect("a batch");
-    assert_eq!((batch.events.len(), batch.last, batch.has_more), (1, 10, false));
-    assert_eq!(view.next_events(&filter, 10, 2).expect("a batch").last, 10);
 }

@@ -5,7 +5,6 @@ mod authority;
 mod connections;
 mod domains;
 mod login;
-mod profile;
 mod protocol;
 pub mod saml;
 mod test_logins;

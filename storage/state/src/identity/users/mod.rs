@@ -3,6 +3,8 @@
 mod activity;
 mod erasure;
 mod external_ids;
+mod login_methods;
+mod managed;
 mod registration;
 pub mod search;
 mod support;
@@ -18,6 +20,8 @@ use janua_base::ids::{DeviceId, UserId};
 use janua_base::password::Password;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
+pub use login_methods::Passkey;
+pub use managed::ManagedUser;
 pub use registration::{NewUser, RegisteredUser, Registration};
 pub use search::Order;
 use serde::{Deserialize, Serialize};
@@ -26,7 +30,6 @@ pub(crate) use support::record_mail;
 pub use suspension::SuspendedBy;
 pub(crate) use suspension::{reactivate, suspend};
 
-use crate::features::passkeys::Passkey;
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
@@ -222,26 +225,6 @@ impl User {
     /// generation.
     pub fn generation(&self) -> u32 {
         self.password_generation().unwrap_or_default()
-    }
-
-    /// The number of login methods. Mail does not count, because its delivery depends on other
-    /// servers.
-    pub(crate) fn login_methods(
-        &self,
-        context: &ApplyContext<'_, '_>,
-    ) -> Result<usize, StorageError> {
-        let id = self.profile.id;
-        let others = context.view().identities_of(id)?.len() + context.list::<Passkey>(id)?.len();
-        Ok(usize::from(self.password.is_some()) + others)
-    }
-
-    /// Rejects the removal of the last login method.
-    pub(crate) fn require_other_login_method(
-        &self,
-        context: &ApplyContext<'_, '_>,
-    ) -> Result<(), ApplyError> {
-        let has_other = self.login_methods(context)? > 1;
-        if has_other { Ok(()) } else { Err(Rejection::LastLoginMethod.into()) }
     }
 
     /// Writes the record.

@@ -6,11 +6,11 @@ use super::*;
 use crate::features::mfa::{
     Disable, Enable, Enroll, Factors, FailedCodes, GUESSES, Proof, StepUp, VerifySecondFactor,
 };
+use crate::features::passkeys;
 use crate::features::passkeys::{
-    self, AllowedUser, Assertion, Begin, CHALLENGE_TTL_MS, Ceremony, CeremonyPurpose,
-    CredentialOwner, Passkey,
+    AllowedUser, Assertion, Begin, CHALLENGE_TTL_MS, Ceremony, CeremonyPurpose, CredentialOwner,
 };
-use crate::identity::users::DeleteOwnAccount;
+use crate::identity::users::{DeleteOwnAccount, Passkey};
 
 const CODE: SecretHash = SecretHash([77; 32]);
 const WRONG: Proof = Proof::Totp { generation: 1, time_step: None };

@@ -9,7 +9,7 @@ use janua_base::upstream_account::Account;
 use super::*;
 use crate::features::accounts::{Update, UpdateAccount};
 use crate::features::mfa::{Enable, Enroll, FirstFactor};
-use crate::features::passkeys::{AllowedUser, Ceremony, CeremonyPurpose, Passkey};
+use crate::features::passkeys::{AllowedUser, Ceremony, CeremonyPurpose};
 use crate::features::phones::SendCode;
 use crate::features::upstream::{
     CompleteLink, CompleteProviderLogin, Flow, NextStep, OfferLink, Purpose,
@@ -21,7 +21,7 @@ use crate::frame::outbox::{Channel, Length, OutgoingMessage};
 use crate::identity::email_verification::{AccountProof, Confirm, Verification};
 use crate::identity::passwords::SetPassword;
 use crate::identity::sessions::{Method, Transfer};
-use crate::identity::users::Changes;
+use crate::identity::users::{Changes, Passkey};
 
 /// Numbers of the tokens of `with_all_pending`.
 pub(super) const MAGIC_LINK: u8 = 3;

@@ -12,7 +12,7 @@ use super::*;
 use crate::features::accounts::{EndSessions, Import, ImportedUser};
 use crate::features::magic_links::{MagicLink, Redeem};
 use crate::features::mfa::{Disown, Proof, VerifySecondFactor};
-use crate::features::passkeys::{CredentialOwner, Passkey};
+use crate::features::passkeys::CredentialOwner;
 use crate::features::password_login;
 use crate::features::password_reset::{Complete, Reset};
 use crate::features::phones::PhoneCode;
@@ -22,6 +22,7 @@ use crate::frame::outbox::{Channel, Message};
 use crate::identity::email_verification::{Confirm, RequestChange};
 use crate::identity::linked_accounts::{Identity, IdentityOwner};
 use crate::identity::sessions::Session;
+use crate::identity::users::Passkey;
 
 /// The temporary token of the owner's login.
 const OWNER: u8 = 61;

@@ -3,13 +3,13 @@
 use janua_base::upstream_account::Account;
 use janua_provisioning_state::scim::ScimUser;
 
-use super::Connection;
 use crate::features::accounts::UpdateAccount;
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::identity::groups::Scope;
 use crate::identity::linked_accounts::Identity;
 use crate::identity::organizations::{self, Member};
+use crate::identity::single_sign_on::Connection;
 use crate::identity::users::{Changes, EmailOwner, User};
 
 impl Connection {

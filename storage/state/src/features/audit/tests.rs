@@ -1,0 +1,97 @@
+//! Tests of the queries of the audit log.
+
+use janua_base::ids::EventId;
+use janua_base::timestamp::Timestamp;
+
+use super::EventFilter;
+use crate::frame::event::{Event, EventType, PendingEvent};
+use crate::frame::pagination::{Page, PageRequest};
+use crate::frame::view::View;
+use crate::identity::audit::tests::{Memory, START, TENANT, append_to, chain_of, user};
+use crate::identity::sessions::{LOGGED_IN, LOGGED_OUT};
+
+#[test]
+fn an_event_is_found_by_its_id() {
+    let memory = chain_of(20);
+    let view = View::new(&memory, TENANT);
+    for event in view.events_after(0, 20).expect("events") {
+        assert_eq!(view.event_by_id(event.id).expect("a read"), Some(event));
+    }
+    assert_eq!(view.event_by_id(EventId::new(START.0 + 3000, 5)).expect("a read"), None);
+}
+
+fn page(memory: &Memory, filter: &EventFilter, request: &PageRequest) -> Page<u64> {
+    let page = View::new(memory, TENANT).find_events(filter, request).expect("a page");
+    let valid = |(event, is_valid): (Event, bool)| Ok::<_, ()>(is_valid.then_some(event.sequence));
+    page.try_filter_map(valid).expect("sequences")
+}
+
+#[test]
+fn all_filters_combine() {
+    let memory = chain_of(60);
+    let all = View::new(&memory, TENANT).events_after(0, 60).expect("events");
+    let times = [None, Some(Timestamp(START.0 + 20_000)), Some(Timestamp(START.0 + 45_999))];
+    let types: [Vec<EventType>; 3] = [vec![], vec![LOGGED_IN], vec![LOGGED_IN, LOGGED_OUT]];
+    for user in [None, Some(user(1)), Some(user(7))] {
+        for types in &types {
+            for (from, to) in times.iter().flat_map(|from| times.map(|to| (*from, to))) {
+                let filter =
+                    EventFilter { user, types: types.clone(), from, to, ..EventFilter::default() };
+                let in_time = |event: &&Event| {
+                    from.is_none_or(|from| event.time >= from)
+                        && to.is_none_or(|to| event.time.unix_seconds() <= to.unix_seconds())
+                };
+                let expected =
+                    all.iter().rev().filter(in_time).filter(|event| filter.matches(event));
+                let expected: Vec<_> = expected.map(|event| event.sequence).collect();
+                let request = PageRequest { offset: 3, limit: 5, cursor: None };
+                let found = page(&memory, &filter, &request);
+                let items: Vec<_> = expected.iter().copied().skip(3).take(5).collect();
+                assert_eq!(
+                    (found.items, found.total as usize),
+                    (items, expected.len()),
+                    "{filter:?}"
+                );
+                assert_eq!(found.next.is_some(), expected.len() > 8, "{filter:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn pages_by_cursor_repeat_no_event_while_others_arrive() {
+    let by_user = EventFilter { user: Some(user(1)), ..EventFilter::default() };
+    let by_both = EventFilter { types: vec![LOGGED_IN], ..by_user.clone() };
+    for filter in [EventFilter::default(), by_user, by_both] {
+        let mut memory = chain_of(30);
+        let all = page(&memory, &filter, &PageRequest::all());
+        assert_eq!((all.items.len(), &all.next), (all.total as usize, &None));
+        let mut request = PageRequest { limit: 2, ..PageRequest::default() };
+        let mut found = Vec::new();
+        loop {
+            let Page { items, total, next } = page(&memory, &filter, &request);
+            assert_eq!(total, all.total, "{filter:?}");
+            found.extend(items);
+            request.cursor = next;
+            if request.cursor.is_none() {
+                break;
+            }
+            let newer = PendingEvent::new(LOGGED_IN, user(1));
+            append_to(&mut memory, Timestamp(START.0 + 60_000), vec![newer]);
+        }
+        assert_eq!(found, all.items, "{filter:?}");
+    }
+}
+
+#[test]
+fn the_next_events_continue_behind_the_last_inspected_one() {
+    let memory = chain_of(10);
+    let view = View::new(&memory, TENANT);
+    let filter = EventFilter { types: vec![LOGGED_IN], ..EventFilter::default() };
+    let batch = view.next_events(&filter, 1, 2).expect("a batch");
+    let sequences: Vec<_> = batch.events.iter().map(|event| event.sequence).collect();
+    assert_eq!((sequences, batch.last, batch.has_more), (vec![2, 4], 4, true));
+    let batch = view.next_events(&filter, 9, 2).expect("a batch");
+    assert_eq!((batch.events.len(), batch.last, batch.has_more), (1, 10, false));
+    assert_eq!(view.next_events(&filter, 10, 2).expect("a batch").last, 10);
+}

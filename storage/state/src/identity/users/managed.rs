@@ -1,0 +1,69 @@
+//! The view of an account that servers and events have.
+
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::frame::command::Reply;
+use crate::frame::view::View;
+use crate::identity::passwords::Lockout;
+use crate::identity::users::{Passkey, Profile, Status, User};
+
+/// A user, as administrators see them.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ManagedUser {
+    /// The part that the user may see.
+    pub profile: Profile,
+    /// Status of the account.
+    pub status: Status,
+    /// True if the user can log in with a password.
+    pub has_password: bool,
+    /// End of the lockout, if there is one.
+    pub locked_until: Option<Timestamp>,
+    /// The number of live sessions.
+    pub sessions: u32,
+    /// The number of known devices.
+    pub devices: u32,
+    /// The providers at which an account is linked.
+    pub providers: Vec<String>,
+    /// The number of passkeys.
+    pub passkeys: u32,
+    /// Id in another system, or in the directory of the tenant itself.
+    pub external_id: Option<String>,
+    /// A JSON object in text form that only servers change.
+    pub app_metadata: String,
+}
+
+impl Reply for ManagedUser {
+    fn user(&self) -> Option<UserId> {
+        Some(self.profile.id)
+    }
+}
+
+impl ManagedUser {
+    /// A user with further data from the records, at the time `now`.
+    pub fn new(view: &View<'_>, mut user: User, now: Timestamp) -> Result<Self, StorageError> {
+        let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
+        let id = user.profile.id;
+        let external_id = user.shown_external_id().map(String::from);
+        let lockout = view.get::<Lockout>(&user.profile.email)?;
+        user.profile.pending_email.take_if(|pending| pending.expires <= now);
+        Ok(Self {
+            status: user.status,
+            has_password: user.password.is_some(),
+            locked_until: lockout.and_then(|lockout| lockout.closed(now)),
+            sessions: user.sessions,
+            devices: count(user.devices.len()),
+            providers: view
+                .identities_of(id)?
+                .into_iter()
+                .map(|one| one.account.provider)
+                .collect(),
+            passkeys: count(view.list::<Passkey>(id)?.len()),
+            external_id,
+            app_metadata: user.app_metadata,
+            profile: user.profile,
+        })
+    }
+}
