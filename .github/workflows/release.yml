@@ -1,5 +1,5 @@
 # Builds the files of a release for a tag such as v0.1.0, and attaches them to a draft release.
-# This workflow has never run. GitHub runs it only after it is copied to .github/workflows.
+# This workflow has never run.
 name: Release
 
 on:

@@ -1,0 +1,31 @@
+# Runs .ci/run: format, workflows, clippy, dependencies and all tests.
+name: Checks
+
+on:
+  push:
+    branches: ["**"]
+  pull_request:
+
+permissions:
+  contents: read
+
+jobs:
+  checks:
+    # A branch of this repository is checked at its push.
+    if: github.event_name == 'push' || github.event.pull_request.head.repo.full_name != github.repository
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    # The tests install Debian's packages, create network namespaces and mount file systems.
+    container:
+      image: rust:1.95-trixie
+      options: --privileged --init --shm-size 2g
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - uses: Swatinem/rust-cache@v2
+      - run: .ci/run

@@ -1,0 +1,53 @@
+# Runs the long tests each night. RELIABILITY.md and docs/install.md describe them.
+name: Long runs
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  run:
+    name: ${{ matrix.name }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - name: simulation
+            command: tests/simulate
+          - name: chaos
+            # Each night has new seeds.
+            command: tests/requirements/provide namespaces && tests/chaos --seed "$((GITHUB_RUN_NUMBER * 20))" --runs 20
+          - name: fuzzing
+            command: tests/fuzz
+          - name: soak
+            command: tests/soak
+          - name: packages
+            command: tests/packages
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    # The tests install Debian's packages, create network namespaces and mount file systems.
+    container:
+      image: rust:1.95-trixie
+      options: --privileged --init --shm-size 2g
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: ${{ matrix.command }}
+      - name: Keep the inputs and logs of a failure
+        if: failure()
+        uses: actions/upload-artifact@v6
+        with:
+          name: ${{ matrix.name }}
+          path: |
+            actors/saml/fuzz/artifacts
+            target/packages/work/*.log
+          if-no-files-found: ignore
