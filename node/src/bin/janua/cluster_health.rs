@@ -20,7 +20,8 @@ pub fn verdict(status: &Value, now: Timestamp) -> String {
     let mut text = format!("{health}: {}\n", parts.join("; "));
     let warnings = list(&status["warnings"]).iter().filter_map(Value::as_str);
     for warning in warnings.filter(|warning| !warning.ends_with(" is unreachable")) {
-        text.push_str(&format!("warning: {warning}\n"));
+        let label = if warning.starts_with("error: ") { "" } else { "warning: " };
+        text.push_str(&format!("{label}{warning}\n"));
     }
     text
 }
