@@ -15,7 +15,7 @@ use janua_identity::single_sign_on::{ConnectionKind, ConnectionUpdate, Connectio
 use janua_identity::upstream::{FlowParams, SETUP_PAGE, StartedFlow, UpstreamLogins};
 use janua_provisioning_state::scim::{ScimClientRequest, ScimClientRequests};
 use janua_provisioning_state::setup_links::{
-    CompleteSetup, CreateSetupLink, RevokeSetupLinks, SetupToken,
+    CompleteSetup, CreateSetupLink, RevokeSetupLinks, SetupLink, SetupToken,
 };
 use janua_state::features::upstream::Purpose as FlowPurpose;
 use janua_state::frame::authorization::{Authorization, Principal};
@@ -75,7 +75,7 @@ impl Setup {
     /// Returns the same request as an action of the holder of the link.
     pub fn context(&self, request: Context, token: &Secret) -> Context {
         let authorization = Authorization {
-            principal: Principal::SetupLink(token.hash()),
+            principal: SetupLink::holder(token.hash()),
             permission: Some(Permission::new("settings:write")),
             organization: Some(self.organization.id),
         };
@@ -144,7 +144,7 @@ impl<'a> SetupLinks<'a> {
         let records = self.tenant.shard().read().await?;
         let view = self.tenant.view(&records);
         let (id, connection_id) = (payload.organization, payload.connection);
-        if !view.has_setup_link(id, token.hash())? {
+        if !SetupLink::is_live(&view, id, token.hash())? {
             return Err(Rejection::InvalidToken.into());
         }
         let organization = view.get::<Organization>(id)?.ok_or(Rejection::InvalidToken)?;
@@ -152,7 +152,7 @@ impl<'a> SetupLinks<'a> {
         tests.reverse();
         let recorded = view.get::<ScimClientRequests>(id)?;
         let requests = recorded.map(|recorded| recorded.requests).unwrap_or_default();
-        let holder = Principal::SetupLink(token.hash());
+        let holder = SetupLink::holder(token.hash());
         Ok(Setup {
             organization,
             features: view.features(holder, Some(id), self.tenant.node().default_self_service())?,

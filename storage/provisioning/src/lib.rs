@@ -1,4 +1,54 @@
 //! Records and commands of SCIM and setup links.
 
 pub mod scim;
-mod setup_links;
+pub mod setup_links;
+
+use janua_state::frame::capability::{Capability, CommandType, Hooks, RecordType, TokenType};
+
+/// Registration of the extension.
+pub static CAPABILITY: Capability = Capability {
+    commands: &[
+        CommandType::of::<scim::Write>(),
+        CommandType::of::<scim::ContinueGroup>(),
+        CommandType::of::<scim::IssueToken>(),
+        CommandType::of::<scim::RevokeToken>(),
+        CommandType::of::<scim::RecordRequest>(),
+        CommandType::of::<setup_links::CreateSetupLink>(),
+        CommandType::of::<setup_links::RevokeSetupLinks>(),
+        CommandType::of::<setup_links::CompleteSetup>(),
+    ],
+    records: &[
+        RecordType::of::<scim::ScimToken>(),
+        RecordType::of::<scim::CurrentScimToken>(),
+        RecordType::of::<scim::ScimUser>(),
+        RecordType::of::<scim::IndexEntry>(),
+        RecordType::of::<scim::GroupUpdate>(),
+        RecordType::of::<scim::PendingMembers>(),
+        RecordType::of::<scim::ScimClientRequests>(),
+        RecordType::of::<scim::DirectoryState>(),
+        RecordType::of::<setup_links::SetupLink>(),
+    ],
+    tokens: &[TokenType::of::<setup_links::SetupToken>()],
+    credentials: &[scim::credential::CREDENTIAL, setup_links::credential::CREDENTIAL],
+    events: &[
+        scim::TOKEN_REVOKED,
+        setup_links::SETUP_LINK_CREATED,
+        setup_links::SETUP_LINK_REVOKED,
+        setup_links::SETUP_COMPLETED,
+    ],
+    hooks: Hooks {
+        erase_user: Some(scim::erase_user),
+        // A SCIM resource is no way into its account.
+        revoke_access: Some(|_, _| Ok(())),
+        end_membership: Some(scim::end_membership),
+        withdraw_credentials: Some(|context, withdrawal, ended| {
+            Ok(scim::credential::withdraw_all(context, withdrawal, ended)?
+                && setup_links::credential::withdraw_all(context, withdrawal, ended)?)
+        }),
+        is_provisioned: Some(scim::is_provisioned),
+        mapping_changed: Some(scim::mapping_changed),
+        erase_organization: Some(scim::erase_organization),
+        ..Hooks::NONE
+    },
+    ..Capability::EMPTY
+};

@@ -58,7 +58,7 @@ fn change_user(
         let data = UserData { email, password, ..resource::user_data(attributes)? };
         return Ok(Change::CreateUser { id, data, may_register });
     }
-    let present = reader.view.shown_scim_user(reader.scope, id)?.ok_or(Rejection::NotFound)?;
+    let present = ScimAccount::shown(&reader.view, reader.scope, id)?.ok_or(Rejection::NotFound)?;
     let stored = user_attributes(&present)?;
     reader.budget.spend_on_operations(PASSES * budget::weight(&stored)).map_err(request_error)?;
     require_version(operation, || resource::user_version(&stored))?;

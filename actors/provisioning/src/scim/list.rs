@@ -7,6 +7,7 @@ use std::ops::ControlFlow;
 use janua_actors::error::RequestError;
 use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
+use janua_provisioning_state::scim::ids_with;
 use janua_scim::budget::{self, Size};
 use janua_scim::filter;
 use janua_scim::path::{Attributes, Location};
@@ -230,9 +231,9 @@ impl List<'_> {
             IndexedAttribute::UserExternalId | IndexedAttribute::GroupExternalId
         );
         let text = if is_exact { value.to_owned() } else { value.to_lowercase() };
-        let mut ids = view.scim_ids_with(scope, attribute, &text)?;
+        let mut ids = ids_with(&view, scope, attribute, &text)?;
         if attribute == IndexedAttribute::EmailValue {
-            ids.extend(view.scim_ids_with(scope, attribute, MANY_ADDRESSES)?);
+            ids.extend(ids_with(&view, scope, attribute, MANY_ADDRESSES)?);
         }
         self.reader.budget.spend_on_filter(ids.len().saturating_sub(1)).map_err(request_error)?;
         self.reader.budget.count(ID_WEIGHT).map_err(request_error)?;

@@ -3,6 +3,7 @@
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_identity::passwords::{Passwords, Rules};
+use janua_provisioning_state::scim::ScimAccount;
 use janua_scim::path::{self, Attributes};
 use janua_scim::schema::ResourceType;
 use janua_services::hashing::Plaintext;
@@ -29,7 +30,7 @@ pub async fn hash(
             let records = tenant.shard().read().await?;
             let view = tenant.view(&records);
             let account =
-                view.shown_scim_user(service.scope, user)?.ok_or(Rejection::NotFound)?.account;
+                ScimAccount::shown(&view, service.scope, user)?.ok_or(Rejection::NotFound)?.account;
             if let Some(organization) = service.scope.organization()
                 && !context.authorization.principal.is_server()
                 && !view.manages_user(organization, user)?

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use janua_actors::error::{Detail, Problem, RequestError};
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
-use janua_provisioning_state::scim::{GroupData, ScimAccount, UserData};
+use janua_provisioning_state::scim::{GroupData, ScimAccount, UserData, ids_with};
 use janua_scim::budget::{self, Budget, MAX_RESOURCE_BYTES};
 use janua_scim::error::UNIQUENESS;
 use janua_scim::normalize::invalid;
@@ -112,7 +112,7 @@ impl Reader<'_> {
         with_groups: bool,
     ) -> Result<Option<Attributes>, RequestError> {
         match id {
-            ResourceId::User(id) => match self.view.shown_scim_user(self.scope, id)? {
+            ResourceId::User(id) => match ScimAccount::shown(&self.view, self.scope, id)? {
                 Some(user) => self.user(&user, with_groups).map(Some),
                 None => Ok(None),
             },
@@ -186,7 +186,7 @@ impl Reader<'_> {
     /// Rejects a new group that has the name and the `externalId` of another one. Microsoft Entra ID requires this.
     pub fn require_new_group(&self, data: &GroupData) -> Result<(), RequestError> {
         let (attribute, name) = (IndexedAttribute::GroupName, data.name.to_lowercase());
-        for id in self.view.scim_ids_with(self.scope, attribute, &name)? {
+        for id in ids_with(&self.view, self.scope, attribute, &name)? {
             let other = self.view.get::<ScimGroup>((self.scope, GroupId::from_bytes(id)))?;
             if other.is_some_and(|other| other.indexed == data.indexed) {
                 let detail = Detail::new("displayName", "is already used by another group");

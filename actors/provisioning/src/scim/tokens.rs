@@ -82,7 +82,7 @@ impl ScimCaller {
         let records = runtime.node().shards.of(number).read().await?;
         let hash = secret.hash();
         let found =
-            View::new(&records, number).live_scim_token(hash, runtime.node().clock.now())?;
+            ScimToken::live(&View::new(&records, number), hash, runtime.node().clock.now())?;
         let Some(ScimToken { organization, .. }) = found else { return Ok(None) };
         let tenant = runtime.tenant(number).await?;
         Ok(tenant.map(|tenant| Self { tenant, organization, token: hash }))

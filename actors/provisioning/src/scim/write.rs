@@ -18,7 +18,9 @@ use janua_actors::tenant::LimitKey;
 use janua_base::ids::UserId;
 use janua_base::records::Records;
 use janua_identity::organizations::Organizations;
-use janua_provisioning_state::scim::{Change, ContinueGroup, DryRun, ResourceIds, Write};
+use janua_provisioning_state::scim::{
+    Change, ContinueGroup, DryRun, ResourceIds, Write, is_group_changing,
+};
 use janua_scim::budget::{self, Budget, Size};
 use janua_scim::normalize;
 use janua_scim::patch::{self, Operator, PatchOperation};
@@ -300,7 +302,7 @@ impl ScimService {
 
     async fn is_group_changing(&self, id: GroupId) -> Result<bool, RequestError> {
         let records = self.tenant.shard().read().await?;
-        Ok(self.tenant.view(&records).is_group_changing(self.scope, id)?)
+        Ok(is_group_changing(&self.tenant.view(&records), self.scope, id)?)
     }
 
     /// Computes the changes of all operations.

@@ -15,6 +15,7 @@ use janua_http::output::Response;
 use janua_http::protocol::Protocol;
 use janua_http::request_head::RequestHead;
 use janua_provisioning_actors::scim::{SERVICE_PATH, ScimCaller};
+use janua_provisioning_state::scim::ScimToken;
 use janua_state::frame::authorization::Principal;
 use utoipa::openapi::{ContentBuilder, ResponseBuilder};
 
@@ -92,7 +93,7 @@ impl Client for DirectoryClient {
     }
 
     fn principal(&self) -> Principal {
-        Principal::ScimClient { token: self.0.token }
+        ScimToken::holder(self.0.token)
     }
 
     fn organization(&self) -> Option<OrganizationId> {

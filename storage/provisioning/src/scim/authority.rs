@@ -18,7 +18,7 @@ use janua_state::identity::organizations::Member;
 use janua_state::identity::roles;
 use janua_state::identity::users::{SuspendedBy, User};
 
-use super::ScimToken;
+use super::{ScimToken, credential};
 
 const REMOVE_MEMBERS: Permission = Permission::new("members:write");
 
@@ -89,7 +89,9 @@ pub(super) fn require_removable(
 pub(super) fn author(context: &ApplyContext<'_, '_>) -> Result<Option<UserId>, ApplyError> {
     match context.principal {
         Principal::User { user, .. } => Ok(Some(user)),
-        Principal::ScimClient { token } => Ok(find_token(context, token)?.author),
+        Principal::Credential { kind: credential::KIND, token } => {
+            Ok(find_token(context, token)?.author)
+        }
         principal if principal.is_server() => Ok(None),
         _ => Err(Rejection::InsufficientPermissions.into()),
     }

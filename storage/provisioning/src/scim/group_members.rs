@@ -11,13 +11,16 @@ use janua_state::frame::priority::Priority;
 use janua_state::frame::record;
 use janua_state::frame::record::{Bound, QuotaShare, Record};
 use janua_state::frame::view::View;
-use janua_state::identity::groups::{GroupId, ScimGroup, Scope};
-use janua_state::identity::organizations::{Member, Organization};
+use janua_state::identity::groups::{
+    FormerGroups, GroupId, GroupMember, ScimGroup, Scope, UserGroup, default_role, record_members,
+    remove_member,
+};
+use janua_state::identity::organizations::Member;
 use janua_state::identity::roles::RoleId;
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
-use super::{groups, roles};
+use super::roles;
 
 /// The number of members that one step reads, and the usual number in one record of pending changes.
 const CHUNK: usize = 500;
@@ -27,32 +30,6 @@ const MAX_CHUNKS: usize = 500;
 
 /// Size of the keys and the index entry of one member.
 const MEMBER_BYTES: usize = 128;
-
-/// A member of a group.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GroupMember {
-    pub user: UserId,
-    /// The name that the directory has sent with the member.
-    pub display: Option<String>,
-}
-
-impl Record for GroupMember {
-    const KIND: u16 = 103;
-    const BOUND: Bound = Bound::Quota;
-    const OF_ORGANIZATION: bool = true;
-    type Key<'a> = (Scope, (GroupId, UserId));
-}
-
-/// Entry of a user's groups.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct UserGroup(pub GroupId);
-
-impl Record for UserGroup {
-    const KIND: u16 = 104;
-    const BOUND: Bound = Bound::Quota;
-    const OF_ORGANIZATION: bool = true;
-    type Key<'a> = (Scope, (UserId, GroupId));
-}
 
 /// A change of one member.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -154,7 +131,7 @@ fn apply_some(
     changes: Vec<MemberChange>,
     pace: Pace,
 ) -> Result<Vec<MemberChange>, ApplyError> {
-    let default = roles::default_role(&context.view(), scope)?;
+    let default = default_role(&context.view(), scope)?;
     let mut changes = changes.into_iter();
     let (mut added, mut removed) = (Vec::new(), Vec::new());
     while (pace == Pace::Atomic || context.has_room())
@@ -177,7 +154,7 @@ fn apply_some(
             context.require_atomic_size()?;
         }
     }
-    groups::record_members(context, scope, group.id, &added, &removed);
+    record_members(context, scope, group.id, &added, &removed);
     Ok(changes.collect())
 }
 
@@ -207,11 +184,6 @@ fn add_member(
     Ok(is_new.then_some(user))
 }
 
-fn remove_member(context: &mut ApplyContext<'_, '_>, scope: Scope, group: GroupId, user: UserId) {
-    context.delete::<GroupMember>((scope, (group, user)));
-    context.delete::<UserGroup>((scope, (user, group)));
-}
-
 /// An update of the members of a group whose role has changed, or that was deleted. The record expires at once: each
 /// removal is one step, and the last one removes the record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -239,7 +211,7 @@ impl Record for GroupUpdate {
             return Ok(context.put::<Self>((scope, group), &self)?);
         }
         let exists = context.contains::<ScimGroup>((scope, group))?;
-        let default = roles::default_role(&context.view(), scope)?;
+        let default = default_role(&context.view(), scope)?;
         let after = self.after.map(|user| (scope, (group, user)));
         let mut members = Vec::new();
         context.view().scan((scope, group), after, |member: GroupMember| {
@@ -279,62 +251,6 @@ impl GroupUpdate {
     }
 }
 
-/// A user who has left the scope, and is still listed in groups. Meanwhile the user counts as a member of no group. The
-/// record expires at once: each removal is one step, and the last one removes the record.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FormerGroups {
-    scope: Scope,
-    user: UserId,
-    since: Timestamp,
-}
-
-impl Record for FormerGroups {
-    const KIND: u16 = 121;
-    const BOUND: Bound = Bound::Step;
-    type Key<'a> = (Scope, UserId);
-
-    fn expires(&self) -> Option<Timestamp> {
-        Some(self.since)
-    }
-
-    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
-        let Self { scope, user, .. } = self;
-        let has_scope =
-            scope.organization().map_or(Ok(true), |id| context.contains::<Organization>(id))?;
-        let entries = context.view().first::<UserGroup>((scope, user), CHUNK)?;
-        let has_more = entries.len() == CHUNK;
-        for (_, UserGroup(id)) in entries {
-            if !context.has_room() {
-                return Ok(context.put::<Self>((scope, user), &self)?);
-            }
-            remove_member(context, scope, id, user);
-            // The group changes without a request of the directory.
-            if has_scope && let Some(mut group) = context.get::<ScimGroup>((scope, id))? {
-                context.reads += group.read_cost();
-                group.version += 1;
-                group.modified = context.now;
-                context.put::<ScimGroup>((scope, id), &group)?;
-                groups::record_members(context, scope, id, &[], &[user]);
-            }
-        }
-        if has_more {
-            context.put::<Self>((scope, user), &self)?;
-        } else if context.contains::<Self>((scope, user))? {
-            context.delete::<Self>((scope, user));
-        }
-        Ok(())
-    }
-}
-
-/// Removes a user who leaves the scope from all groups.
-pub(super) fn leave_all(
-    context: &mut ApplyContext<'_, '_>,
-    scope: Scope,
-    user: UserId,
-) -> Result<(), ApplyError> {
-    FormerGroups { scope, user, since: context.now }.remove(context, &[])
-}
-
 /// Runs the next step of a group in the scope of the request, so that the request need not wait for a background job.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ContinueGroup {
@@ -362,40 +278,16 @@ impl Command for ContinueGroup {
     }
 }
 
-impl View<'_> {
-    /// True if accepted changes of the members of a group are not applied yet.
-    pub fn has_pending_members(&self, scope: Scope, id: GroupId) -> Result<bool, StorageError> {
-        Ok(!self.first::<PendingMembers>((scope, id), 1)?.is_empty())
-    }
+/// True if accepted changes of the members of a group are not applied yet.
+pub(super) fn has_pending_members(
+    view: &View<'_>,
+    scope: Scope,
+    id: GroupId,
+) -> Result<bool, StorageError> {
+    Ok(!view.first::<PendingMembers>((scope, id), 1)?.is_empty())
+}
 
-    /// True if members of a group, or their roles, have yet to change.
-    pub fn is_group_changing(&self, scope: Scope, id: GroupId) -> Result<bool, StorageError> {
-        Ok(self.get::<GroupUpdate>((scope, id))?.is_some()
-            || self.has_pending_members(scope, id)?)
-    }
-
-    /// The groups of a user, in the order of their creation. They are read one at a time.
-    pub fn scim_groups_of(
-        &self,
-        scope: Scope,
-        user: UserId,
-    ) -> Result<impl Iterator<Item = Result<ScimGroup, StorageError>>, StorageError> {
-        self.first_scim_groups_of(scope, user, usize::MAX)
-    }
-
-    /// The first `max` of those groups.
-    pub fn first_scim_groups_of(
-        &self,
-        scope: Scope,
-        user: UserId,
-        max: usize,
-    ) -> Result<impl Iterator<Item = Result<ScimGroup, StorageError>>, StorageError> {
-        let mut ids = self.first::<UserGroup>((scope, user), max)?;
-        if !ids.is_empty() && self.get::<FormerGroups>((scope, user))?.is_some() {
-            ids.clear();
-        }
-        let groups =
-            ids.into_iter().map(move |(_, UserGroup(id))| self.get::<ScimGroup>((scope, id)));
-        Ok(groups.filter_map(Result::transpose))
-    }
+/// True if members of a group, or their roles, have yet to change.
+pub fn is_group_changing(view: &View<'_>, scope: Scope, id: GroupId) -> Result<bool, StorageError> {
+    Ok(view.get::<GroupUpdate>((scope, id))?.is_some() || has_pending_members(view, scope, id)?)
 }

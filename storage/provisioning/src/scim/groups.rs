@@ -1,62 +1,17 @@
 //! Groups of a directory.
 
-use janua_base::ids::UserId;
-use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::context::ApplyContext;
-use janua_state::frame::event::{EventType, PendingEvent};
-use janua_state::frame::record::{Bound, Record};
-use janua_state::identity::groups::{GROUP_CREATED, GROUP_DELETED, GROUP_UPDATED, Scope};
-use janua_state::identity::roles::{RoleId, SystemRole};
+use janua_state::frame::event::EventType;
+use janua_state::identity::groups::{
+    GROUP_CREATED, GROUP_DELETED, GROUP_UPDATED, GroupId, IndexedValues, ScimGroup, Scope, event,
+};
 use serde::{Deserialize, Serialize};
 
 use super::group_members::GroupUpdate;
-use super::index::{self, IndexedValues};
 use super::roles::GroupRoles;
-use super::{DirectoryState, authority, roles};
-
-janua_base::declare_ids! {
-    /// A group of a directory.
-    GroupId = "grp_";
-}
-
-/// A group. Its members are records of their own.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ScimGroup {
-    pub id: GroupId,
-    /// Display name of the group.
-    pub name: String,
-    /// The attributes except the members: a JSON object in text form.
-    pub attributes: String,
-    /// The values by which the directory searches.
-    pub indexed: IndexedValues,
-    /// The role that its members have.
-    pub role: Option<RoleId>,
-    /// The role of the last writer, which limits the role that a later mapping assigns. `None` is below `admin`.
-    pub authority: Option<SystemRole>,
-    /// The member on whose behalf the last writer has acted; `None` for a server.
-    pub author: Option<UserId>,
-    /// The number of changes.
-    pub version: u32,
-    /// Time of creation.
-    pub created: Timestamp,
-    /// Time of the last change.
-    pub modified: Timestamp,
-}
-
-impl Record for ScimGroup {
-    const KIND: u16 = 102;
-    const BOUND: Bound = Bound::Quota;
-    const OF_ORGANIZATION: bool = true;
-    type Key<'a> = (Scope, GroupId);
-}
-
-impl ScimGroup {
-    /// The number of reads for which the record counts.
-    pub(super) fn read_cost(&self) -> usize {
-        1 + self.attributes.len() / 1024
-    }
-}
+use super::{DirectoryState, authority, index, roles};
+use crate::scim::group_members::has_pending_members;
 
 /// The new content of a group, without its members.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -127,7 +82,7 @@ fn require_complete(
     scope: Scope,
     id: GroupId,
 ) -> Result<(), ApplyError> {
-    if context.view().has_pending_members(scope, id)? {
+    if has_pending_members(&context.view(), scope, id)? {
         return Err(Rejection::Stale.into());
     }
     Ok(())
@@ -155,36 +110,4 @@ pub(super) fn delete(
 
 fn record(context: &mut ApplyContext<'_, '_>, scope: Scope, event_type: EventType, group: GroupId) {
     context.record(event(scope, event_type, group));
-}
-
-fn event(scope: Scope, event_type: EventType, group: GroupId) -> PendingEvent {
-    scope.event(event_type, None).with("groupId", group.to_string().as_str())
-}
-
-/// Records the users who have joined and left a group. The event of the request lists the first ones.
-///
-/// A further event has no origin: its cause is a later step, or a request outside the organization.
-pub(super) fn record_members(
-    context: &mut ApplyContext<'_, '_>,
-    scope: Scope,
-    group: GroupId,
-    added: &[UserId],
-    removed: &[UserId],
-) {
-    if added.is_empty() && removed.is_empty() {
-        return;
-    }
-    let lists =
-        [("addedMembers".to_owned(), added.into()), ("removedMembers".to_owned(), removed.into())];
-    let id = group.to_string();
-    match context.last_event(|event| event.text("groupId") == Some(id.as_str())) {
-        Some(saved) if saved.details.iter().all(|(name, _)| *name != lists[0].0) => {
-            saved.details.extend(lists);
-        }
-        _ => {
-            let mut updated = event(scope, GROUP_UPDATED, group).without_origin();
-            updated.details.extend(lists);
-            context.record(updated);
-        }
-    }
 }

@@ -8,40 +8,11 @@ use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
-use janua_state::identity::groups::Scope;
+use janua_state::identity::groups::{IndexedAttribute, IndexedValues, Scope};
 use janua_state::identity::users::EmailOwner;
 use serde::{Deserialize, Serialize};
 
-/// An attribute by which resources are found without a scan. Append-only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum IndexedAttribute {
-    /// `userName` of users, unique in the scope.
-    UserName,
-    /// `externalId` of users.
-    UserExternalId,
-    /// `emails.value` of users.
-    EmailValue,
-    /// `displayName` of groups.
-    GroupName,
-    /// `externalId` of groups.
-    GroupExternalId,
-}
-
-/// The values of the indexed attributes of a resource. The values of attributes that ignore case are in lower case.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct IndexedValues(pub Vec<(IndexedAttribute, String)>);
-
-impl IndexedValues {
-    /// The `externalId`, if these are the values of a group that has one.
-    pub(crate) fn group_external_id(&self) -> Option<&str> {
-        self.first(IndexedAttribute::GroupExternalId)
-    }
-
-    pub(super) fn first(&self, attribute: IndexedAttribute) -> Option<&str> {
-        let found = self.0.iter().find(|(name, _)| *name == attribute);
-        found.map(|(_, value)| value.as_str())
-    }
-}
+use crate::scim::ScimAccount;
 
 /// Id of a resource with a value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -109,12 +80,12 @@ pub(super) fn require_unique_name(
         if *attribute != IndexedAttribute::UserName {
             continue;
         }
-        let mut holders = view.scim_ids_with(scope, *attribute, value)?;
+        let mut holders = ids_with(&view, scope, *attribute, value)?;
         if own.is_some_and(|own| holders.contains(&own)) {
             continue;
         }
         if let Some(EmailOwner(owner)) = context.get::<EmailOwner>(value)?
-            && let Some(shown) = view.shown_scim_user(scope, owner)?
+            && let Some(shown) = ScimAccount::shown(&view, scope, owner)?
             && shown.record.is_none()
             && shown.account.profile.email == *value
         {
@@ -131,15 +102,13 @@ pub(super) fn require_unique_name(
     Ok(())
 }
 
-impl View<'_> {
-    /// The ids of the resources with a value.
-    pub fn scim_ids_with(
-        &self,
-        scope: Scope,
-        attribute: IndexedAttribute,
-        value: &str,
-    ) -> Result<Vec<[u8; 16]>, StorageError> {
-        let entries = self.list::<IndexEntry>((scope, ValueKey::new(attribute, value)))?;
-        Ok(entries.into_iter().map(|IndexEntry(id)| id).collect())
-    }
+/// The ids of the resources with a value.
+pub fn ids_with(
+    view: &View<'_>,
+    scope: Scope,
+    attribute: IndexedAttribute,
+    value: &str,
+) -> Result<Vec<[u8; 16]>, StorageError> {
+    let entries = view.list::<IndexEntry>((scope, ValueKey::new(attribute, value)))?;
+    Ok(entries.into_iter().map(|IndexEntry(id)| id).collect())
 }

@@ -52,7 +52,7 @@ pub(super) fn exempt(
     }
     for change in changes {
         if let Change::UpdateUser { id, data, .. } = change
-            && let Some(user) = context.view().shown_scim_user(scope, *id)?
+            && let Some(user) = ScimAccount::shown(&context.view(), scope, *id)?
         {
             keep_values(data, user);
         }

@@ -1,7 +1,4 @@
 //! Roles that groups assign.
-//!
-//! Decision: the role of a group is part of its record, and the roles of a member's groups are part of the member. A check
-//! of permissions then reads the member alone.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
@@ -9,10 +6,15 @@ use janua_state::frame::command::ApplyError;
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::permission::Permissions;
 use janua_state::frame::view::View;
-use janua_state::identity::groups::{IndexedValues, ScimGroup, Scope};
+use janua_state::identity::groups::{
+    IndexedValues, ScimGroup, Scope, default_role, is_within, role_sources,
+};
 use janua_state::identity::organizations::{Member, RoleSources};
 use janua_state::identity::roles;
-use janua_state::identity::roles::{DELETE_ORGANIZATION, Grants, Role, RoleId, SystemRole};
+use janua_state::identity::roles::{Role, RoleId, SystemRole};
+
+/// The number of reads for which the search of a group in the mappings counts.
+const GROUP_READS: usize = 16;
 
 /// The roles that groups can assign in an organization, with names in lower case. The first entry that matches counts.
 #[derive(Default)]
@@ -92,7 +94,7 @@ pub(super) fn authority(
 }
 
 /// True if the last writer of a group could assign a role by it, then and now.
-pub(super) fn could_assign(
+fn could_assign(
     view: &View<'_>,
     organization: OrganizationId,
     group: &ScimGroup,
@@ -106,28 +108,6 @@ pub(super) fn could_assign(
         }
     }
     group.authority.map_or(Ok(false), |held| is_within(view, organization, role, held))
-}
-
-/// True if a role exists, and the system role `held` has all its permissions.
-fn is_within(
-    view: &View<'_>,
-    organization: OrganizationId,
-    role: RoleId,
-    held: SystemRole,
-) -> Result<bool, StorageError> {
-    let (held, none) = (Grants::of_role(held, &view.definitions()?), Permissions::default());
-    Ok(view.has_role(organization, role)?
-        && view.missing_permission(&held, organization, [role], &none)?.is_none())
-}
-
-/// The `defaultRole` of the first enabled connection, unless it exceeds `admin`.
-pub(super) fn default_role(view: &View<'_>, scope: Scope) -> Result<Option<RoleId>, StorageError> {
-    let Scope::Organization(organization) = scope else { return Ok(None) };
-    let Some(first) = view.enabled_connections(organization)?.into_iter().next() else {
-        return Ok(None);
-    };
-    let role = first.default_role;
-    Ok(is_within(view, organization, role, SystemRole::Admin)?.then_some(role))
 }
 
 /// The sources of a new member. A default role above `member` applies only if the principal could assign it.
@@ -152,29 +132,32 @@ pub(super) fn update(
 ) -> Result<(), ApplyError> {
     let Scope::Organization(organization) = scope else { return Ok(()) };
     let Some(member) = context.get::<Member>((organization, user))? else { return Ok(()) };
-    let sources = sources(context, &member)?;
+    let sources = role_sources(context, &member)?;
     member.set_group_roles(context, sources, default.filter(|_| !member.is_owner()))
 }
 
-/// The sources of a member with the roles of their present groups. A member whom an administrator could not remove
-/// receives no new role.
-pub(super) fn sources(
+/// Gives groups the roles of the present mapping.
+///
+/// Invariant: a group receives only a role that its last writer can still assign. That party has chosen its members.
+pub(crate) fn mapping_changed(
     context: &mut ApplyContext<'_, '_>,
-    member: &Member,
-) -> Result<RoleSources, StorageError> {
-    let (view, organization) = (context.view(), member.organization);
-    let is_protected = member.is_owner() || view.grants(member)?.include(&DELETE_ORGANIZATION);
-    let (mut scim, mut reads) = (Vec::new(), 4 + member.further_roles.len());
-    for group in view.scim_groups_of(Scope::Organization(organization), member.user)? {
-        let group = group?;
-        reads += group.read_cost();
-        if let Some(role) = group.role.filter(|role| !scim.contains(role))
-            && (!is_protected || member.sources.scim.contains(&role))
-            && view.has_role(organization, role)?
-        {
-            scim.push(role);
+    organization: OrganizationId,
+    groups: &[ScimGroup],
+) -> Result<(), StorageError> {
+    let scope = Scope::Organization(organization);
+    let assignable = GroupRoles::of(&context.view(), scope)?;
+    for group in groups {
+        context.reads += GROUP_READS + group.read_cost();
+        let mut role = assignable.find(&group.name, &group.indexed);
+        if role == group.role {
+            continue;
         }
+        let is_permitted = match role {
+            Some(role) => could_assign(&context.view(), organization, group, role)?,
+            None => false,
+        };
+        role.take_if(|_| !is_permitted);
+        context.put::<ScimGroup>((scope, group.id), &ScimGroup { role, ..group.clone() })?;
     }
-    context.reads += reads;
-    Ok(RoleSources { scim, ..member.sources.clone() })
+    Ok(())
 }

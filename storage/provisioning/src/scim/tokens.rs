@@ -5,18 +5,17 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_state::features::administrators::Ending;
+use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::feature_set::Feature;
 use janua_state::frame::permission::{Permission, Permissions};
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
-use janua_state::identity::organizations::{Credential, Member, withdrawal};
-use janua_state::identity::roles::Grants;
 use janua_state::identity::{api_keys, organizations};
 use serde::{Deserialize, Serialize};
 
-use super::TOKEN_REVOKED;
+use super::credential;
 use crate::identity::authorship::Ending;
 
 /// A token of a directory.
@@ -75,75 +74,42 @@ impl CurrentScimToken {
 }
 
 impl ScimToken {
-    /// The permissions of every token.
-    pub(crate) fn permissions() -> Permissions {
-        [Permission::new("scim:read"), Permission::new("scim:write")].into_iter().collect()
+    /// The principal of a directory that has presented a token.
+    pub const fn holder(token: SecretHash) -> Principal {
+        Principal::Credential { kind: credential::KIND, token }
     }
 
-    /// The roles and permissions that the token can assign: those of its author, or the scopes of its server.
-    pub(crate) fn grants(
-        context: &ApplyContext<'_, '_>,
-        token: SecretHash,
-    ) -> Result<Grants, StorageError> {
-        let Some(token) = context.get::<Self>(token)? else { return Ok(Grants::default()) };
-        let Some(author) = token.author else { return Ok(Grants::of_scopes(token.scopes)) };
-        let member = context.get::<Member>((token.organization, author))?;
-        member.map_or(Ok(Grants::default()), |member| context.view().grants(&member))
+    /// True if a server has issued the token, or if its author is an active member with the permission for it.
+    pub(super) fn is_backed(&self, view: &View<'_>) -> Result<bool, StorageError> {
+        let Some(author) = self.author else { return Ok(true) };
+        let author = view.active_author(self.organization, author)?;
+        Ok(author.is_some_and(|(_, held)| held.include(&Permission::new("scim:write"))))
     }
 
-    /// Rejects a token that was revoked, has expired, or belongs to another organization.
-    pub(crate) fn require_live(
-        context: &ApplyContext<'_, '_>,
-        organization: Option<OrganizationId>,
-        token: SecretHash,
-    ) -> Result<(), ApplyError> {
-        let token = context.view().live_scim_token(token, context.now)?;
-        let is_live = token.is_some_and(|token| Some(token.organization) == organization);
-        if is_live { Ok(()) } else { Err(Rejection::InvalidToken.into()) }
-    }
-}
-
-impl View<'_> {
     /// A token that has not expired, and whose author still has the authority for it.
-    pub fn live_scim_token(
-        &self,
+    pub fn live(
+        view: &View<'_>,
         hash: SecretHash,
         now: Timestamp,
     ) -> Result<Option<ScimToken>, StorageError> {
-        let Some(token) = self.get::<ScimToken>(hash)? else { return Ok(None) };
-        let is_live = token.expires.is_none_or(|expires| expires > now)
-            && self.is_backed(Credential::ScimToken(&token))?;
+        let Some(token) = view.get::<ScimToken>(hash)? else { return Ok(None) };
+        let is_live = token.expires.is_none_or(|expires| expires > now) && token.is_backed(view)?;
         Ok(is_live.then_some(token))
     }
 
     /// The tokens of an organization, with their hashes.
-    pub(crate) fn scim_tokens(
-        &self,
+    pub(super) fn all(
+        view: &View<'_>,
         organization: OrganizationId,
     ) -> Result<Vec<(SecretHash, ScimToken)>, StorageError> {
         let mut tokens = Vec::new();
-        if let Some(present) = self.get::<CurrentScimToken>(organization)? {
+        if let Some(present) = view.get::<CurrentScimToken>(organization)? {
             for hash in present.replaced.into_iter().chain([present.current]) {
-                tokens.extend(self.get::<ScimToken>(hash)?.map(|token| (hash, token)));
+                tokens.extend(view.get::<ScimToken>(hash)?.map(|token| (hash, token)));
             }
         }
         Ok(tokens)
     }
-}
-
-/// Revokes a token, because its author has lost the authority for it. The token of another author remains.
-pub(crate) fn withdraw_token(
-    context: &mut ApplyContext<'_, '_>,
-    hash: SecretHash,
-    token: &ScimToken,
-) -> Result<(), StorageError> {
-    context.delete::<ScimToken>(hash);
-    if context.view().scim_tokens(token.organization)?.is_empty() {
-        context.delete::<CurrentScimToken>(token.organization);
-    }
-    let revoked = organizations::event(TOKEN_REVOKED, None, token.organization);
-    context.record(withdrawal::event(revoked, Credential::ScimToken(token)));
-    Ok(())
 }
 
 /// Issues a token for the organization of the request. It replaces the present one.
@@ -199,9 +165,9 @@ impl Command for IssueToken {
         let token = ScimToken { organization, author, scopes, expires: None };
         context.put::<ScimToken>(self.token, &token)?;
         let ending = if context.principal.is_server() {
-            Ending::listed("scim_token", organization)
+            Ending::listed(credential::CREDENTIAL.name, organization)
         } else {
-            Ending::ScimToken(organization, self.token)
+            Ending::Credential { kind: credential::KIND, organization, token: self.token }
         };
         context.record_author::<ScimToken>(self.token, ending)?;
         let replaced = present.map(|present| present.current).filter(|_| replaced_until.is_some());
@@ -234,7 +200,7 @@ impl Command for RevokeToken {
 }
 
 /// Revokes all tokens of an organization. Returns false if there are none.
-pub(crate) fn revoke_tokens(
+pub(super) fn revoke_tokens(
     context: &mut ApplyContext<'_, '_>,
     organization: OrganizationId,
 ) -> Result<bool, StorageError> {

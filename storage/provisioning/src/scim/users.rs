@@ -1,7 +1,7 @@
 //! Users in a directory, and the effect of its changes on their accounts.
 
 use janua_base::error::StorageError;
-use janua_base::ids::{OrganizationId, UserId};
+use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use janua_state::features::accounts::{Delete, EndSessions};
 use janua_state::frame::command::{ApplyError, Command, Rejection};
@@ -9,15 +9,14 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::feature_set::Feature;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
-use janua_state::identity::groups::Scope;
+use janua_state::identity::groups::{IndexedValues, Scope};
 use janua_state::identity::impact::Impact;
 use janua_state::identity::organizations::Member;
-use janua_state::identity::users::{Profile, Status, UPDATED, User};
+use janua_state::identity::users::{Status, UPDATED, User};
 use serde::{Deserialize, Serialize};
 
-use super::index::{self, IndexedValues};
 use super::status::set_active;
-use super::{DirectoryState, accounts, authority, group_members, roles};
+use super::{DirectoryState, accounts, authority, index, roles};
 
 /// The resource of a user, as the directory has sent it. Members whom no directory has changed have none.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -78,6 +77,42 @@ pub struct ScimAccount {
 }
 
 impl ScimAccount {
+    /// A user of a scope; `None` if there is no such user in it.
+    fn read(
+        view: &View<'_>,
+        scope: Scope,
+        user: UserId,
+    ) -> Result<Option<ScimAccount>, StorageError> {
+        let member = match scope {
+            Scope::Organization(organization) => {
+                let member = view.get::<Member>((organization, user))?;
+                if member.is_none() {
+                    return Ok(None);
+                }
+                member
+            }
+            Scope::Tenant => None,
+        };
+        let Some(account) = view.get::<User>(user)? else { return Ok(None) };
+        let record = view.get::<ScimUser>((scope, user))?;
+        Ok(Some(ScimAccount { account, member, record }))
+    }
+
+    /// A user of a scope, with the account as the organization may see it.
+    pub fn shown(
+        view: &View<'_>,
+        scope: Scope,
+        user: UserId,
+    ) -> Result<Option<ScimAccount>, StorageError> {
+        let Some(user) = ScimAccount::read(view, scope, user)? else { return Ok(None) };
+        match &user.member {
+            Some(member) if view.is_hidden(member)? => {
+                Ok(view.account_of(member)?.map(|account| ScimAccount { account, ..user }))
+            }
+            _ => Ok(Some(user)),
+        }
+    }
+
     /// True if the user may act.
     pub fn is_active(&self) -> bool {
         let is_suspended = self.member.as_ref().is_some_and(|member| member.is_suspended);
@@ -87,63 +122,6 @@ impl ScimAccount {
     /// The number of changes of the resource.
     pub fn version(&self) -> u32 {
         self.record.as_ref().map_or(0, |record| record.version)
-    }
-}
-
-impl View<'_> {
-    /// The organization that manages a user, if its directory has provisioned the user.
-    pub(crate) fn directory_of(
-        &self,
-        profile: &Profile,
-    ) -> Result<Option<OrganizationId>, StorageError> {
-        let Some(manager) = self.organization_by_address(&profile.email)? else { return Ok(None) };
-        Ok(self.get::<ScimUser>((Scope::Organization(manager), profile.id))?.map(|_| manager))
-    }
-
-    /// Rejects a user whom a directory manages.
-    ///
-    /// Invariant: no member escapes a directory, by another email address or by a new account.
-    pub(crate) fn require_no_directory(&self, profile: &Profile) -> Result<(), ApplyError> {
-        match self.directory_of(profile)? {
-            Some(_) => Err(Rejection::ProvisionedMember.into()),
-            None => Ok(()),
-        }
-    }
-
-    /// A user of a scope; `None` if there is no such user in it.
-    pub fn scim_user(
-        &self,
-        scope: Scope,
-        user: UserId,
-    ) -> Result<Option<ScimAccount>, StorageError> {
-        let member = match scope {
-            Scope::Organization(organization) => {
-                let member = self.get::<Member>((organization, user))?;
-                if member.is_none() {
-                    return Ok(None);
-                }
-                member
-            }
-            Scope::Tenant => None,
-        };
-        let Some(account) = self.get::<User>(user)? else { return Ok(None) };
-        let record = self.get::<ScimUser>((scope, user))?;
-        Ok(Some(ScimAccount { account, member, record }))
-    }
-
-    /// A user of a scope, with the account as the organization may see it.
-    pub fn shown_scim_user(
-        &self,
-        scope: Scope,
-        user: UserId,
-    ) -> Result<Option<ScimAccount>, StorageError> {
-        let Some(user) = self.scim_user(scope, user)? else { return Ok(None) };
-        match &user.member {
-            Some(member) if self.is_hidden(member)? => {
-                Ok(self.account_of(member)?.map(|account| ScimAccount { account, ..user }))
-            }
-            _ => Ok(Some(user)),
-        }
     }
 }
 
@@ -261,7 +239,7 @@ fn find(
     user: UserId,
     expected: u32,
 ) -> Result<ScimAccount, ApplyError> {
-    let present = context.view().scim_user(scope, user)?.ok_or(Rejection::NotFound)?;
+    let present = ScimAccount::read(&context.view(), scope, user)?.ok_or(Rejection::NotFound)?;
     if present.version() == expected { Ok(present) } else { Err(Rejection::Stale.into()) }
 }
 
@@ -309,13 +287,12 @@ pub(super) fn delete(
     Ok(())
 }
 
-/// Removes everything about a user from a directory: with the membership, or with the account.
-pub(crate) fn remove_user(
+/// Removes the resource of a user from a directory: with the membership, or with the account.
+pub(super) fn remove_user(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
     user: UserId,
 ) -> Result<(), ApplyError> {
-    group_members::leave_all(context, scope, user)?;
     if let Some(record) = context.get::<ScimUser>((scope, user))? {
         index::replace(
             context,

@@ -2,15 +2,15 @@
 
 use janua_base::codec;
 use janua_base::ids::UserId;
-use janua_state::frame::command::{ApplyError, Command, EncodedCommand, Reply};
+use janua_state::frame::command::{ApplyError, Command, Reply};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::feature_set::Feature;
 use janua_state::identity::groups::{GroupId, GroupMember, Scope};
 use janua_state::identity::impact::Impact;
 use serde::{Deserialize, Serialize};
 
-use super::group_members::{self, Pace};
-use super::{GroupData, UserData, groups, removals, users};
+use super::group_members::Pace;
+use super::{GroupData, UserData, group_members, groups, removals, users};
 
 /// Maximum size of a command that may use the last space of the log. Its entry also contains the dropped values.
 const MAX_URGENT_BYTES: usize = 2048;
@@ -80,11 +80,11 @@ impl Reply for ResourceIds {
 
 impl Write {
     /// True if a command is a small `Write` that only deactivates or deletes one user.
-    pub(crate) fn is_urgent(command: &EncodedCommand) -> bool {
-        if command.name != Self::NAME || command.content.len() > MAX_URGENT_BYTES {
+    fn is_urgent(content: &[u8]) -> bool {
+        if content.len() > MAX_URGENT_BYTES {
             return false;
         }
-        codec::decode(&command.content).is_ok_and(|write: Self| match write.changes.as_slice() {
+        codec::decode(content).is_ok_and(|write: Self| match write.changes.as_slice() {
             [Change::UpdateUser { data, .. }] => data.is_active == Some(false),
             [Change::DeleteUser { .. }] => true,
             _ => false,
@@ -94,6 +94,7 @@ impl Write {
 
 impl Command for Write {
     const NAME: &'static str = "scim.write";
+    const IS_URGENT: Option<fn(&[u8]) -> bool> = Some(Self::is_urgent);
     type Reply = ResourceIds;
 
     fn apply(mut self, context: &mut ApplyContext<'_, '_>) -> Result<ResourceIds, ApplyError> {

@@ -2,8 +2,6 @@
 
 pub mod state_machine;
 
-use janua_provisioning_state::scim;
-
 use crate::features::{
     accounts, magic_links, mfa, passkeys, password_login, password_reset, phones, upstream,
 };
@@ -11,8 +9,8 @@ use crate::frame::capability::Capability;
 use crate::frame::{expiry, idempotency, limits, one_time_token, outbox, subject_index};
 use crate::identity::{
     api_keys, audit, authorship, backups, budget, cluster, device_tokens, email_verification,
-    growth, linked_accounts, organizations, passwords, proofs, roles, sessions, single_sign_on,
-    statistics, tenants, users,
+    groups, growth, linked_accounts, organizations, passwords, proofs, roles, sessions,
+    single_sign_on, statistics, tenants, users,
 };
 
 /// The capabilities of the core.
@@ -45,7 +43,7 @@ pub(crate) static CORE: &[&Capability] = &[
     &organizations::CAPABILITY,
     &outbox::CAPABILITY,
     &roles::CAPABILITY,
-    &scim::CAPABILITY,
+    &groups::CAPABILITY,
     &single_sign_on::CAPABILITY,
     &statistics::CAPABILITY,
     &subject_index::CAPABILITY,

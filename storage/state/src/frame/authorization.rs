@@ -6,6 +6,7 @@ use janua_base::url_source::UrlSource;
 use serde::{Deserialize, Serialize};
 
 use crate::frame::administrator::{AdministratorId, Role};
+use crate::frame::capability::registry;
 use crate::frame::permission::Permission;
 use crate::identity::api_keys::ApiKey;
 
@@ -22,14 +23,12 @@ pub enum Principal {
         /// Hash of the secret that was presented. During a rotation, a key has two.
         secret: SecretHash,
     },
-    /// SCIM client of an organization, with its SCIM token.
-    ScimClient { token: SecretHash },
+    /// Holder of a [registered credential](crate::frame::credential), by its type and the hash of its token.
+    Credential { kind: u8, token: SecretHash },
     /// Operator of the cluster.
     Operator,
     /// The cluster itself: a background job, or a step of an operation that spans shards.
     System,
-    /// Holder of a link that sets up the single sign-on of an organization, by the hash of its token.
-    SetupLink(SecretHash),
     /// Administrator of the console, with the role that the request had on arrival. The session is in shard 0, so `apply`
     /// cannot verify it.
     Administrator { id: AdministratorId, session: SessionId, role: Role, has_recent_login: bool },
@@ -57,10 +56,11 @@ impl Principal {
         match self {
             Self::User { user, .. } => Some(user.to_string()),
             Self::ApiKey { key, .. } => Some(key.to_string()),
-            Self::ScimClient { .. } => Some("scim".into()),
+            Self::Credential { kind, .. } => {
+                registry().credential(*kind).ok().map(|credential| credential.actor.into())
+            }
             Self::Operator => Some("operator".into()),
             Self::Administrator { id, .. } => Some(id.to_string()),
-            Self::SetupLink(_) => Some("setup_link".into()),
             Self::Anonymous | Self::System => None,
         }
     }

@@ -43,7 +43,7 @@ pub struct ApplyContext<'c, 't> {
     /// The way of the mails that the command writes itself.
     pub(crate) mail_channel: Channel,
     /// The features of all organizations, unless the tenant has its own setting.
-    pub(crate) default_self_service: Features,
+    pub default_self_service: Features,
     /// Randomness of the proposal.
     pub(crate) seed: [u8; 32],
     /// The organizations of the users whom the command has deleted. They receive its events.
@@ -53,13 +53,13 @@ pub struct ApplyContext<'c, 't> {
     /// Events of the command, each with its tenant.
     pub(crate) events: Vec<(TenantNumber, PendingEvent)>,
     /// Reads of loops that may change little. They count for the cost of the entry.
-    pub(crate) reads: usize,
+    pub reads: usize,
     /// In a dry run, the cost of the earlier parts of the command.
-    pub(crate) earlier_cost: usize,
+    pub earlier_cost: usize,
 }
 
 impl<'c, 't> ApplyContext<'c, 't> {
-    pub(crate) fn new(
+    pub fn new(
         transaction: &'c mut Transaction<'t>,
         tenant: TenantNumber,
         now: Timestamp,

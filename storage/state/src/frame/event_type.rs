@@ -6,9 +6,10 @@ use janua_base::timestamp::Timestamp;
 
 use crate::frame::capability;
 use crate::frame::event::{Detail, Event, PERSONAL_DETAILS, Personal};
+use crate::frame::snapshot::{PersonalData, SnapshotType};
 
 /// A type of event.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy)]
 pub struct EventType {
     /// Name of the event in the audit log.
     pub audit_name: &'static str,
@@ -21,24 +22,17 @@ pub struct EventType {
     /// The details that an event of the type may have.
     pub details: &'static [DetailType],
     /// The resource of which each event has a snapshot.
-    pub resource: Option<Resource>,
+    pub snapshot: Option<SnapshotType>,
 }
 
-/// A resource of the API that events contain.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Resource {
-    User,
-    Member,
-    Organization,
-    Role,
-    Permission,
-    Invitation,
-    Group,
-    Domain,
-    Connection,
-    ApiKey,
-    Tenant,
+/// The registration ensures that names are unique.
+impl PartialEq for EventType {
+    fn eq(&self, other: &Self) -> bool {
+        self.name == other.name
+    }
 }
+
+impl Eq for EventType {}
 
 /// True if the name of an event matches a pattern: `*`, `resource.*`, or the name itself.
 pub fn matches(pattern: &str, name: &str) -> bool {
@@ -71,7 +65,7 @@ pub enum Example {
 impl EventType {
     /// Declares a type with the same name in the audit log and in payloads. Its events are about a user.
     pub const fn new(name: &'static str, description: &'static str) -> Self {
-        Self { audit_name: name, name, description, object: "userId", details: &[], resource: None }
+        Self { audit_name: name, name, description, object: "userId", details: &[], snapshot: None }
     }
 
     /// Sets another name for payloads.
@@ -93,9 +87,14 @@ impl EventType {
     }
 
     /// Declares the resource that the events contain.
-    pub const fn showing(mut self, resource: Resource) -> Self {
-        self.resource = Some(resource);
+    pub const fn showing(mut self, snapshot: SnapshotType) -> Self {
+        self.snapshot = Some(snapshot);
         self
+    }
+
+    /// The personal data in the snapshots of the events.
+    pub(crate) fn personal_data(&self) -> Option<PersonalData> {
+        self.snapshot?.personal_data
     }
 
     /// The type with this name in the audit log or in payloads.

@@ -5,6 +5,7 @@ pub mod authorization;
 pub mod capability;
 pub mod command;
 pub mod context;
+pub mod credential;
 pub mod effect;
 pub mod event;
 pub mod event_type;

@@ -241,7 +241,7 @@ impl OutgoingMessage {
     }
 
     /// Writes the message into the outbox. It is removed with its recipient.
-    pub(crate) fn send_to(
+    pub fn send_to(
         self,
         context: &mut ApplyContext<'_, '_>,
         to: Subject<'_>,
@@ -300,7 +300,7 @@ impl TokenMail {
     }
 
     /// Issues the token and writes the mail into the outbox. The mail is removed with the subject.
-    pub(crate) fn send_to<P: TokenPayload>(
+    pub fn send_to<P: TokenPayload>(
         self,
         context: &mut ApplyContext<'_, '_>,
         to: Subject<'_>,

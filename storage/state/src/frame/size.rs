@@ -35,7 +35,7 @@ const READS_PER_CHANGE: usize = 16;
 
 impl ApplyContext<'_, '_> {
     /// The cost of the command so far, in changes. It includes the reads that the command has counted.
-    pub(crate) fn cost(&self) -> usize {
+    pub fn cost(&self) -> usize {
         self.changes() + self.earlier_cost + self.reads / READS_PER_CHANGE
     }
 
@@ -50,12 +50,12 @@ impl ApplyContext<'_, '_> {
     ///
     /// Invariant: nobody prevents a removal, or the return of an account to its owner, by attaching large records to the
     /// account. The number of a user's sessions and organizations limits this work.
-    pub(crate) fn lift_read_limit(&mut self) {
+    pub fn lift_read_limit(&mut self) {
         self.transaction.max_read_bytes = usize::MAX;
     }
 
     /// Ends atomic work as soon as it exceeds the limit.
-    pub(crate) fn require_atomic_size(&self) -> Result<(), Rejection> {
+    pub fn require_atomic_size(&self) -> Result<(), Rejection> {
         if self.cost() > MAX_CHANGES { Err(Rejection::TooManyChanges) } else { Ok(()) }
     }
 

@@ -3,8 +3,13 @@
 //! Decision: the chain does not cover snapshots, and the audit log does not show them. Their erasure therefore needs no
 //! digests, and exports contain no profiles.
 
+use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
+
+use crate::frame::event::PendingEvent;
+use crate::frame::view::View;
 
 /// The fields of an account that the list of members has.
 pub(crate) const LISTED_FIELDS: [&str; 6] =
@@ -12,6 +17,28 @@ pub(crate) const LISTED_FIELDS: [&str; 6] =
 
 /// Maximum size of a value as JSON, unless a server has chosen it. The longest URL fits, with its quotes.
 const MAX_VALUE_BYTES: usize = 2050;
+
+/// A resource of the API that events contain.
+#[derive(Debug, Clone, Copy)]
+pub struct SnapshotType {
+    /// Reads the resource at the end of the command.
+    pub read: fn(&View<'_>, &PendingEvent, Timestamp) -> Found,
+    pub personal_data: Option<PersonalData>,
+}
+
+/// The result of a read: `None` if the command has also deleted the resource.
+pub type Found = Result<Option<Snapshot>, StorageError>;
+
+/// The personal data in a snapshot. It determines the readers and the erasure.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PersonalData {
+    /// The whole account of the event's user. An organization reads only a part of a guest's account.
+    Account,
+    /// Data of the event's user that every reader of the event may see.
+    OfUser,
+    /// Data of any party of the event. The deletion of either account erases it.
+    OfAnyParty,
+}
 
 /// The fields of a resource at the time of an event.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -14,12 +14,13 @@ use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
-use crate::frame::event_type::{DetailType, Resource};
+use crate::frame::event_type::DetailType;
 use crate::frame::pagination::{Page, PageRequest};
 use crate::frame::permission::Permissions;
 use crate::frame::priority::Priority;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
+use crate::identity::audit::resources;
 use crate::identity::authorship::Ending;
 use crate::identity::tenants::Tenant;
 
@@ -51,12 +52,12 @@ const API_KEY_ID: DetailType =
 pub const CREATED: EventType = EventType::new("api_key.created", "API key created")
     .about("apiKeyId")
     .with(&[API_KEY_ID])
-    .showing(Resource::ApiKey);
+    .showing(resources::API_KEY);
 /// An API key was changed or rotated.
 pub const UPDATED: EventType = EventType::new("api_key.updated", "API key changed or rotated")
     .about("apiKeyId")
     .with(&[API_KEY_ID])
-    .showing(Resource::ApiKey);
+    .showing(resources::API_KEY);
 /// An API key was revoked.
 pub const REVOKED: EventType =
     EventType::new("api_key.revoked", "API key revoked").about("apiKeyId").with(&[API_KEY_ID]);
@@ -258,7 +259,7 @@ fn acting_key(context: &ApplyContext<'_, '_>) -> Result<Option<ApiKey>, ApplyErr
 }
 
 /// Rejects an API key that expires or was replaced, for a credential that would outlive it.
-pub(crate) fn require_permanent_key(context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+pub fn require_permanent_key(context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
     match acting_key(context)? {
         Some(ApiKey { expires: Some(_), .. }) => Err(Rejection::ExceedsOwnKey.into()),
         _ => Ok(()),

@@ -10,9 +10,9 @@ use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
-use janua_provisioning_state::scim::ScimToken;
 
 use crate::frame::authorization::{Authorization, Principal};
+use crate::frame::capability::registry;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::permission::Permissions;
@@ -21,7 +21,6 @@ use crate::identity::api_keys::ApiKey;
 use crate::identity::organizations::access::SessionRequest;
 use crate::identity::organizations::{Organization, access};
 use crate::identity::sessions::Session;
-use crate::identity::single_sign_on::{SETUP_PERMISSIONS, require_setup_link};
 use crate::identity::users::User;
 use crate::identity::{organizations, sessions};
 
@@ -43,10 +42,11 @@ impl Principal {
                 let key: Option<ApiKey> = context.get::<ApiKey>(*secret)?;
                 key.map(|key| key.permissions()).unwrap_or_default()
             }
-            Self::ScimClient { .. } => ScimToken::permissions(),
+            Self::Credential { kind, .. } => {
+                registry().credential(*kind)?.permissions.iter().cloned().collect()
+            }
             Self::Operator | Self::System => Permissions::all(),
             Self::Administrator { role, .. } => role.permissions(),
-            Self::SetupLink(_) => SETUP_PERMISSIONS.iter().cloned().collect(),
             Self::User { .. } | Self::Anonymous => Permissions::default(),
         })
     }
@@ -99,10 +99,9 @@ impl Authorization {
         match self.principal {
             Principal::User { user, session } => sessions::require_live(context, user, session)?,
             Principal::ApiKey { key, secret } => ApiKey::require_live(context, key, &secret)?,
-            Principal::ScimClient { token } => {
-                ScimToken::require_live(context, self.organization, token)?;
+            Principal::Credential { kind, token } => {
+                (registry().credential(kind)?.verify)(context, token, self)?;
             }
-            Principal::SetupLink(token) => require_setup_link(context, token, self)?,
             Principal::Anonymous
             | Principal::Administrator { .. }
             | Principal::Operator

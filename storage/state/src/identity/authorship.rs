@@ -8,19 +8,17 @@ use std::time::Duration;
 use janua_base::ids::OrganizationId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use janua_provisioning_state::scim;
-use janua_provisioning_state::scim::ScimToken;
-use janua_provisioning_state::setup_links::SetupLink;
 use serde::{Deserialize, Serialize};
 
 use crate::frame::administrator::AdministratorId;
 use crate::frame::authorization::Principal;
-use crate::frame::capability::{Capability, RecordType};
-use crate::frame::command::ApplyError;
+use crate::frame::capability::{Capability, RecordType, registry};
+use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::record::{self, Bound, Record};
+use crate::frame::record;
+use crate::frame::record::{Bound, Record};
 use crate::identity::api_keys::ApiKey;
-use crate::identity::organizations::{Invitation, Organization, authors, withdrawal};
+use crate::identity::organizations::{Invitation, authors};
 use crate::identity::tenants::Tenant;
 
 /// Registration of the capability.
@@ -35,10 +33,8 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(7 * 24 * 3600);
 pub enum Ending {
     /// The invitation is revoked.
     Invitation,
-    /// The setup link is revoked.
-    SetupLink,
-    /// The token that a setup link has issued is revoked.
-    ScimToken(OrganizationId, SecretHash),
+    /// The registered credential is withdrawn.
+    Credential { kind: u8, organization: OrganizationId, token: SecretHash },
     /// The resource remains, because applications depend on it. The removal lists it.
     Listed { kind: String, id: String },
 }
@@ -97,12 +93,8 @@ impl Authorship {
                 return Ok(tenant.map(|tenant| RemainingAccess { tenant, kind, id }));
             }
             Ending::Invitation => record::decode::<Invitation>(&value)?.withdraw(context)?,
-            Ending::SetupLink => record::decode::<SetupLink>(&value)?.withdraw(context),
-            Ending::ScimToken(organization, hash) => {
-                if let Some(found) = context.get::<Organization>(organization)? {
-                    withdrawal::notify_owners(context, &found, withdrawal::TOKEN_ENDED, None)?;
-                }
-                scim::withdraw_token(context, hash, &record::decode::<ScimToken>(&value)?)?;
+            Ending::Credential { kind, organization, token } => {
+                (registry().credential(kind)?.withdraw)(context, organization, token)?;
             }
         }
         if let Some(revoked) = context.last_event(|_| true) {
@@ -129,11 +121,9 @@ impl ApplyContext<'_, '_> {
             (None, Ending::Invitation) => {
                 (self.inherited_author()?, Ending::listed("invitation", self.organization()?.id))
             }
-            (None, Ending::SetupLink) => {
-                (self.inherited_author()?, Ending::listed("setup_link", self.organization()?.id))
-            }
-            (None, Ending::ScimToken(organization, _)) => {
-                (self.inherited_author()?, Ending::listed("scim_token", organization))
+            (None, Ending::Credential { kind, organization, .. }) => {
+                let name = registry().credential(kind)?.name;
+                (self.inherited_author()?, Ending::listed(name, organization))
             }
             (None, listed @ Ending::Listed { .. }) => (self.inherited_author()?, listed),
         };
@@ -148,8 +138,8 @@ impl ApplyContext<'_, '_> {
         const AFTER_ALL_KEYS: &[u8] = &[u8::MAX; 16];
         let key = match self.principal {
             Principal::ApiKey { secret, .. } => record::key::<ApiKey>(self.tenant, secret),
-            Principal::SetupLink(token) => {
-                record::key::<SetupLink>(self.tenant, (self.organization()?.id, token))
+            Principal::Credential { .. } => {
+                self.credential_author()?.ok_or(Rejection::InvalidToken)?.record_key
             }
             _ => return Ok(None),
         };

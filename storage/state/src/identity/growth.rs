@@ -163,7 +163,7 @@ pub(crate) fn is_essential(context: &ApplyContext<'_, '_>) -> bool {
 }
 
 /// The rejection of a growth by this number of bytes, if a limit forbids it.
-pub(crate) fn rejection(
+pub fn rejection(
     context: &ApplyContext<'_, '_>,
     bytes: u64,
 ) -> Result<Option<Rejection>, StorageError> {

@@ -3,9 +3,6 @@
 //! Invariant: authority follows the effect, by whatever route. The code that causes an effect states it with
 //! [`ApplyContext::require`], and only this file decides what it needs. An unchanged value has no impact.
 
-use janua_provisioning_state::scim::ScimToken;
-use janua_provisioning_state::setup_links::SetupLink;
-
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
@@ -67,7 +64,7 @@ impl ApplyContext<'_, '_> {
     }
 
     /// True if the principal is a server with the authority for an impact.
-    pub(crate) fn is_server_for(&self, impact: Impact) -> Result<bool, ApplyError> {
+    pub fn is_server_for(&self, impact: Impact) -> Result<bool, ApplyError> {
         match self.require(impact) {
             Err(ApplyError::Rejected(_)) => Ok(false),
             checked => checked.map(|()| self.principal.is_server()),
@@ -84,14 +81,11 @@ impl ApplyContext<'_, '_> {
         Ok(())
     }
 
-    /// The scopes that limit the principal and everything that it issues. A setup link and a SCIM token have those of
-    /// their issuer. Users have no such limit: their roles decide.
-    pub(crate) fn scopes(&self) -> Result<Permissions, ApplyError> {
+    /// The scopes that limit the principal and everything that it issues. A registered credential has those of
+    /// its author. Users have no such limit: their roles decide.
+    pub fn scopes(&self) -> Result<Permissions, ApplyError> {
         let scopes = match self.principal {
-            Principal::ScimClient { token } => self.get::<ScimToken>(token)?.map(|it| it.scopes),
-            Principal::SetupLink(token) => {
-                self.get::<SetupLink>((self.organization()?.id, token))?.map(|link| link.scopes)
-            }
+            Principal::Credential { .. } => self.credential_author()?.map(|author| author.scopes),
             Principal::User { .. } | Principal::Anonymous => Some(Permissions::all()),
             server => Some(server.permissions(self)?),
         };

@@ -10,6 +10,7 @@ pub mod budget;
 pub mod cluster;
 pub mod device_tokens;
 pub mod email_verification;
+pub mod groups;
 pub mod growth;
 pub mod impact;
 pub mod linked_accounts;

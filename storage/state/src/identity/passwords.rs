@@ -14,10 +14,11 @@ use crate::frame::capability::{Capability, CommandType, Hooks, RecordType};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
+use crate::frame::event_type::DetailType;
 use crate::frame::event_type::details::{EMAIL, METHOD, REASON};
-use crate::frame::event_type::{DetailType, Resource};
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
+use crate::identity::audit::resources;
 use crate::identity::sessions::{EndReason, LOGIN_FAILED, NewCookie};
 use crate::identity::users::User;
 use crate::identity::{device_tokens, proofs, sessions};
@@ -39,10 +40,10 @@ pub const CAPABILITY: Capability = Capability {
 pub const REMOVED: EventType =
     EventType::new("user.password_removed", "Password removed after a proof of the address")
         .with(&[REASON])
-        .showing(Resource::User);
+        .showing(resources::USER);
 /// A user has a new password.
 pub const CHANGED: EventType =
-    EventType::new("user.password_changed", "User password changed").showing(Resource::User);
+    EventType::new("user.password_changed", "User password changed").showing(resources::USER);
 /// Too many failed attempts have locked an account.
 pub const ACCOUNT_LOCKED: EventType =
     EventType::new("user.account_locked", "Account locked after failed attempts")

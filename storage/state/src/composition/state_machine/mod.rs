@@ -9,7 +9,6 @@ use janua_base::error::StorageError;
 use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
-use janua_provisioning_state::scim;
 
 use crate::frame::authorization::{Authorization, Principal};
 use crate::frame::command::{ApplyError, Charge, EncodedCommand, Outcome, Proposal, Rejection};
@@ -134,8 +133,10 @@ pub fn is_urgent(proposal: &Proposal) -> bool {
     matches!(
         authorization.principal,
         Principal::Operator | Principal::System | Principal::Administrator { .. }
-    ) || command.is_ok_and(|known| Priority::of(known, authorization) == Priority::Revocation)
-        || scim::Write::is_urgent(&proposal.command)
+    ) || command.is_ok_and(|known| {
+        Priority::of(known, authorization) == Priority::Revocation
+            || known.is_urgent.is_some_and(|is_urgent| is_urgent(&proposal.command.content))
+    })
 }
 
 fn run(

@@ -21,15 +21,15 @@ use crate::frame::capability::{Capability, CommandType, Hooks, RecordType, Token
 use crate::frame::command::{ApplyError, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
-use crate::frame::event_type::Resource;
 use crate::frame::event_type::details::METHOD;
 use crate::frame::one_time_token::{Grant, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
 use crate::frame::view::View;
-use crate::identity::organizations::access::{self, Authentication};
-use crate::identity::sessions::{
-    self, LOGGED_IN, LOGIN_FAILED, Method, NewSession, StartedSession,
-};
+use crate::identity::audit::resources;
+use crate::identity::organizations::access;
+use crate::identity::organizations::access::Authentication;
+use crate::identity::sessions;
+use crate::identity::sessions::{LOGGED_IN, LOGIN_FAILED, Method, NewSession, StartedSession};
 use crate::identity::users::{Passkey, Profile, Status, User};
 
 /// Registration of the capability.
@@ -58,12 +58,12 @@ pub const CAPABILITY: Capability = Capability {
 pub const ENABLED: EventType = EventType::new("user.mfa_enabled", "MFA enabled for user")
     .published_as("auth.mfa_enabled")
     .with(&[METHOD])
-    .showing(Resource::User);
+    .showing(resources::USER);
 /// The second factor of a user was disabled.
 pub const DISABLED: EventType = EventType::new("user.mfa_disabled", "MFA disabled for user")
     .published_as("auth.mfa_disabled")
     .with(&[METHOD])
-    .showing(Resource::User);
+    .showing(resources::USER);
 
 /// A second factor. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

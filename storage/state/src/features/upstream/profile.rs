@@ -1,14 +1,13 @@
 //! Address and name of managed members, which follow the identity provider.
 
 use janua_base::upstream_account::Account;
-use janua_provisioning_state::scim::ScimUser;
 
 use crate::features::accounts::UpdateAccount;
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::identity::groups::Scope;
 use crate::identity::linked_accounts::Identity;
-use crate::identity::organizations::{self, Member};
+use crate::identity::organizations;
+use crate::identity::organizations::Member;
 use crate::identity::single_sign_on::Connection;
 use crate::identity::users::{Changes, EmailOwner, User};
 
@@ -29,8 +28,7 @@ impl Connection {
         if !view.manages(self.organization, &profile.email)? {
             return Ok(user);
         }
-        let scope = Scope::Organization(self.organization);
-        let is_provisioned = context.contains::<ScimUser>((scope, profile.id))?;
+        let is_provisioned = view.is_provisioned(self.organization, profile.id)?;
         let last = view.get::<Identity>((profile.id, &account.provider))?;
         let last = last.as_ref().map_or(account, |identity| &identity.account);
         let newer = |sent: &Option<String>, last: &Option<String>, present: Option<&String>| {

@@ -4,16 +4,18 @@
 //! [`ApplyContext::has_room`].
 
 use janua_base::error::StorageError;
-use janua_base::ids::UserId;
+use janua_base::ids::{OrganizationId, UserId};
 
 use super::registry;
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::notice::Item;
 use crate::frame::view::View;
+use crate::identity::groups::ScimGroup;
 use crate::identity::organizations::{Member, Withdrawal};
 use crate::identity::sessions::{EndReason, Session};
-use crate::identity::users::{self, User};
+use crate::identity::users;
+use crate::identity::users::User;
 
 /// The hooks of one capability.
 ///
@@ -36,6 +38,14 @@ pub struct Hooks {
     pub disable_authored: Option<DisableAuthored>,
     /// Lists the things that a member has set up and that outlast the membership, for a mail to the owners.
     pub list_authored: Option<ListAuthored>,
+    /// Withdraws the credentials that have lost the authority of their author. It reports like `disable_authored`.
+    pub withdraw_credentials: Option<DisableAuthored>,
+    /// Returns true if the directory of an organization has provisioned a user.
+    pub is_provisioned: Option<IsProvisioned>,
+    /// Assigns roles to groups after a change of a `roleMapping`. It runs for each chunk of the organization's groups.
+    pub mapping_changed: Option<MappingChanged>,
+    /// Runs in the entry that deletes an organization. The records of the organization follow in steps.
+    pub erase_organization: Option<EraseOrganization>,
 }
 
 type EraseUser = fn(&mut ApplyContext<'_, '_>, &User) -> Result<(), ApplyError>;
@@ -43,6 +53,10 @@ type RevokeAccess = fn(&mut ApplyContext<'_, '_>, &mut User) -> Result<(), Apply
 type UpdateUser = fn(&mut ApplyContext<'_, '_>, UserId) -> Result<(), StorageError>;
 type EndSession = fn(&mut ApplyContext<'_, '_>, &Session, EndReason) -> Result<(), StorageError>;
 type EndMembership = fn(&mut ApplyContext<'_, '_>, &Member) -> Result<(), ApplyError>;
+type IsProvisioned = fn(&View<'_>, OrganizationId, UserId) -> Result<bool, StorageError>;
+type MappingChanged =
+    fn(&mut ApplyContext<'_, '_>, OrganizationId, &[ScimGroup]) -> Result<(), StorageError>;
+type EraseOrganization = fn(&mut ApplyContext<'_, '_>, OrganizationId) -> Result<(), StorageError>;
 type ListAuthored = fn(&View<'_>, &Member) -> Result<Vec<Item>, StorageError>;
 type DisableAuthored =
     fn(&mut ApplyContext<'_, '_>, &Withdrawal, &mut Vec<Item>) -> Result<bool, StorageError>;
@@ -57,6 +71,10 @@ impl Hooks {
         end_membership: None,
         disable_authored: None,
         list_authored: None,
+        withdraw_credentials: None,
+        is_provisioned: None,
+        mapping_changed: None,
+        erase_organization: None,
     };
 }
 
@@ -94,14 +112,6 @@ impl ApplyContext<'_, '_> {
         declared(|hooks| hooks.end_membership).try_for_each(|hook| hook(self, member))
     }
 
-    pub(crate) fn list_authored(&self, author: &Member) -> Result<Vec<Item>, StorageError> {
-        let mut items = Vec::new();
-        for hook in declared(|hooks| hooks.list_authored) {
-            items.extend(hook(&self.view(), author)?);
-        }
-        Ok(items)
-    }
-
     /// Returns true if all capabilities have finished.
     pub(crate) fn disable_authored(
         &mut self,
@@ -114,5 +124,55 @@ impl ApplyContext<'_, '_> {
             }
         }
         Ok(true)
+    }
+
+    /// Returns true if all capabilities have finished.
+    pub(crate) fn withdraw_credentials(
+        &mut self,
+        withdrawal: &Withdrawal,
+        ended: &mut Vec<Item>,
+    ) -> Result<bool, StorageError> {
+        for hook in declared(|hooks| hooks.withdraw_credentials) {
+            if !hook(self, withdrawal, ended)? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    pub(crate) fn mapping_changed(
+        &mut self,
+        organization: OrganizationId,
+        groups: &[ScimGroup],
+    ) -> Result<(), StorageError> {
+        declared(|hooks| hooks.mapping_changed)
+            .try_for_each(|hook| hook(self, organization, groups))
+    }
+
+    pub(crate) fn erase_organization(&mut self, id: OrganizationId) -> Result<(), StorageError> {
+        declared(|hooks| hooks.erase_organization).try_for_each(|hook| hook(self, id))
+    }
+
+    pub(crate) fn list_authored(&self, author: &Member) -> Result<Vec<Item>, StorageError> {
+        let mut items = Vec::new();
+        for hook in declared(|hooks| hooks.list_authored) {
+            items.extend(hook(&self.view(), author)?);
+        }
+        Ok(items)
+    }
+}
+
+impl View<'_> {
+    pub(crate) fn is_provisioned(
+        &self,
+        organization: OrganizationId,
+        user: UserId,
+    ) -> Result<bool, StorageError> {
+        for hook in declared(|hooks| hooks.is_provisioned) {
+            if hook(self, organization, user)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 }

@@ -13,6 +13,7 @@ pub use registry::{Registry, register, registry};
 pub use settings::SettingsSection;
 pub use types::{CommandType, EncodedReply, RecordType, TokenType};
 
+use crate::frame::credential::CredentialType;
 use crate::frame::event::EventType;
 use crate::frame::permission::{CatalogueEntry, Permission};
 
@@ -22,6 +23,7 @@ pub struct Capability {
     pub records: &'static [RecordType],
     /// Payloads of one-time tokens.
     pub tokens: &'static [TokenType],
+    pub credentials: &'static [CredentialType],
     pub events: &'static [EventType],
     /// Sections of a tenant's settings.
     pub settings: &'static [SettingsSection],
@@ -38,6 +40,7 @@ impl Capability {
         commands: &[],
         records: &[],
         tokens: &[],
+        credentials: &[],
         events: &[],
         settings: &[],
         permissions: &[],

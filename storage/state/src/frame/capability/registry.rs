@@ -11,6 +11,7 @@ use janua_base::error::StorageError;
 
 use super::{Capability, CommandType, RecordType};
 use crate::composition::CORE;
+use crate::frame::credential::CredentialType;
 use crate::frame::event::EventType;
 use crate::frame::permission::CatalogueEntry;
 
@@ -94,6 +95,13 @@ impl Registry {
         known.ok_or_else(|| StorageError::Damaged(format!("unknown kind of record {kind}")))
     }
 
+    /// The type of credential with this number.
+    pub(crate) fn credential(&self, kind: u8) -> Result<&'static CredentialType, StorageError> {
+        let known =
+            self.capabilities().flat_map(|one| one.credentials).find(|one| one.kind == kind);
+        known.ok_or_else(|| StorageError::Damaged(format!("unknown kind of credential {kind}")))
+    }
+
     pub(crate) fn event(&self, name: &str) -> Option<&'static EventType> {
         self.events.get(name).copied()
     }
@@ -118,6 +126,7 @@ fn catalogue(extensions: &[&'static Capability]) -> Vec<&'static CatalogueEntry>
 fn check(all: &[&'static Capability]) {
     assert_unique("command", all.iter().flat_map(|one| one.commands).map(|one| one.name));
     assert_unique("kind of record", all.iter().flat_map(|one| one.records).map(|one| one.kind));
+    assert_unique("credential", all.iter().flat_map(|one| one.credentials).map(|one| one.kind));
     assert_unique("token", all.iter().flat_map(|one| one.tokens).map(|one| one.name));
     assert_unique("section", all.iter().flat_map(|one| one.settings).map(|one| one.name));
     assert_unique("permission", all.iter().flat_map(|one| one.permissions).map(|one| one.id));

@@ -5,11 +5,12 @@ use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 
-use crate::frame::command::{ApplyError, Charge, Command, Reply};
+use crate::frame::command::{ApplyError, Charge, Command};
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::TokenPayload;
 use crate::frame::priority::Priority;
-use crate::frame::record::{self, Bound, QuotaShare, Record};
+use crate::frame::record;
+use crate::frame::record::{Bound, QuotaShare, Record};
 #[cfg(any(test, feature = "testing"))]
 use crate::testing::golden;
 
@@ -23,6 +24,7 @@ pub struct CommandType {
     /// True if a restricted session may propose it outside its organization.
     pub(crate) allows_restricted_session: bool,
     pub(crate) charge: Charge,
+    pub(crate) is_urgent: Option<fn(&[u8]) -> bool>,
     apply: fn(&mut ApplyContext<'_, '_>, &[u8]) -> Result<EncodedReply, ApplyError>,
     #[cfg(any(test, feature = "testing"))]
     pub(crate) format: golden::CommandFormat,
@@ -44,6 +46,7 @@ impl CommandType {
             priority: C::PRIORITY,
             allows_restricted_session: C::ALLOWS_RESTRICTED_SESSION,
             charge: C::CHARGE,
+            is_urgent: C::IS_URGENT,
             apply: apply::<C>,
             #[cfg(any(test, feature = "testing"))]
             format: golden::CommandFormat::of::<C>(),

@@ -9,8 +9,8 @@ use janua_base::ids::{OrganizationId, UserId};
 use crate::frame::authorization::Principal;
 use crate::frame::context::{ApplyContext, Relations};
 use crate::frame::event::{Detail, Event, PendingEvent, Visibility};
-use crate::frame::event_type::{EventType, Resource};
-use crate::frame::snapshot::{LISTED_FIELDS, Restriction};
+use crate::frame::event_type::EventType;
+use crate::frame::snapshot::{LISTED_FIELDS, PersonalData, Restriction};
 use crate::identity::organizations::{Admission, Member};
 use crate::identity::users;
 use crate::identity::users::User;
@@ -99,8 +99,8 @@ pub(super) fn restrictions(
     event: &PendingEvent,
     audience: &[(OrganizationId, Visibility)],
 ) -> Result<Vec<(OrganizationId, Restriction)>, StorageError> {
-    let is_change =
-        event.event_type.resource == Some(Resource::User) && event.event_type != users::CREATED;
+    let is_change = event.event_type.personal_data() == Some(PersonalData::Account)
+        && event.event_type != users::CREATED;
     let Some(user) = event.user.filter(|_| is_change) else { return Ok(Vec::new()) };
     let manager = manager_of(context, user)?;
     let mut restrictions = Vec::new();

@@ -8,7 +8,7 @@ mod head;
 pub(crate) mod index;
 mod payload;
 mod recording;
-mod resources;
+pub(crate) mod resources;
 mod retention;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -39,9 +39,9 @@ use crate::frame::capability::{Capability, RecordType};
 use crate::frame::context::ApplyContext;
 use crate::frame::effect::Topic;
 use crate::frame::event::{Detail, Event, Origin, PendingEvent, Personal, Visibility};
-use crate::frame::event_type::{EventType, Resource};
+use crate::frame::event_type::EventType;
 use crate::frame::record::{Bound, Record};
-use crate::frame::snapshot::Snapshot;
+use crate::frame::snapshot::{PersonalData, Snapshot};
 use crate::frame::view::View;
 
 /// Registration of the capability.
@@ -199,7 +199,7 @@ pub fn has_seed(tenant: TenantNumber, event: &Event, seed: &[u8; 32]) -> bool {
 /// anybody can start a background step.
 fn is_of_server(principal: Principal, event: &PendingEvent, field: &str) -> bool {
     let is_of_user = field == "metadata"
-        && event.event_type.resource == Some(Resource::User)
+        && event.event_type.personal_data() == Some(PersonalData::Account)
         && event.event_type != users::CREATED
         && !event.text("fields").unwrap_or_default().split(',').any(|changed| changed == field);
     principal.is_server() && principal != Principal::System && !is_of_user
@@ -231,9 +231,10 @@ pub(crate) fn erase(
     // An erased address is no longer found.
     index::remove_addresses(context, &event);
     event.erase();
-    let is_personal = match EventType::by_name(&event.name).and_then(|one| one.resource) {
-        Some(Resource::User | Resource::Member) => event.user == Some(deleted),
-        resource => resource == Some(Resource::Invitation),
+    let is_personal = match EventType::by_name(&event.name).and_then(EventType::personal_data) {
+        Some(PersonalData::Account | PersonalData::OfUser) => event.user == Some(deleted),
+        Some(PersonalData::OfAnyParty) => true,
+        None => false,
     };
     if is_personal && let Some(snapshot) = &mut event.snapshot {
         snapshot.erase();

@@ -5,13 +5,11 @@
 use std::collections::BTreeMap;
 use std::str::FromStr;
 
-use janua_base::error::StorageError;
 use janua_base::timestamp::Timestamp;
 
 use crate::frame::event::PendingEvent;
-use crate::frame::event_type::Resource;
 use crate::frame::permission::{Permission, Permissions};
-use crate::frame::snapshot::Snapshot;
+use crate::frame::snapshot::{Found, PersonalData, Snapshot, SnapshotType};
 use crate::frame::view::View;
 use crate::identity::api_keys::{ApiKeyKind, Usage};
 use crate::identity::groups::ScimGroup;
@@ -21,28 +19,27 @@ use crate::identity::single_sign_on::{Connection, Domain};
 use crate::identity::tenants::Tenant;
 use crate::identity::users::{ManagedUser, Status, User};
 
-/// The result of a read: `None` if the command has also deleted the resource.
-type Found = Result<Option<Snapshot>, StorageError>;
+pub(crate) const USER: SnapshotType =
+    SnapshotType { read: user, personal_data: Some(PersonalData::Account) };
+pub(crate) const MEMBER: SnapshotType =
+    SnapshotType { read: member, personal_data: Some(PersonalData::OfUser) };
+pub(crate) const ORGANIZATION: SnapshotType =
+    SnapshotType { read: organization, personal_data: None };
+pub(crate) const ROLE: SnapshotType = SnapshotType { read: role, personal_data: None };
+pub(crate) const PERMISSION: SnapshotType = SnapshotType { read: permission, personal_data: None };
+pub(crate) const INVITATION: SnapshotType =
+    SnapshotType { read: invitation, personal_data: Some(PersonalData::OfAnyParty) };
+pub(crate) const GROUP: SnapshotType = SnapshotType { read: group, personal_data: None };
+pub(crate) const DOMAIN: SnapshotType = SnapshotType { read: domain, personal_data: None };
+pub(crate) const CONNECTION: SnapshotType = SnapshotType { read: connection, personal_data: None };
+pub(crate) const API_KEY: SnapshotType = SnapshotType { read: api_key, personal_data: None };
+pub(crate) const TENANT: SnapshotType = SnapshotType { read: tenant, personal_data: None };
 
 /// Reads the resource that the type of an event declares.
 pub(super) fn read(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
-    let Some(resource) = event.event_type.resource else { return Ok(event.snapshot.clone()) };
-    match resource {
-        Resource::User => user(view, event, now),
-        Resource::Member => member(view, event),
-        Resource::Organization => organization(view, event),
-        Resource::Role => role(view, event),
-        Resource::Permission => permission(view, event),
-        Resource::Invitation => invitation(view, event),
-        Resource::Group => group(view, event),
-        Resource::Domain => domain(view, event),
-        Resource::Connection => connection(view, event),
-        Resource::ApiKey => api_key(view, event),
-        Resource::Tenant => Ok(view
-            .get::<Tenant>(())?
-            // The log of the console has events about other tenants.
-            .filter(|tenant| event.text("tenantId") == Some(tenant.id.as_str()))
-            .map(|tenant| Snapshot::default().with("name", tenant.name).with("slug", tenant.slug))),
+    match event.event_type.snapshot {
+        Some(snapshot) => (snapshot.read)(view, event, now),
+        None => Ok(event.snapshot.clone()),
     }
 }
 
@@ -93,7 +90,7 @@ fn user(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
 }
 
 /// `roles` and `directPermissions` are additional. A copy computes `permissions` from them after a role has changed.
-fn member(view: &View<'_>, event: &PendingEvent) -> Found {
+fn member(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
     let Some(key) = event.organization.zip(event.user) else { return Ok(None) };
     let Some(member) = view.get::<Member>(key)? else { return Ok(None) };
     let Some(account) = view.account_of(&member)? else { return Ok(None) };
@@ -112,7 +109,7 @@ fn member(view: &View<'_>, event: &PendingEvent) -> Found {
     Ok(Some(snapshot))
 }
 
-fn organization(view: &View<'_>, event: &PendingEvent) -> Found {
+fn organization(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
     let Some(id) = event.organization else { return Ok(None) };
     let Some(organization) = view.get::<Organization>(id)? else { return Ok(None) };
     let storage = view.storage_of(id)?.unwrap_or_default();
@@ -142,7 +139,7 @@ fn organization(view: &View<'_>, event: &PendingEvent) -> Found {
     Ok(Some(snapshot))
 }
 
-fn role(view: &View<'_>, event: &PendingEvent) -> Found {
+fn role(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
     let Some((organization, id)) = event.organization.zip(object_id(event)) else {
         return Ok(None);
     };
@@ -157,7 +154,7 @@ fn role(view: &View<'_>, event: &PendingEvent) -> Found {
     }))
 }
 
-fn permission(view: &View<'_>, event: &PendingEvent) -> Found {
+fn permission(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
     let Some(id) = object_id::<String>(event) else { return Ok(None) };
     Ok(view.get::<PermissionDefinition>(&id)?.map(|definition| {
         Snapshot::default()
@@ -169,7 +166,7 @@ fn permission(view: &View<'_>, event: &PendingEvent) -> Found {
 }
 
 /// The address is a detail of the event.
-fn invitation(view: &View<'_>, event: &PendingEvent) -> Found {
+fn invitation(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
     let Some(key) = event.organization.zip(object_id(event)) else { return Ok(None) };
     Ok(view.get::<Invitation>(key)?.map(|invitation| {
         Snapshot::default()
@@ -184,7 +181,7 @@ fn invitation(view: &View<'_>, event: &PendingEvent) -> Found {
 }
 
 /// A group can have any number of members. The details of the event list their changes.
-fn group(view: &View<'_>, event: &PendingEvent) -> Found {
+fn group(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
     let Some(id) = object_id(event) else { return Ok(None) };
     Ok(view.get::<ScimGroup>((event.organization.into(), id))?.map(|group| {
         Snapshot::default()
@@ -193,7 +190,7 @@ fn group(view: &View<'_>, event: &PendingEvent) -> Found {
     }))
 }
 
-fn domain(view: &View<'_>, event: &PendingEvent) -> Found {
+fn domain(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
     let Some(key) = event.organization.zip(event.text("domain")) else { return Ok(None) };
     Ok(view.get::<Domain>(key)?.map(|domain| {
         Snapshot::default()
@@ -203,7 +200,7 @@ fn domain(view: &View<'_>, event: &PendingEvent) -> Found {
     }))
 }
 
-fn connection(view: &View<'_>, event: &PendingEvent) -> Found {
+fn connection(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
     let Some(key) = event.organization.zip(object_id(event)) else { return Ok(None) };
     Ok(view.get::<Connection>(key)?.map(|connection| {
         let mapping = connection.role_mapping.iter().map(|(group, role)| (group, role.name()));
@@ -246,7 +243,7 @@ fn protocol(connection: &Connection) -> Snapshot {
         .with("idpInitiatedRedirectUri", saml.and_then(|saml| saml.idp_initiated_page.as_ref()))
 }
 
-fn api_key(view: &View<'_>, event: &PendingEvent) -> Found {
+fn api_key(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
     let Some(id) = object_id(event) else { return Ok(None) };
     let usage = view.get::<Usage>(id)?.unwrap_or_default();
     Ok(view.api_key_by_id(id)?.map(|key| {
@@ -260,4 +257,12 @@ fn api_key(view: &View<'_>, event: &PendingEvent) -> Found {
             .with("lastUsedAt", usage.last_used.map(|at| at.to_string()))
             .with("expiresAt", key.expires.map(|at| at.to_string()))
     }))
+}
+
+fn tenant(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
+    Ok(view
+        .get::<Tenant>(())?
+        // The log of the console has events about other tenants.
+        .filter(|tenant| event.text("tenantId") == Some(tenant.id.as_str()))
+        .map(|tenant| Snapshot::default().with("name", tenant.name).with("slug", tenant.slug)))
 }

@@ -164,9 +164,7 @@ impl<'p> Budget<'p> {
                 let restriction = context.principal.restriction(&context.view())?;
                 Ok(Some(Self { payer: Payer::Account(user, restriction), purpose, rate }))
             }
-            (Principal::ScimClient { .. } | Principal::SetupLink(_), Some(id)) => {
-                Self::of_organization(context, id, purpose)
-            }
+            (Principal::Credential { .. }, Some(id)) => Self::of_organization(context, id, purpose),
             _ => Ok(None),
         }
     }
@@ -313,10 +311,7 @@ pub(crate) fn require(context: &ApplyContext<'_, '_>, command: &str) -> Result<(
 }
 
 /// True if the common budget of an organization has room for a change.
-pub(crate) fn has_room(
-    context: &ApplyContext<'_, '_>,
-    id: OrganizationId,
-) -> Result<bool, StorageError> {
+pub fn has_room(context: &ApplyContext<'_, '_>, id: OrganizationId) -> Result<bool, StorageError> {
     let Some(budget) = Budget::of_organization(context, id, SHARED)? else { return Ok(true) };
     Ok(budget.rejection(context, 1)?.is_none())
 }

@@ -15,7 +15,6 @@ use crate::frame::capability::{Capability, CommandType, TokenType};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::EventType;
-use crate::frame::event_type::Resource;
 use crate::frame::event_type::details::{EMAIL, PROVIDER};
 use crate::frame::level::Level;
 use crate::frame::limits::ActionLimit;
@@ -24,6 +23,7 @@ use crate::frame::outbox::{OutgoingMessage, TokenMail, Urgency};
 use crate::frame::size::Growth;
 use crate::frame::subject_index::Subject;
 use crate::frame::{outbox, subject_index};
+use crate::identity::audit::resources;
 use crate::identity::users::{EmailOwner, RegisteredUser, Registration, Status, User};
 use crate::identity::{passwords, users};
 
@@ -44,7 +44,7 @@ pub const CAPABILITY: Capability = Capability {
 /// The address of a user was verified.
 pub const VERIFIED: EventType = EventType::new("user.email_verified", "User email verified")
     .with(&[EMAIL, PROVIDER])
-    .showing(Resource::User);
+    .showing(resources::USER);
 
 /// Payload of a mailed token: one address of one user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

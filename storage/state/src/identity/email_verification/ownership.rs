@@ -17,7 +17,8 @@ use super::VERIFIED;
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
-use crate::frame::outbox::{self, OutgoingMessage, Urgency};
+use crate::frame::outbox;
+use crate::frame::outbox::{OutgoingMessage, Urgency};
 use crate::frame::subject_index::Subject;
 use crate::identity::organizations;
 use crate::identity::users::User;
@@ -47,7 +48,7 @@ pub(crate) fn claim(
 }
 
 /// Removes the access of the person who has used the account so far, and marks the memberships of that time.
-pub(crate) fn remove_access(
+pub fn remove_access(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
 ) -> Result<(), ApplyError> {

@@ -1,3 +1,189 @@
-//! TODO
+//! Groups and their members. A directory writes them, and the rules of roles and tokens read them.
 
+mod members;
 mod remapping;
+mod roles;
+
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::key_part::KeyPart;
+use janua_base::timestamp::Timestamp;
+pub use members::{FormerGroups, GroupMember, UserGroup, record_members, remove_member};
+pub use remapping::{ContinueRemapping, Remapping};
+pub use roles::{default_role, is_within, role_sources};
+use serde::{Deserialize, Serialize};
+
+use crate::frame::capability::{Capability, CommandType, Hooks, RecordType};
+use crate::frame::event::{EventType, PendingEvent};
+use crate::frame::event_type::DetailType;
+use crate::frame::record::{Bound, Record};
+use crate::identity::audit::resources;
+use crate::identity::roles::{RoleId, SystemRole};
+
+/// Registration of the capability.
+pub const CAPABILITY: Capability = Capability {
+    commands: &[CommandType::of::<ContinueRemapping>()],
+    records: &[
+        RecordType::of::<ScimGroup>(),
+        RecordType::of::<GroupMember>(),
+        RecordType::of::<UserGroup>(),
+        RecordType::of::<FormerGroups>(),
+        RecordType::of::<Remapping>(),
+    ],
+    events: &[GROUP_CREATED, GROUP_UPDATED, GROUP_DELETED],
+    hooks: Hooks {
+        erase_user: Some(|context, user| {
+            members::leave_all(context, Scope::Tenant, user.profile.id)
+        }),
+        // A group is no way into an account.
+        revoke_access: Some(|_, _| Ok(())),
+        end_membership: Some(|context, member| {
+            members::leave_all(context, Scope::Organization(member.organization), member.user)
+        }),
+        ..Hooks::NONE
+    },
+    ..Capability::EMPTY
+};
+
+const GROUP_ID: DetailType =
+    DetailType::text("groupId", "Id of the group", "grp_01jhmvcca0000000000000000g");
+
+const GROUP_CHANGES: &[DetailType] = &[
+    GROUP_ID,
+    DetailType::users("addedMembers", "Ids of the users who have joined"),
+    DetailType::users("removedMembers", "Ids of the users who have left"),
+];
+
+/// A directory has created a group.
+pub const GROUP_CREATED: EventType =
+    EventType::new("group.created", "Group of a directory created")
+        .about("groupId")
+        .with(GROUP_CHANGES)
+        .showing(resources::GROUP);
+/// A directory has changed a group or its members.
+pub const GROUP_UPDATED: EventType =
+    EventType::new("group.updated", "Group of a directory or its members changed")
+        .about("groupId")
+        .with(GROUP_CHANGES)
+        .showing(resources::GROUP);
+/// A directory has deleted a group.
+pub const GROUP_DELETED: EventType =
+    EventType::new("group.deleted", "Group of a directory deleted")
+        .about("groupId")
+        .with(&[GROUP_ID]);
+
+/// The users and groups to which a directory has access.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Scope {
+    /// All users of the tenant.
+    Tenant,
+    /// The members of an organization.
+    Organization(OrganizationId),
+}
+
+impl Scope {
+    /// The organization, if the scope is one.
+    pub fn organization(self) -> Option<OrganizationId> {
+        match self {
+            Self::Organization(id) => Some(id),
+            Self::Tenant => None,
+        }
+    }
+
+    /// Creates an event about a user or a group of the scope.
+    pub fn event(self, event_type: EventType, user: Option<UserId>) -> PendingEvent {
+        PendingEvent { organization: self.organization(), ..PendingEvent::new(event_type, user) }
+    }
+}
+
+impl From<Option<OrganizationId>> for Scope {
+    fn from(organization: Option<OrganizationId>) -> Self {
+        organization.map_or(Self::Tenant, Self::Organization)
+    }
+}
+
+impl KeyPart for Scope {
+    /// No organization has an id of zeros.
+    fn append(&self, key: &mut Vec<u8>) {
+        self.organization().unwrap_or(OrganizationId::from_bytes([0; 16])).append(key);
+    }
+}
+
+janua_base::declare_ids! {
+    /// A group of a directory.
+    GroupId = "grp_";
+}
+
+/// A group. Its members are records of their own.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ScimGroup {
+    pub id: GroupId,
+    /// Display name of the group.
+    pub name: String,
+    /// The attributes except the members: a JSON object in text form.
+    pub attributes: String,
+    /// The values by which the directory searches.
+    pub indexed: IndexedValues,
+    /// The role that its members have.
+    pub role: Option<RoleId>,
+    /// The role of the last writer, which limits the role that a later mapping assigns. `None` is below `admin`.
+    pub authority: Option<SystemRole>,
+    /// The member on whose behalf the last writer has acted; `None` for a server.
+    pub author: Option<UserId>,
+    /// The number of changes.
+    pub version: u32,
+    /// Time of creation.
+    pub created: Timestamp,
+    /// Time of the last change.
+    pub modified: Timestamp,
+}
+
+impl Record for ScimGroup {
+    const KIND: u16 = 102;
+    const BOUND: Bound = Bound::Quota;
+    const OF_ORGANIZATION: bool = true;
+    type Key<'a> = (Scope, GroupId);
+}
+
+impl ScimGroup {
+    /// The number of reads for which the record counts.
+    pub fn read_cost(&self) -> usize {
+        1 + self.attributes.len() / 1024
+    }
+}
+
+/// An attribute by which resources are found without a scan. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum IndexedAttribute {
+    /// `userName` of users, unique in the scope.
+    UserName,
+    /// `externalId` of users.
+    UserExternalId,
+    /// `emails.value` of users.
+    EmailValue,
+    /// `displayName` of groups.
+    GroupName,
+    /// `externalId` of groups.
+    GroupExternalId,
+}
+
+/// The values of the indexed attributes of a resource. The values of attributes that ignore case are in lower case.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IndexedValues(pub Vec<(IndexedAttribute, String)>);
+
+impl IndexedValues {
+    /// The `externalId`, if these are the values of a group that has one.
+    pub fn group_external_id(&self) -> Option<&str> {
+        self.first(IndexedAttribute::GroupExternalId)
+    }
+
+    /// The first value of an attribute.
+    pub fn first(&self, attribute: IndexedAttribute) -> Option<&str> {
+        let found = self.0.iter().find(|(name, _)| *name == attribute);
+        found.map(|(_, value)| value.as_str())
+    }
+}
+
+/// Creates an event about a group.
+pub fn event(scope: Scope, event_type: EventType, group: GroupId) -> PendingEvent {
+    scope.event(event_type, None).with("groupId", group.to_string().as_str())
+}

@@ -6,11 +6,9 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::key_part::KeyPart;
 use janua_base::timestamp::Timestamp;
-use janua_provisioning_state::scim::roles;
-use janua_provisioning_state::scim::roles::GroupRoles;
 use serde::{Deserialize, Serialize};
 
-use super::{GroupId, ScimGroup, Scope};
+use super::{GroupId, ScimGroup, Scope, roles};
 use crate::frame::command::{ApplyError, Charge, Command};
 use crate::frame::context::ApplyContext;
 use crate::frame::priority::Priority;
@@ -20,9 +18,6 @@ use crate::identity::single_sign_on;
 
 /// The number of groups or members that are read at once.
 const CHUNK: usize = 100;
-
-/// The number of reads for which the search of a group in the mappings counts.
-const GROUP_READS: usize = 16;
 
 /// An unfinished update of the roles of an organization's groups, and then of its members. The record expires at once:
 /// each removal is one step, and the last one removes the record.
@@ -81,31 +76,17 @@ impl Remapping {
         context.put::<Self>(organization, &remapping)
     }
 
-    /// Invariant: a group receives only a role that its last writer can still assign. That party has chosen its members.
     fn update_groups(
         &self,
         context: &mut ApplyContext<'_, '_>,
         after: Option<GroupId>,
     ) -> Result<Position, StorageError> {
         let (organization, scope) = (self.organization, Scope::Organization(self.organization));
-        let assignable = GroupRoles::of(&context.view(), scope)?;
         let groups: Vec<ScimGroup> = next_chunk(context, scope, after.map(|id| (scope, id)))?;
         let Some(last) = groups.last().map(|group| group.id) else {
             return Ok(Position::Members(None));
         };
-        for group in groups {
-            context.reads += GROUP_READS + group.read_cost();
-            let mut role = assignable.find(&group.name, &group.indexed);
-            if role == group.role {
-                continue;
-            }
-            let is_permitted = match role {
-                Some(role) => roles::could_assign(&context.view(), organization, &group, role)?,
-                None => false,
-            };
-            role.take_if(|_| !is_permitted);
-            context.put::<ScimGroup>((scope, group.id), &ScimGroup { role, ..group })?;
-        }
+        context.mapping_changed(organization, &groups)?;
         Ok(Position::Groups(Some(last)))
     }
 
@@ -129,7 +110,7 @@ impl Remapping {
             context.reads += member.sources.logins.len();
             let sources = RoleSources {
                 logins: single_sign_on::remap(&context.view(), &connections, &member)?,
-                ..roles::sources(context, &member)?
+                ..roles::role_sources(context, &member)?
             };
             member.set_group_roles(context, sources, default)?;
             after = Some(member.user);

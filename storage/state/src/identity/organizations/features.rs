@@ -8,11 +8,11 @@
 
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
-use janua_provisioning_state::setup_links::SetupLink;
 use serde::Deserialize;
 
 use super::Organization;
 use crate::frame::authorization::Principal;
+use crate::frame::capability::registry;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::feature_set::{Feature, Features};
@@ -30,15 +30,10 @@ impl View<'_> {
             return Ok(Features::all());
         }
         let id = organization.ok_or(Rejection::OrganizationNotFound)?;
-        match principal {
-            Principal::ScimClient { .. } => return Ok(Feature::Scim.into()),
-            Principal::SetupLink(token) => {
-                let link = self.get::<SetupLink>((id, token))?.ok_or(Rejection::InvalidToken)?;
-                if link.author.is_none() {
-                    return Ok(Features::WITH_DOMAINS);
-                }
-            }
-            _ => {}
+        if let Principal::Credential { kind, token } = principal
+            && let Some(features) = (registry().credential(kind)?.features)(self, id, token)?
+        {
+            return Ok(features);
         }
         let organization = self.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?;
         let self_service = self.self_service()?.unwrap_or(default_self_service);
@@ -64,7 +59,7 @@ impl View<'_> {
 
 impl ApplyContext<'_, '_> {
     /// The features that the principal may set up in the organization of the request.
-    pub(crate) fn features(&self) -> Result<Features, ApplyError> {
+    pub fn features(&self) -> Result<Features, ApplyError> {
         self.view().features(self.principal, self.organization_id(), self.default_self_service)
     }
 

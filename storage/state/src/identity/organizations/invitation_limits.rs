@@ -41,7 +41,7 @@ impl Default for InvitationLimits {
 
 impl InvitationLimits {
     /// Counts a mail of the principal to a normalized address, or rejects it.
-    pub(crate) fn take(
+    pub fn take(
         &self,
         context: &mut ApplyContext<'_, '_>,
         organization: OrganizationId,

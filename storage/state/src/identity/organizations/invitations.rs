@@ -8,12 +8,12 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::access::{self, Authentication};
-use super::authors::{self, AuthoredInvitation, Credential};
-use super::invitees::{self, Invitee};
+use super::access::Authentication;
+use super::authors::AuthoredInvitation;
+use super::invitees::Invitee;
 use super::{
     INVITE_ACCEPTED, INVITE_CREATED, INVITE_REVOKED, InvitationId, InvitationLimits, Member,
-    MemberCounts, Organization, RoleSources, event, find, withdrawal,
+    MemberCounts, Organization, RoleSources, access, authors, event, find, invitees, withdrawal,
 };
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
@@ -22,7 +22,8 @@ use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
 use crate::frame::outbox::{TokenMail, Urgency};
 use crate::frame::permission::Permissions;
 use crate::frame::record::{Bound, Record};
-use crate::frame::subject_index::{self, Subject};
+use crate::frame::subject_index;
+use crate::frame::subject_index::Subject;
 use crate::identity::authorship::Ending;
 use crate::identity::roles::RoleId;
 use crate::identity::sessions::{Method, NewSession, StartedSession};
@@ -200,7 +201,7 @@ impl Invitation {
     pub(crate) fn withdraw(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         context.delete::<OneTimeToken>(self.token);
         let revoked = self.event(INVITE_REVOKED, None);
-        context.record(withdrawal::event(revoked, Credential::Invitation(self)));
+        context.record(withdrawal::event(revoked, self.invited_by));
         self.end(context)
     }
 

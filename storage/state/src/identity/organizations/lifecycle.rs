@@ -1,7 +1,6 @@
 //! Creation, changes and deletion of organizations.
 
 use janua_base::ids::UserId;
-use janua_provisioning_state::scim;
 use serde::{Deserialize, Serialize};
 
 use super::memberships::TimeoutUpdate;
@@ -318,7 +317,7 @@ pub(super) fn delete(
         context.delete::<ExternalIdOwner>(id);
     }
     context.delete::<Organization>(organization.id);
-    scim::revoke_tokens(context, organization.id)?;
+    context.erase_organization(organization.id)?;
     let members = context.view().first::<Member>(organization.id, MAX_LISTED_MEMBERS)?;
     let members: Vec<_> =
         members.into_iter().map(|(_, member)| member.user).chain(departed).collect();

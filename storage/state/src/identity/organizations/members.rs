@@ -89,7 +89,7 @@ impl Member {
     }
 
     /// Creates a member with the roles of these sources.
-    pub(crate) fn from_sources(
+    pub fn from_sources(
         organization: OrganizationId,
         user: UserId,
         sources: RoleSources,
@@ -110,7 +110,7 @@ impl Member {
     }
 
     /// Adds the user to the organization, and ends an invitation of the address.
-    pub(crate) fn add(
+    pub fn add(
         &mut self,
         context: &mut ApplyContext<'_, '_>,
         profile: &Profile,
@@ -182,7 +182,7 @@ impl Member {
     }
 
     /// Ends the membership, unless it is that of the last owner.
-    pub(crate) fn end(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+    pub fn end(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         self.require_other_owner(context)?;
         self.end_regardless(context)
     }

@@ -5,6 +5,7 @@ pub mod authors;
 mod counts;
 pub(crate) mod demotions;
 mod departure;
+mod directory;
 mod earlier_memberships;
 mod features;
 mod invitation_limits;
@@ -20,9 +21,8 @@ mod role_sources;
 pub(crate) mod search;
 pub(crate) mod suspensions;
 mod timeouts;
-pub(crate) mod withdrawal;
+pub mod withdrawal;
 
-pub use authors::Credential;
 pub use counts::MemberCounts;
 pub(crate) use counts::RoleHolder;
 pub(crate) use departure::require_other_owners;
@@ -55,10 +55,11 @@ use crate::frame::capability::{Capability, CommandType, Hooks, RecordType, Token
 use crate::frame::command::{ApplyError, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
+use crate::frame::event_type::DetailType;
 use crate::frame::event_type::details::{EMAIL, FIELDS};
-use crate::frame::event_type::{DetailType, Resource};
 use crate::frame::feature_set::Features;
 use crate::frame::record::{Bound, Record};
+use crate::identity::audit::resources;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -130,7 +131,7 @@ const INVITE_ID: DetailType =
     DetailType::text("inviteId", "Id of the invitation", "inv_01jhmvcca0000000000000000v");
 
 /// Detail of an event about a credential that has ended with the authority of its author.
-pub(crate) const AUTHOR_ID: DetailType = DetailType::text(
+pub const AUTHOR_ID: DetailType = DetailType::text(
     "authorId",
     "Id of the author, if the credential has ended because the author lost the authority for it",
     "usr_01jhmvcca0000000000000000a",
@@ -139,12 +140,12 @@ pub(crate) const AUTHOR_ID: DetailType = DetailType::text(
 /// An organization was created.
 pub const CREATED: EventType = EventType::new("organization.created", "Organization created")
     .about("organizationId")
-    .showing(Resource::Organization);
+    .showing(resources::ORGANIZATION);
 /// An organization was changed.
 pub const UPDATED: EventType = EventType::new("organization.updated", "Organization changed")
     .about("organizationId")
     .with(&[FIELDS])
-    .showing(Resource::Organization);
+    .showing(resources::ORGANIZATION);
 /// An organization was deleted.
 pub const DELETED: EventType =
     EventType::new("organization.deleted", "Organization deleted").about("organizationId").with(&[
@@ -155,18 +156,18 @@ pub const DELETED: EventType =
 pub const MEMBER_ADDED: EventType =
     EventType::new("organization.member_added", "Member added to organization")
         .with(&[ROLE])
-        .showing(Resource::Member);
+        .showing(resources::MEMBER);
 /// A user is no longer a member.
 pub const MEMBER_REMOVED: EventType =
     EventType::new("organization.member_removed", "Member removed from organization");
 /// The directory of an organization has suspended a member.
 pub const MEMBER_SUSPENDED: EventType =
     EventType::new("organization.member_suspended", "Member suspended by the directory")
-        .showing(Resource::Member);
+        .showing(resources::MEMBER);
 /// That suspension has ended.
 pub const MEMBER_REACTIVATED: EventType =
     EventType::new("organization.member_reactivated", "Suspension of a member ended")
-        .showing(Resource::Member);
+        .showing(resources::MEMBER);
 /// The role or the permissions of a member were changed.
 pub const ROLE_CHANGED: EventType =
     EventType::new("organization.role_changed", "Member role changed")
@@ -184,13 +185,13 @@ pub const ROLE_CHANGED: EventType =
                 "content:read",
             ),
         ])
-        .showing(Resource::Member);
+        .showing(resources::MEMBER);
 /// An address was invited.
 pub const INVITE_CREATED: EventType =
     EventType::new("organization.invite_created", "Address invited to organization")
         .about("inviteId")
         .with(&[INVITE_ID, EMAIL])
-        .showing(Resource::Invitation);
+        .showing(resources::INVITATION);
 /// An invitation was accepted.
 pub const INVITE_ACCEPTED: EventType =
     EventType::new("organization.invite_accepted", "Invitation accepted")
@@ -300,7 +301,7 @@ impl Organization {
     }
 
     /// Rejects an address that may not join.
-    pub(crate) fn require_address(&self, email: &str) -> Result<(), Rejection> {
+    pub fn require_address(&self, email: &str) -> Result<(), Rejection> {
         if self.accepts_address(email) { Ok(()) } else { Err(Rejection::DomainNotAllowed) }
     }
 }

@@ -124,7 +124,7 @@ impl Member {
     /// Stores other roles of groups. `default` is the present default role, if there is one.
     ///
     /// Invariant: the last owner keeps the role, or nobody could manage the organization.
-    pub(crate) fn set_group_roles(
+    pub fn set_group_roles(
         &self,
         context: &mut ApplyContext<'_, '_>,
         sources: RoleSources,

@@ -6,7 +6,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
-use super::{MEMBER_REACTIVATED, MEMBER_SUSPENDED, Member, event};
+use super::{MEMBER_REACTIVATED, MEMBER_SUSPENDED, Member};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
@@ -26,7 +26,7 @@ impl Record for RetainedSuspension {
 
 impl Member {
     /// Suspends the membership or ends its suspension. Returns true if this is a change.
-    pub(crate) fn set_suspended(
+    pub fn set_suspended(
         &self,
         context: &mut ApplyContext<'_, '_>,
         is_suspended: bool,

@@ -1,4 +1,4 @@
-//! Withdrawal of the invitations, setup links and SCIM tokens of an author. After the first proof of an address, it also
+//! Withdrawal of the invitations and registered credentials of an author. After the first proof of an address, it also
 //! disables everything else that the author has set up, such as connections.
 //!
 //! Decision: the entry of the cause does the work, up to a limit. A record continues it in steps.
@@ -8,11 +8,9 @@ use std::ops::ControlFlow;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
-use janua_provisioning_state::scim;
-use janua_provisioning_state::setup_links::SetupLink;
 use serde::{Deserialize, Serialize};
 
-use super::authors::{AuthoredInvitation, Credential};
+use super::authors::AuthoredInvitation;
 use super::counts::RoleHolder;
 use super::members::OWNER;
 use super::{Invitation, InvitationId, Member, Organization};
@@ -27,12 +25,8 @@ use crate::identity::users::{Status, User};
 /// The number of invitations that one step reads.
 const READ_AT_ONCE: usize = 100;
 
-/// The number of owners who receive the mail about a SCIM token.
+/// The number of owners who receive a notice.
 const MAX_NOTIFIED_OWNERS: usize = 20;
-
-/// The notice that the directory of an organization no longer has access.
-pub(crate) const TOKEN_ENDED: (NoticeKind, &[Item]) =
-    (NoticeKind::ScimTokenEnded, &[Item::ScimToken]);
 
 /// The things that a withdrawal ends. Each variant includes those before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -164,17 +158,11 @@ impl Withdrawal {
         context: &mut ApplyContext<'_, '_>,
         ended: &mut Vec<Item>,
     ) -> Result<bool, StorageError> {
-        let is_finished = match context.get::<Organization>(self.organization)? {
-            Some(organization) => {
-                self.end_scim_tokens(context, &organization, ended)?
-                    && self.end_setup_links(context, ended)?
-                    && (self.extent < Extent::Everything
-                        || context.disable_authored(&self, ended)?)
-                    && self.end_invitations(context, ended)?
-            }
-            // The removal of the organization ends everything.
-            None => true,
-        };
+        // The removal of the organization ends everything.
+        let is_finished = !context.contains::<Organization>(self.organization)?
+            || (context.withdraw_credentials(&self, ended)?
+                && (self.extent < Extent::Everything || context.disable_authored(&self, ended)?)
+                && self.end_invitations(context, ended)?);
         let key = key(self.organization, self.author);
         if !is_finished {
             context.put::<Self>(key, &self)?;
@@ -194,59 +182,32 @@ impl Withdrawal {
         author.is_some() && (self.author.is_none() || self.author == author)
     }
 
-    fn ends(&self, view: &View<'_>, credential: Credential<'_>) -> Result<bool, StorageError> {
-        let (_, author) = credential.source();
-        Ok(self.concerns(author)
-            && (self.extent >= Extent::Credentials || !view.is_backed(credential)?))
+    /// True if a credential with this author ends. `is_backed` checks that the author could issue it again.
+    pub fn ends(
+        &self,
+        author: Option<UserId>,
+        is_backed: &dyn Fn() -> Result<bool, StorageError>,
+    ) -> Result<bool, StorageError> {
+        Ok(self.concerns(author) && (self.extent >= Extent::Credentials || !is_backed()?))
     }
 
-    fn end_scim_tokens(
+    /// Mails a notice to the owners whom the withdrawal does not inform otherwise.
+    pub fn notify(
         &self,
         context: &mut ApplyContext<'_, '_>,
-        organization: &Organization,
-        ended: &mut Vec<Item>,
-    ) -> Result<bool, StorageError> {
-        let mut has_ended = false;
-        for (hash, token) in context.view().scim_tokens(self.organization)? {
-            if !self.ends(&context.view(), Credential::ScimToken(&token))? {
-                continue;
+        notice: (NoticeKind, &[Item]),
+    ) -> Result<(), StorageError> {
+        let Some(organization) = context.get::<Organization>(self.organization)? else {
+            return Ok(());
+        };
+        // After a proof, its own mail informs the user. Without an author, the user is the only member.
+        match (self.extent, self.author) {
+            (Extent::Everything, None) => Ok(()),
+            (Extent::Everything, informed) => {
+                notify_owners(context, &organization, notice, informed)
             }
-            if !has_ended && !context.has_room() {
-                return Ok(false);
-            }
-            scim::withdraw_token(context, hash, &token)?;
-            has_ended = true;
+            _ => notify_owners(context, &organization, notice, None),
         }
-        if has_ended {
-            ended.push(Item::ScimToken);
-            // After a proof, its own mail informs the user. Without an author, the user is the only member.
-            match (self.extent, self.author) {
-                (Extent::Everything, None) => {}
-                (Extent::Everything, informed) => {
-                    notify_owners(context, organization, TOKEN_ENDED, informed)?
-                }
-                _ => notify_owners(context, organization, TOKEN_ENDED, None)?,
-            }
-        }
-        Ok(true)
-    }
-
-    fn end_setup_links(
-        &self,
-        context: &mut ApplyContext<'_, '_>,
-        ended: &mut Vec<Item>,
-    ) -> Result<bool, StorageError> {
-        for link in context.list::<SetupLink>(self.organization)? {
-            if !self.ends(&context.view(), Credential::SetupLink(&link))? {
-                continue;
-            }
-            if !context.has_room() {
-                return Ok(false);
-            }
-            link.withdraw(context);
-            ended.push(Item::SetupLink);
-        }
-        Ok(true)
     }
 
     fn end_invitations(
@@ -269,7 +230,7 @@ impl Withdrawal {
         let is_last_step = entries.len() < READ_AT_ONCE;
         for AuthoredInvitation(author, id) in entries {
             if let Some(invitation) = context.get::<Invitation>((organization, id))?
-                && self.ends(&context.view(), Credential::Invitation(&invitation))?
+                && self.ends(invitation.invited_by, &|| context.view().is_backed(&invitation))?
             {
                 if !context.has_room() {
                     return Ok(false);
@@ -284,7 +245,7 @@ impl Withdrawal {
 }
 
 /// Mails a notice to the active owners.
-pub(crate) fn notify_owners(
+pub fn notify_owners(
     context: &mut ApplyContext<'_, '_>,
     organization: &Organization,
     (kind, items): (NoticeKind, &[Item]),
@@ -305,9 +266,9 @@ pub(crate) fn notify_owners(
 }
 
 /// The event about a credential that has ended with the authority of its author.
-pub(crate) fn event(event: PendingEvent, credential: Credential<'_>) -> PendingEvent {
-    match credential.source() {
-        (_, Some(author)) => event.without_origin().with("authorId", author.to_string().as_str()),
-        (_, None) => event,
+pub fn event(event: PendingEvent, author: Option<UserId>) -> PendingEvent {
+    match author {
+        Some(author) => event.without_origin().with("authorId", author.to_string().as_str()),
+        None => event,
     }
 }

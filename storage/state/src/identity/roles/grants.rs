@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
-use janua_provisioning_state::scim::ScimToken;
 use serde::{Deserialize, Serialize};
 
 use super::{Definitions, Role, RoleId, SystemRole};
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
+use crate::frame::credential::Mandate;
 use crate::frame::permission::{Permission, Permissions};
 use crate::frame::view::View;
 use crate::identity::organizations::Member;
@@ -126,7 +126,7 @@ impl View<'_> {
     ///
     /// Decision: scopes cannot name the permissions of a tenant, and need not cover those of a system role. Otherwise
     /// a new permission for members would stop each key that adds members.
-    pub(crate) fn missing_permission(
+    pub fn missing_permission(
         &self,
         held: &Grants,
         organization: OrganizationId,
@@ -160,7 +160,7 @@ impl View<'_> {
 }
 
 /// Rejects a change that grants or removes roles and permissions which the principal does not hold.
-pub(crate) fn require_grantable(
+pub fn require_grantable(
     context: &ApplyContext<'_, '_>,
     organization: OrganizationId,
     roles: impl IntoIterator<Item = RoleId>,
@@ -180,7 +180,11 @@ fn held(
 ) -> Result<Grants, StorageError> {
     let user = match context.principal {
         Principal::User { user, .. } => user,
-        Principal::ScimClient { token } => return ScimToken::grants(context, token),
+        principal if principal.mandate() == Some(Mandate::Members) => {
+            let Some(author) = context.credential_author()? else { return Ok(Grants::default()) };
+            let Some(member) = author.member else { return Ok(Grants::of_scopes(author.scopes)) };
+            member
+        }
         principal => return Ok(Grants::of_scopes(principal.permissions(context)?)),
     };
     match context.get::<Member>((organization, user))? {

@@ -14,8 +14,7 @@ mod system;
 pub(crate) use custom::require_role;
 pub use custom::{AssignRole, CreateRole, DeleteRole, DeletedRole, Role, UnassignRole, UpdateRole};
 pub use definitions::{DefinePermission, DeletePermission, PermissionDefinition, UpdatePermission};
-pub(crate) use grants::require_grantable;
-pub use grants::{Grants, Source};
+pub use grants::{Grants, Source, require_grantable};
 pub use index::Definitions;
 pub(crate) use index::require_known;
 pub use resources::{GrantResource, ResourceGrant, RevokeResource};
@@ -24,7 +23,8 @@ pub use system::{CustomRoleId, RoleId, SystemRole};
 
 use crate::frame::capability::{Capability, CommandType, Hooks, RecordType};
 use crate::frame::event::EventType;
-use crate::frame::event_type::{DetailType, Resource};
+use crate::frame::event_type::DetailType;
+use crate::identity::audit;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -77,13 +77,13 @@ pub const PERMISSION_CREATED: EventType =
     EventType::new("permission.created", "Permission defined")
         .about("permission")
         .with(&[PERMISSION, ROLES])
-        .showing(Resource::Permission);
+        .showing(audit::resources::PERMISSION);
 /// A tenant has changed a permission.
 pub const PERMISSION_UPDATED: EventType =
     EventType::new("permission.updated", "Permission changed")
         .about("permission")
         .with(&[PERMISSION, ROLES])
-        .showing(Resource::Permission);
+        .showing(audit::resources::PERMISSION);
 /// A tenant has deleted a permission.
 pub const PERMISSION_DELETED: EventType =
     EventType::new("permission.deleted", "Permission deleted")
@@ -108,12 +108,12 @@ const ROLE_ID: DetailType =
 pub const CREATED: EventType = EventType::new("role.created", "Role created")
     .about("roleId")
     .with(&[ROLE_ID])
-    .showing(Resource::Role);
+    .showing(audit::resources::ROLE);
 /// A role was changed.
 pub const UPDATED: EventType = EventType::new("role.updated", "Role updated")
     .about("roleId")
     .with(&[ROLE_ID])
-    .showing(Resource::Role);
+    .showing(audit::resources::ROLE);
 /// A role was deleted.
 pub const DELETED: EventType =
     EventType::new("role.deleted", "Role deleted").about("roleId").with(&[ROLE_ID]);

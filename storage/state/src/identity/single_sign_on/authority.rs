@@ -5,9 +5,10 @@
 
 use janua_base::timestamp::Timestamp;
 
-use crate::frame::authorization::{Authorization, Principal};
+use crate::frame::authorization::Authorization;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
+use crate::frame::credential::Mandate;
 use crate::frame::view::View;
 use crate::identity::impact::Impact;
 use crate::identity::organizations;
@@ -24,7 +25,7 @@ pub enum SetupChange {
 }
 
 /// Rejects a principal that may not make a change in the organization of the request.
-pub(super) fn require_authority(
+pub fn require_authority(
     context: &ApplyContext<'_, '_>,
     change: SetupChange,
 ) -> Result<(), ApplyError> {
@@ -33,7 +34,7 @@ pub(super) fn require_authority(
         _ if principal.is_server() && change == SetupChange::Other => Ok(()),
         _ if principal.is_server() => context.require(Impact::RouteLogins),
         _ if change == SetupChange::TrustedDomain => Err(Rejection::ServerRequired.into()),
-        Principal::SetupLink(_) => Ok(()),
+        _ if principal.mandate() == Some(Mandate::Setup) => Ok(()),
         _ => organizations::require_owner(context),
     }
 }

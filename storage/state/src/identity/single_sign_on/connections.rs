@@ -13,9 +13,9 @@ use super::{
     CONNECTION_CREATED, CONNECTION_DELETED, CONNECTION_UPDATED, ConnectionChanges, OidcSettings,
     Protocol, TestLogin, saml,
 };
-use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
+use crate::frame::credential::Mandate;
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::feature_set::Feature;
 use crate::frame::notice::Item;
@@ -127,7 +127,7 @@ impl Connection {
     }
 
     /// Writes the record. Another mapping applies to the existing groups and members.
-    pub(crate) fn put(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+    pub fn put(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         let before = context.get::<Self>((self.organization, self.id))?;
         if before.as_ref().map_or(&[][..], Self::active_mapping) != self.active_mapping() {
             Remapping::start(context, self.organization)?;
@@ -157,7 +157,7 @@ impl Connection {
     }
 
     /// An event about the connection.
-    pub(super) fn event(&self, event_type: EventType) -> PendingEvent {
+    pub fn event(&self, event_type: EventType) -> PendingEvent {
         let event = organizations::event(event_type, None, self.organization);
         event.with("connectionId", self.id.to_string().as_str())
     }
@@ -270,7 +270,7 @@ impl Command for UpdateConnection {
             .zip(before.metadata())
             .is_some_and(|(metadata, before)| metadata.adds_keys_to(before));
         if (has_other_issuer || has_other_keys)
-            && let Principal::SetupLink(_) = context.principal
+            && context.principal.mandate() == Some(Mandate::Setup)
         {
             connection.drop_privileged_roles(context)?;
         }
@@ -315,10 +315,7 @@ impl View<'_> {
     }
 
     /// The connections with which members can sign in.
-    pub(crate) fn enabled_connections(
-        &self,
-        id: OrganizationId,
-    ) -> Result<Vec<Connection>, StorageError> {
+    pub fn enabled_connections(&self, id: OrganizationId) -> Result<Vec<Connection>, StorageError> {
         Ok(self.connections_of(id)?.into_iter().filter(|one| one.is_enabled).collect())
     }
 

@@ -23,14 +23,15 @@ use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
+use crate::frame::event_type::DetailType;
 use crate::frame::event_type::details::FIELDS;
-use crate::frame::event_type::{DetailType, Resource};
 use crate::frame::expiry::PartialErasure;
 use crate::frame::priority::Priority;
 use crate::frame::record::{Bound, Record};
 use crate::frame::size::Growth;
 use crate::frame::view::View;
 use crate::identity::api_keys::ApiKey;
+use crate::identity::audit::resources;
 use crate::identity::growth;
 
 /// Registration of the capability.
@@ -76,12 +77,12 @@ const TENANT_ID: DetailType =
 pub const CREATED: EventType = EventType::new("tenant.created", "Tenant created")
     .about("tenantId")
     .with(&[TENANT_ID])
-    .showing(Resource::Tenant);
+    .showing(resources::TENANT);
 /// The name, the settings or the signing key of a tenant were changed.
 pub const UPDATED: EventType = EventType::new("tenant.updated", "Tenant settings changed")
     .about("tenantId")
     .with(&[TENANT_ID, FIELDS])
-    .showing(Resource::Tenant);
+    .showing(resources::TENANT);
 /// A tenant was deleted. Only the log of the console has the event.
 pub const DELETED: EventType =
     EventType::new("tenant.deleted", "Tenant deleted").about("tenantId").with(&[TENANT_ID]);

@@ -27,17 +27,16 @@ pub use search::Order;
 use serde::{Deserialize, Serialize};
 pub use support::MAIL_SENT;
 pub(crate) use support::record_mail;
-pub use suspension::SuspendedBy;
-pub(crate) use suspension::{reactivate, suspend};
+pub use suspension::{SuspendedBy, reactivate, suspend};
 
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::EventType;
-use crate::frame::event_type::Resource;
 use crate::frame::event_type::details::{EMAIL, FIELDS, METHOD, PROVIDER};
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
+use crate::identity::audit::resources;
 use crate::identity::passwords::confirmed_user;
 use crate::identity::{linked_accounts, organizations, proofs};
 
@@ -61,18 +60,18 @@ pub const CAPABILITY: Capability = Capability {
 /// An account was created.
 pub const CREATED: EventType = EventType::new("user.created", "User account created")
     .with(&[EMAIL, METHOD, PROVIDER])
-    .showing(Resource::User);
+    .showing(resources::USER);
 /// An account was changed.
 pub const UPDATED: EventType =
-    EventType::new("user.updated", "User profile updated").with(&[FIELDS]).showing(Resource::User);
+    EventType::new("user.updated", "User profile updated").with(&[FIELDS]).showing(resources::USER);
 /// An account was deleted.
 pub const DELETED: EventType = EventType::new("user.deleted", "User account deleted");
 /// An administrator has suspended a user.
 pub const SUSPENDED: EventType =
-    EventType::new("user.suspended", "User suspended by an administrator").showing(Resource::User);
+    EventType::new("user.suspended", "User suspended by an administrator").showing(resources::USER);
 /// An administrator has ended the suspension of a user.
 pub const REACTIVATED: EventType =
-    EventType::new("user.reactivated", "Suspension of a user ended").showing(Resource::User);
+    EventType::new("user.reactivated", "Suspension of a user ended").showing(resources::USER);
 
 /// Maximum number of devices in a user's record; the least recently seen one is removed first.
 const DEVICES: usize = 20;

@@ -28,7 +28,7 @@ pub enum SuspendedBy {
 /// Suspends an account. The caller saves the user.
 ///
 /// Invariant: a suspended user has no live session, so that no session checks the status.
-pub(crate) fn suspend(
+pub fn suspend(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
     author: SuspendedBy,
@@ -50,7 +50,7 @@ pub(crate) fn suspend(
 /// Ends the suspensions that this author may end. The caller saves the user.
 ///
 /// Earlier proofs are rejected during the suspension, and worthless after it.
-pub(crate) fn reactivate(
+pub fn reactivate(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
     author: SuspendedBy,

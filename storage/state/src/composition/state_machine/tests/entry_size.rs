@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use janua_base::ids::{MagicLinkId, OrganizationId};
-use janua_provisioning_state::scim::{Change, ContinueGroup, GroupData, Write};
+use janua_provisioning_state::scim::{Change, ContinueGroup, GroupData, Write, is_group_changing};
 
 use super::*;
 use crate::features::accounts::Delete;
@@ -156,7 +156,7 @@ fn the_members_of_a_large_group_change_in_steps() {
     world.save(save_group(1, None, "admin", 0..1500, 0..0));
     let rename = save_group(1, Some(1), "Other", 0..0, 0..0);
     assert_eq!(world.operate(Write { changes: vec![rename] }), Err(Rejection::Stale));
-    while world.view().is_group_changing(scope(), group(1)).expect("no fault") {
+    while is_group_changing(&world.view(), scope(), group(1)).expect("no fault") {
         world.operate(ContinueGroup { id: group(1) }).expect("a step");
     }
     assert_eq!((world.count::<GroupMember>(), world.holders(ADMIN)), (1500, 1500));

@@ -1,16 +1,18 @@
 //! Setup links, by which a customer's administrator verifies domains and connects an identity provider without an
 //! account. A link is valid until the setup is completed, the link is revoked, or it expires.
 
-use crate::identity::authorship::Ending;
+pub(crate) mod credential;
+
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_state::features::administrators::Ending;
 use janua_state::frame::administrator::AdministratorId;
-use janua_state::frame::authorization::{Authorization, Principal};
+use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use janua_state::frame::context::ApplyContext;
+use janua_state::frame::event::EventType;
 use janua_state::frame::feature_set::{Feature, Features};
 use janua_state::frame::one_time_token::{OneTimeToken, TokenPayload};
 use janua_state::frame::outbox::{OutgoingMessage, Urgency};
@@ -18,27 +20,34 @@ use janua_state::frame::permission::{Permission, Permissions};
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::subject_index::Subject;
 use janua_state::frame::view::View;
-use janua_state::identity::api_keys;
-use janua_state::identity::organizations;
-use janua_state::identity::organizations::{Credential, InvitationLimits, withdrawal};
-use janua_state::identity::roles;
-use janua_state::identity::single_sign_on::authority::{SetupChange, require_authority};
+use janua_state::identity::organizations::{AUTHOR_ID, InvitationLimits, withdrawal};
 use janua_state::identity::single_sign_on::{
-    CONNECTION_UPDATED, Connection, SETUP_COMPLETED, SETUP_LINK_CREATED, SETUP_LINK_REVOKED,
-    TestLogin, TestResult,
+    CONNECTION_UPDATED, Connection, SetupChange, TestLogin, TestResult, require_authority,
 };
-use serde::Deserialize;
-use serde::Serialize;
+use janua_state::identity::{api_keys, organizations, roles};
+use serde::{Deserialize, Serialize};
+
+use crate::identity::authorship::Ending;
 
 /// Maximum number of links of an organization that can be used at the same time.
 const MAX_LINKS: usize = 20;
 
-/// The permissions of the holder of a link.
-pub(crate) static SETUP_PERMISSIONS: [Permission; 3] = [
-    Permission::new("settings:read"),
-    Permission::new("settings:write"),
-    Permission::new("scim:write"),
-];
+/// A setup link was created.
+pub const SETUP_LINK_CREATED: EventType =
+    EventType::new("organization.setup_link_created", "Setup link created").about("organizationId");
+
+/// A setup link has ended with the authority of its author.
+pub const SETUP_LINK_REVOKED: EventType = EventType::new(
+    "organization.setup_link_revoked",
+    "Setup link ended with its author's authority",
+)
+.about("organizationId")
+.with(&[AUTHOR_ID]);
+
+/// The setup by a link was completed.
+pub const SETUP_COMPLETED: EventType =
+    EventType::new("organization.setup_completed", "Setup by a link completed")
+        .about("organizationId");
 
 /// A link that can be used.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -120,47 +129,44 @@ pub struct RevokeSetupLinks;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CompleteSetup;
 
-/// Rejects a link that has ended, and one of another organization.
-pub(crate) fn require_setup_link(
-    context: &ApplyContext<'_, '_>,
-    token: SecretHash,
-    authorization: &Authorization,
-) -> Result<(), ApplyError> {
-    let (_, payload) = OneTimeToken::find::<SetupToken>(context, token)?;
-    if !context.view().has_setup_link(payload.organization, token)? {
-        return Err(Rejection::InvalidToken.into());
-    }
-    let is_allowed = authorization.organization == Some(payload.organization)
-        && authorization.permission.is_some();
-    if is_allowed { Ok(()) } else { Err(Rejection::InsufficientPermissions.into()) }
-}
-
 /// Rejects the holder of a link, who manages no links.
 fn require_no_link(context: &ApplyContext<'_, '_>) -> Result<(), Rejection> {
     match context.principal {
-        Principal::SetupLink(_) => Err(Rejection::InsufficientPermissions),
+        Principal::Credential { kind: credential::KIND, .. } => {
+            Err(Rejection::InsufficientPermissions)
+        }
         _ => Ok(()),
     }
 }
 
-impl View<'_> {
+impl SetupLink {
+    /// The principal of a person who has presented the token of a link.
+    pub const fn holder(token: SecretHash) -> Principal {
+        Principal::Credential { kind: credential::KIND, token }
+    }
+
+    /// True if a server has created the link, or if its author is an active owner.
+    fn is_backed(&self, view: &View<'_>) -> Result<bool, StorageError> {
+        let Some(author) = self.author else { return Ok(true) };
+        let author = view.active_author(self.organization, author)?;
+        Ok(author.is_some_and(|(member, _)| member.is_owner()))
+    }
+
     /// True if a link exists, and its author still has the authority for it.
-    pub fn has_setup_link(
-        &self,
+    pub fn is_live(
+        view: &View<'_>,
         organization: OrganizationId,
         token: SecretHash,
     ) -> Result<bool, StorageError> {
-        let link = self.get::<SetupLink>((organization, token))?;
-        link.map_or(Ok(false), |link| self.is_backed(Credential::SetupLink(&link)))
+        let link = view.get::<SetupLink>((organization, token))?;
+        link.map_or(Ok(false), |link| link.is_backed(view))
     }
-}
 
-impl SetupLink {
     /// Revokes the link, because its author has lost the authority for it.
-    pub(crate) fn withdraw(&self, context: &mut ApplyContext<'_, '_>) {
+    fn withdraw(&self, context: &mut ApplyContext<'_, '_>) {
         self.revoke(context);
         let revoked = organizations::event(SETUP_LINK_REVOKED, None, self.organization);
-        context.record(withdrawal::event(revoked, Credential::SetupLink(self)));
+        context.record(withdrawal::event(revoked, self.author));
     }
 
     fn revoke(&self, context: &mut ApplyContext<'_, '_>) {
@@ -194,7 +200,8 @@ impl Command for CreateSetupLink {
         let administrator = organizations::authors::administrator(context)?;
         let (scopes, token) = (context.scopes()?, self.token);
         let link = SetupLink { organization, author, administrator, scopes, token, expires };
-        context.record_author::<SetupLink>((organization, token), Ending::SetupLink)?;
+        let ending = Ending::Credential { kind: credential::KIND, organization, token };
+        context.record_author::<SetupLink>((organization, token), ending)?;
         context.put::<SetupLink>((organization, self.token), &link)?;
         if let Some((email, mail)) = self.mail {
             self.limit.take(context, organization, &email)?;
@@ -226,7 +233,7 @@ impl Command for CompleteSetup {
     type Reply = bool;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        let Principal::SetupLink(token) = context.principal else {
+        let Principal::Credential { kind: credential::KIND, token } = context.principal else {
             return Err(Rejection::InvalidToken.into());
         };
         let features = context.features()?;

@@ -1,0 +1,164 @@
+//! Members of groups, and the departure of a user from any number of groups.
+
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{GROUP_UPDATED, GroupId, ScimGroup, Scope, event};
+use crate::frame::command::ApplyError;
+use crate::frame::context::ApplyContext;
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+use crate::identity::organizations::Organization;
+
+/// The number of groups that one step reads.
+const CHUNK: usize = 500;
+
+/// A member of a group.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GroupMember {
+    pub user: UserId,
+    /// The name that the directory has sent with the member.
+    pub display: Option<String>,
+}
+
+impl Record for GroupMember {
+    const KIND: u16 = 103;
+    const BOUND: Bound = Bound::Quota;
+    const OF_ORGANIZATION: bool = true;
+    type Key<'a> = (Scope, (GroupId, UserId));
+}
+
+/// Entry of a user's groups.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UserGroup(pub GroupId);
+
+impl Record for UserGroup {
+    const KIND: u16 = 104;
+    const BOUND: Bound = Bound::Quota;
+    const OF_ORGANIZATION: bool = true;
+    type Key<'a> = (Scope, (UserId, GroupId));
+}
+
+/// Removes a member from a group. The roles of the member stay.
+pub fn remove_member(
+    context: &mut ApplyContext<'_, '_>,
+    scope: Scope,
+    group: GroupId,
+    user: UserId,
+) {
+    context.delete::<GroupMember>((scope, (group, user)));
+    context.delete::<UserGroup>((scope, (user, group)));
+}
+
+/// Records the users who have joined and left a group. The event of the request lists the first ones.
+///
+/// A further event has no origin: its cause is a later step, or a request outside the organization.
+pub fn record_members(
+    context: &mut ApplyContext<'_, '_>,
+    scope: Scope,
+    group: GroupId,
+    added: &[UserId],
+    removed: &[UserId],
+) {
+    if added.is_empty() && removed.is_empty() {
+        return;
+    }
+    let lists =
+        [("addedMembers".to_owned(), added.into()), ("removedMembers".to_owned(), removed.into())];
+    let id = group.to_string();
+    match context.last_event(|event| event.text("groupId") == Some(id.as_str())) {
+        Some(saved) if saved.details.iter().all(|(name, _)| *name != lists[0].0) => {
+            saved.details.extend(lists);
+        }
+        _ => {
+            let mut updated = event(scope, GROUP_UPDATED, group).without_origin();
+            updated.details.extend(lists);
+            context.record(updated);
+        }
+    }
+}
+
+/// A user who has left the scope, and is still listed in groups. Meanwhile the user counts as a member of no group. The
+/// record expires at once: each removal is one step, and the last one removes the record.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FormerGroups {
+    scope: Scope,
+    user: UserId,
+    since: Timestamp,
+}
+
+impl Record for FormerGroups {
+    const KIND: u16 = 121;
+    const BOUND: Bound = Bound::Step;
+    type Key<'a> = (Scope, UserId);
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.since)
+    }
+
+    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+        let Self { scope, user, .. } = self;
+        let has_scope =
+            scope.organization().map_or(Ok(true), |id| context.contains::<Organization>(id))?;
+        let entries = context.view().first::<UserGroup>((scope, user), CHUNK)?;
+        let has_more = entries.len() == CHUNK;
+        for (_, UserGroup(id)) in entries {
+            if !context.has_room() {
+                return Ok(context.put::<Self>((scope, user), &self)?);
+            }
+            remove_member(context, scope, id, user);
+            // The group changes without a request of the directory.
+            if has_scope && let Some(mut group) = context.get::<ScimGroup>((scope, id))? {
+                context.reads += group.read_cost();
+                group.version += 1;
+                group.modified = context.now;
+                context.put::<ScimGroup>((scope, id), &group)?;
+                record_members(context, scope, id, &[], &[user]);
+            }
+        }
+        if has_more {
+            context.put::<Self>((scope, user), &self)?;
+        } else if context.contains::<Self>((scope, user))? {
+            context.delete::<Self>((scope, user));
+        }
+        Ok(())
+    }
+}
+
+/// Removes a user who leaves the scope from all groups.
+pub(super) fn leave_all(
+    context: &mut ApplyContext<'_, '_>,
+    scope: Scope,
+    user: UserId,
+) -> Result<(), ApplyError> {
+    FormerGroups { scope, user, since: context.now }.remove(context, &[])
+}
+
+impl View<'_> {
+    /// The groups of a user, in the order of their creation. They are read one at a time.
+    pub fn scim_groups_of(
+        &self,
+        scope: Scope,
+        user: UserId,
+    ) -> Result<impl Iterator<Item = Result<ScimGroup, StorageError>>, StorageError> {
+        self.first_scim_groups_of(scope, user, usize::MAX)
+    }
+
+    /// The first `max` of those groups.
+    pub fn first_scim_groups_of(
+        &self,
+        scope: Scope,
+        user: UserId,
+        max: usize,
+    ) -> Result<impl Iterator<Item = Result<ScimGroup, StorageError>>, StorageError> {
+        let mut ids = self.first::<UserGroup>((scope, user), max)?;
+        if !ids.is_empty() && self.get::<FormerGroups>((scope, user))?.is_some() {
+            ids.clear();
+        }
+        let groups =
+            ids.into_iter().map(move |(_, UserGroup(id))| self.get::<ScimGroup>((scope, id)));
+        Ok(groups.filter_map(Result::transpose))
+    }
+}
