@@ -8,7 +8,8 @@ pub use change::{EarlierEmail, RequestChange};
 use janua_base::ids::{MagicLinkId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-pub(crate) use ownership::{claim, remove_access, verify};
+pub use ownership::remove_access;
+pub(crate) use ownership::{claim, verify};
 use serde::{Deserialize, Serialize};
 
 use crate::frame::capability::{Capability, CommandType, TokenType};
