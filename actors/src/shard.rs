@@ -125,6 +125,11 @@ impl ShardHandle {
         self.0.space_level(now) > SpaceLevel::Low
     }
 
+    /// The current limit of the work in flight.
+    pub fn work_limit(&self) -> Duration {
+        self.budget().limit()
+    }
+
     /// The budget for the work in flight.
     pub(crate) fn budget(&self) -> &Arc<Budget> {
         &self.1

@@ -182,7 +182,7 @@ impl RunningImport {
             let outcomes = node.propose_anywhere(tenant, &context.for_step(), &import).await;
             // Decision: a login waits for whole entries, so they are short while `apply` limits the rate. Long ones
             // save commits if those limit it.
-            let is_busy = started.elapsed() > self.tenant.shard().budget().limit() * 2;
+            let is_busy = started.elapsed() > self.tenant.shard().work_limit() * 2;
             self.step = if is_busy { MIN_STEP.max(self.step / 2) } else { BATCH };
             return outcomes;
         };
