@@ -15,7 +15,7 @@ use janua_state::composition::state_machine;
 use janua_state::frame::command::{Outcome, Proposal, Rejection};
 use janua_state::frame::effect::Effect;
 use janua_state::frame::view::View;
-use janua_state::frame::{idempotency, record};
+use janua_state::frame::{idempotency, record, version};
 use janua_state::identity::cluster::{self, Node, ShardMap, ShardTime};
 use tokio::time::Instant;
 
@@ -26,9 +26,10 @@ impl Logic for StateMachine {
     fn apply(
         &self,
         transaction: &mut Transaction<'_>,
-        entry: &[u8],
+        entry: &Payload,
     ) -> Result<Vec<u8>, StorageError> {
-        codec::encode(&state_machine::apply(transaction, codec::decode(entry)?)?)
+version::raise(transaction, entry.data_version)?;
+        codec::encode(&state_machine::apply(transaction, codec::decode(&entry.content)?)?)
     }
 
     fn timeline(&self, read: ReadRecord<'_>) -> Result<Box<dyn Timeline>, StorageError> {

@@ -170,7 +170,7 @@ impl Logic for ChangedRules {
     fn apply(
         &self,
         transaction: &mut Transaction<'_>,
-        entry: &[u8],
+        entry: &Payload,
     ) -> Result<Vec<u8>, StorageError> {
         transaction.put(vec![0x7f; 16], vec![1]);
         transaction.accept();

@@ -40,3 +40,17 @@ fn the_bound_of_each_type_of_record_leads_to_a_limit_that_exists() {
         assert!(has_limit(record.bound, 3), "{}: {:?}", (record.name)(), record.bound);
     }
 }
+
+#[test]
+fn every_registered_command_is_accepted_in_a_recorded_log() {
+    janua::capabilities::register_extensions();
+    let storage = janua_tests::program::workspace().join("storage");
+    let mut recorded = replay::accepted_commands(&storage.join("state"));
+    for extension in crate::crates::EXTENSIONS {
+        recorded.extend(replay::accepted_commands(&storage.join(extension)));
+    }
+    let commands = capability::registry().capabilities().flat_map(|one| one.commands);
+    let absent: Vec<_> =
+        commands.map(|command| command.name).filter(|name| !recorded.contains(*name)).collect();
+    assert!(absent.is_empty(), "propose {absent:?} in a test of `World`, then use RECORD_LOG=1");
+}

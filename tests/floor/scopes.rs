@@ -25,9 +25,9 @@ impl Logic for Recorder {
     fn apply(
         &self,
         transaction: &mut Transaction<'_>,
-        entry: &[u8],
+        entry: &Payload,
     ) -> Result<Vec<u8>, StorageError> {
-        let proposal: Proposal = codec::decode(entry)?;
+        let proposal: Proposal = codec::decode(&entry.content)?;
         let (name, principal) = (proposal.command.name.clone(), proposal.authorization.principal);
         let outcome = state_machine::apply(transaction, proposal)?;
         if outcome.result.is_ok() && matches!(principal, Principal::ApiKey { .. }) {

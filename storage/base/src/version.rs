@@ -1,4 +1,4 @@
-//! The data versions of commands and records: the one that this program supports, and the one on
+//! The data versions of commands and rules: the one that this program supports, and the one on
 //! which its cluster has agreed.
 //!
 //! Nodes of two versions work together while a cluster is upgraded, node by node. New formats are
@@ -10,7 +10,7 @@
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
-/// Newest data version that this program supports: that of its newest command.
+/// Newest data version that this program supports: that of its newest command or rule.
 pub const NEWEST: u16 = 1;
 /// The oldest supported data version, with which every cluster starts.
 pub const OLDEST: u16 = 1;

@@ -18,7 +18,7 @@ pub trait Logic: Send + Sync + 'static {
     fn apply(
         &self,
         transaction: &mut Transaction<'_>,
-        entry: &[u8],
+        entry: &Payload,
     ) -> Result<Vec<u8>, StorageError>;
 
     /// Returns a timeline that starts at these records. By default it follows the proposers' clocks.

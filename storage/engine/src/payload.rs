@@ -3,6 +3,7 @@
 use std::fmt;
 
 use bytes::Bytes;
+use janua_base::error::StorageError;
 use janua_base::timestamp::Timestamp;
 use openraft::EntryPayload;
 use serde::{Deserialize, Serialize};
@@ -14,11 +15,22 @@ use crate::raft::Entry;
 pub struct Payload {
     /// Time of the proposer's clock.
     pub proposed: Timestamp,
-    /// Data version that a node needs to apply the content.
+    /// Data version whose rules apply. The proposer names the oldest possible one, and the leader replaces it by the agreed one.
     pub data_version: u16,
     /// Input of `Logic::apply`. The log and the messages to all followers share one buffer.
     #[serde(with = "janua_base::codec::bytes")]
     pub content: Bytes,
+}
+
+impl Payload {
+    /// Fails on a node that lacks the rules of the entry. Its records would differ from those of other replicas.
+    pub(crate) fn require_version(&self, supported: u16) -> Result<(), StorageError> {
+        if self.data_version <= supported {
+            return Ok(());
+        }
+        let (found, known) = (self.data_version.into(), supported.into());
+        Err(StorageError::Newer { what: "a log entry", found, known })
+    }
 }
 
 impl fmt::Debug for Payload {

@@ -20,6 +20,7 @@ use janua_base::ids::ShardId;
 use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
+use janua_base::version::NEWEST;
 use openraft::EntryPayload;
 use openraft::storage::RaftLogStorage;
 
@@ -184,8 +185,9 @@ impl RecoveringShard {
         let mut transaction = Transaction::new(&*self.tree);
         for entry in self.run.drain(..) {
             if let Some(payload) = payload_of(&entry) {
+payload.require_version(NEWEST)?;
                 // The replies are not needed.
-                drop(self.logic.apply(&mut transaction, &payload.content)?);
+                drop(self.logic.apply(&mut transaction, payload)?);
             }
         }
         self.tree.commit(&transaction.finish().writes, Some(last), None)

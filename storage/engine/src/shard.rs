@@ -148,8 +148,9 @@ impl Shard {
     /// Decision: the answer arrives on a separate channel, and the end of the instance is
     /// monitored. openraft neither answers nor drops a request that reaches its queue while its
     /// core ends.
-    pub async fn write(&self, payload: Payload) -> Result<AppliedEntry, Unavailable> {
+    pub async fn write(&self, mut payload: Payload) -> Result<AppliedEntry, Unavailable> {
         self.data_versions.check_version(payload.data_version)?;
+payload.data_version = self.data_versions.agreed();
         let running = self.serving()?;
         running.check_time(payload.proposed)?;
         // The instance may have replicated the proposal before its end.

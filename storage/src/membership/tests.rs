@@ -1,13 +1,20 @@
 //! Nodes of two data versions in one cluster, and returning nodes.
 
+use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::UNIX_EPOCH;
 
 use janua_base::node_clock::NodeClock;
+use janua_base::records::Records;
+use janua_base::transaction::Transaction;
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_state::frame::authorization::{Authorization, Principal};
+use janua_state::frame::record;
+use janua_state::frame::view::View;
 use janua_base::secret::{Secret, SecretHash};
 use janua_base::version::{NEWEST, OLDEST, TooNew, TooOld};
 use janua_engine::link::ProcessInfo;
-use janua_engine::{ClusterListener, Components, Options};
+use janua_engine::{ClusterListener, Components, Logic, Options, Payload};
 use janua_state::frame::command::{ApplyError, Command};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::expiry::RemoveExpired;
@@ -38,6 +45,30 @@ impl Command for LaterCommand {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Self::Reply, ApplyError> {
         self.0.apply(context)
+    }
+}
+
+/// The state machine of a later program. From the version `since` on, a rule for all commands writes a marker.
+struct LaterRules {
+    since: u16,
+}
+
+fn marker() -> Vec<u8> {
+    record::kind_range(TenantNumber::CLUSTER, u16::MAX)
+}
+
+impl Logic for LaterRules {
+    fn apply(&self, transaction: &mut Transaction<'_>, entry: &Payload) -> Result<Vec<u8>, StorageError> {
+        let reply = StateMachine.apply(transaction, entry)?;
+        let view = View::new(&*transaction, TenantNumber::CLUSTER);
+        let system = Authorization::from(Principal::System);
+        if system.check_with(&view, entry.proposed, |context| context.version())? >= self.since {
+            let mut marks = transaction.get(&marker())?.unwrap_or_default();
+            marks.push(1);
+            transaction.put(marker(), marks);
+            transaction.accept();
+        }
+        Ok(reply)
     }
 }
 
@@ -79,6 +110,14 @@ struct Member {
 impl Member {
     /// Starts a node that supports this version.
     async fn start(directory: TempDir, identity: NodeIdentity, supported: u16) -> Self {
+        let program = match supported {
+            LATER => Components::new(LaterRules { since: LATER }),
+            _ => Components::new(StateMachine),
+        };
+        Self::start_with(directory, identity, supported, program).await
+    }
+
+    async fn start_with(directory: TempDir, identity: NodeIdentity, supported: u16, program: Components) -> Self {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
         let address = listener.local_addr().expect("an address").to_string();
         let listener = ClusterListener {
@@ -97,7 +136,7 @@ impl Member {
             supported,
             ..Options::new(directory.path())
         };
-        let components = Components { cluster: Some(listener), ..Components::new(StateMachine) };
+        let components = Components { cluster: Some(listener), ..program };
         let shards =
             Arc::new(Shards::open(options, components).await.expect("an open data directory"));
         let options = NodeOptions {
@@ -145,6 +184,18 @@ impl Member {
         let lobby = Lobby { port, secrets, run: 0, now: &now, rank: &|| None };
         let joined = join(std::slice::from_ref(&self.address), &lobby, message).await;
         joined.map(|joined| joined.expect("a cluster"))
+    }
+
+    /// The records of the node's replica, if it has one.
+    fn records(&self) -> BTreeMap<Vec<u8>, Vec<u8>> {
+        let mut all = BTreeMap::new();
+        let Ok(records) = self.membership.inner.shards.shard(ShardId(0)).follow() else { return all };
+        let scanned = records.scan(&record::all_of(TenantNumber::CLUSTER), None, &mut |key, value| {
+            all.insert(key.to_vec(), value.to_vec());
+            ControlFlow::Continue(())
+        });
+        scanned.expect("no fault");
+        all
     }
 
     /// Checks the versions of the cluster and its nodes. Each node must have announced its address:
@@ -208,6 +259,51 @@ async fn a_newer_command_waits_until_every_node_supports_it() {
         matches!(refused, Err(JoinError::TooOld(problem)) if problem == too_old),
         "{refused:?}"
     );
+}
+
+/// Starts an old node, and a new one whose changed rule applies from this version on.
+async fn old_and_new(since: u16) -> [Member; 2] {
+    let directory = || tempfile::tempdir().expect("a directory");
+    let old = Member::start(directory(), identity(1, BTreeMap::new()), OLDEST).await;
+    until("the first node is a member", || old.has_versions(OLDEST, &[OLDEST])).await;
+    let joined = old.join("node-2", LATER).await.expect("a place");
+    let program = Components::new(LaterRules { since });
+    let new = Member::start_with(directory(), identity(joined.node, joined.peers), LATER, program);
+    let nodes = [old, new.await];
+    propose_on_each(&nodes, OLDEST).await;
+    nodes
+}
+
+/// Proposes a command of the oldest version, once the first node and the cluster have this version.
+async fn propose_on_each(nodes: &[Member], agreed: u16) {
+    let has_agreed = |node: &Member| node.has_versions(agreed, &[agreed, LATER]);
+    until("both have agreed", || nodes.iter().all(has_agreed)).await;
+    for node in nodes {
+        let command = RemoveExpired { entries: Vec::new() };
+        node.membership.inner.propose(&command).await.expect("an accepted command");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn old_and_new_nodes_differ_if_a_rule_changes_without_a_version() {
+    let [old, new] = old_and_new(OLDEST).await;
+    until("the new node applies its rule", || new.records().contains_key(&marker())).await;
+    assert!(!old.records().contains_key(&marker()));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn old_and_new_nodes_stay_equal_if_a_rule_changes_with_a_version() {
+    let [old, new] = old_and_new(LATER).await;
+    until("the replicas are equal", || old.records() == new.records()).await;
+    assert!(!new.records().contains_key(&marker()));
+
+    let nodes = [old.upgrade().await, new];
+    propose_on_each(&nodes, LATER).await;
+    until("both apply the new rule from the same entry on", || {
+        let [first, second] = nodes.each_ref().map(Member::records);
+        first == second && first.contains_key(&marker())
+    })
+    .await;
 }
 
 #[tokio::test]

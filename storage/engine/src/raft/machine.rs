@@ -53,6 +53,8 @@ pub struct Core {
     pub fatal_state: Arc<FatalState>,
     /// Logic that applies entries.
     pub logic: Arc<dyn Logic>,
+    /// Newest data version that the node supports.
+    pub supported: u16,
     /// Current tree of the shard; `None` once it is closed.
     pub tree: RwLock<Option<Arc<Tree>>>,
     /// Applied position, for reads at replicas.
@@ -195,7 +197,8 @@ impl Core {
         match entry.payload {
             EntryPayload::Blank => Ok(None),
             EntryPayload::Normal(payload) => {
-                self.logic.apply(transaction, &payload.content).map(Some)
+                payload.require_version(self.supported)?;
+self.logic.apply(transaction, &payload).map(Some)
             }
             EntryPayload::Membership(members) => {
                 *membership = Some(Membership::new(Some(entry.log_id), members));

@@ -17,7 +17,7 @@ impl Logic for LastEntry {
     fn apply(
         &self,
         transaction: &mut Transaction<'_>,
-        entry: &[u8],
+        entry: &Payload,
     ) -> Result<Vec<u8>, StorageError> {
         transaction.get(KEY)?;
         transaction.put(KEY.into(), entry.into());

@@ -83,7 +83,7 @@ async fn effects_are_reported_before_the_reply() {
         fn apply(
             &self,
             transaction: &mut Transaction<'_>,
-            _: &[u8],
+            _: &Payload,
         ) -> Result<Vec<u8>, StorageError> {
             transaction.effect("an effect");
             transaction.accept();
@@ -112,8 +112,8 @@ async fn effects_are_reported_before_the_reply() {
 async fn a_fault_in_applying_stops_its_shard_and_no_other() {
     struct Faulty;
     impl Logic for Faulty {
-        fn apply(&self, _: &mut Transaction<'_>, entry: &[u8]) -> Result<Vec<u8>, StorageError> {
-            match number_of(entry) {
+        fn apply(&self, _: &mut Transaction<'_>, entry: &Payload) -> Result<Vec<u8>, StorageError> {
+            match number_of(&entry.content) {
                 0 => panic!("a bug"),
                 _ => Ok(Vec::new()),
             }
@@ -132,5 +132,21 @@ async fn a_fault_in_applying_stops_its_shard_and_no_other() {
     assert!(matches!(reasons.as_slice(), [reason] if reason.contains("a bug")), "{reasons:?}");
     let other = shards.of(ShardKey(2));
     other.write(proposal(1)).await.expect("a write");
+    shards.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_entry_of_an_unknown_version_stops_its_shard() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let opened = Shards::open(options(dir.path(), 1), Components::new(Pairs)).await;
+    let shards = opened.expect("an open data directory");
+    shard(&shards).write(proposal(1)).await.expect("a write");
+    let unknown = shards.data_versions().supported() + 1;
+    shards.data_versions().record_agreed(unknown);
+    assert!(shard(&shards).write(proposal(2)).await.is_err());
+    let mut leadership = shard(&shards).leadership();
+    leadership.wait_for(|now| !now.leads).await.expect("an end");
+    let reasons = shards.health().reasons.concat();
+    assert!(reasons.contains(&format!("a log entry has version {unknown}")), "{reasons}");
     shards.close().await;
 }

@@ -96,10 +96,10 @@ impl Logic for Stuck {
     fn apply(
         &self,
         transaction: &mut Transaction<'_>,
-        entry: &[u8],
+        entry: &Payload,
     ) -> Result<Vec<u8>, StorageError> {
         self.reached.store(true, Ordering::SeqCst);
-        while number_of(entry) == 0 && !self.released.load(Ordering::SeqCst) {
+        while number_of(&entry.content) == 0 && !self.released.load(Ordering::SeqCst) {
             std::thread::yield_now();
         }
         Pairs.apply(transaction, entry)

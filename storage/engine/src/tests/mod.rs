@@ -51,9 +51,9 @@ impl Logic for Pairs {
     fn apply(
         &self,
         transaction: &mut Transaction<'_>,
-        entry: &[u8],
+        entry: &Payload,
     ) -> Result<Vec<u8>, StorageError> {
-        let number = number_of(entry);
+        let number = number_of(&entry.content);
         transaction.put(left(number), codec::encode(&number)?);
         transaction.put(right(number), codec::encode(&number)?);
         transaction.accept();

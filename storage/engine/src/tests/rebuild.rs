@@ -24,9 +24,9 @@ impl Logic for Counting {
     fn apply(
         &self,
         transaction: &mut Transaction<'_>,
-        entry: &[u8],
+        entry: &Payload,
     ) -> Result<Vec<u8>, StorageError> {
-        if number_of(entry) == MARKER {
+        if number_of(&entry.content) == MARKER {
             transaction.effect("an effect");
         }
         let count: Option<u64> =

@@ -15,9 +15,9 @@ impl Logic for Churn {
     fn apply(
         &self,
         transaction: &mut Transaction<'_>,
-        entry: &[u8],
+        entry: &Payload,
     ) -> Result<Vec<u8>, StorageError> {
-        let number = number_of(entry);
+        let number = number_of(&entry.content);
         let key = format!("key-{:03}", xxhash_rust::xxh3::xxh3_64(&number.to_be_bytes()) % 1000);
         match number % 3 {
             0 => transaction.delete(key.into_bytes()),

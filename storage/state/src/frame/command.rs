@@ -46,7 +46,7 @@ pub trait Command: Serialize + DeserializeOwned {
     type Reply: Reply;
 
     /// Changes the records: a pure function of the command and the records. Time, ids and randomness are
-    /// part of the command. After a release it never changes, because nodes replay old entries.
+    /// part of the command. After a release it changes only with a new [version](ApplyContext::version).
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Self::Reply, ApplyError>;
 }
 

@@ -24,4 +24,5 @@ pub mod record;
 pub mod size;
 pub mod snapshot;
 pub mod subject_index;
+pub mod version;
 pub mod view;

@@ -5,6 +5,7 @@ mod bound_checks;
 mod commands;
 mod event_checks;
 pub mod golden;
+pub mod replay;
 mod scenarios;
 mod values;
 
@@ -20,6 +21,7 @@ use janua_base::refresh_token::{PresentedToken, TokenHashes};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::{Changes, Transaction};
+use janua_base::version::NEWEST;
 pub use values::*;
 
 use crate::composition::state_machine::apply;
@@ -39,7 +41,7 @@ use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
 use crate::frame::outbox::Channel;
 use crate::frame::record::Record;
 use crate::frame::view::View;
-use crate::frame::{capability, expiry, record};
+use crate::frame::{capability, expiry, record, version};
 use crate::identity::audit;
 use crate::identity::organizations::quota;
 use crate::identity::passwords::RecordFailedLogin;
@@ -110,12 +112,7 @@ impl World {
     }
 
     pub fn write(&mut self, changes: Changes) {
-        for (key, value) in changes.writes {
-            match value {
-                Some(value) => self.records.insert(key, value),
-                None => self.records.remove(&key),
-            };
-        }
+replay::write(&mut self.records, changes.writes);
     }
 
     pub fn outcome(&mut self, tenant: TenantNumber, request: Request) -> Outcome {
@@ -153,7 +150,9 @@ impl World {
         let proposal = self.proposal(tenant, authorization, command);
         let command = proposal.command.name.clone();
         let principal = proposal.authorization.principal;
+        replay::recording::observe(&self.records, &proposal);
         let mut transaction = Transaction::new(&self.records);
+        version::raise(&mut transaction, NEWEST).expect("no fault");
         let outcome = apply(&mut transaction, proposal).expect("no fault");
         let changes = transaction.finish();
         event_checks::check_events(&command, self, &changes);

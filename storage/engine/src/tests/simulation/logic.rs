@@ -58,9 +58,9 @@ impl Logic for Registers {
     fn apply(
         &self,
         transaction: &mut Transaction<'_>,
-        entry: &[u8],
+        entry: &Payload,
     ) -> Result<Vec<u8>, StorageError> {
-        let Command { proposed, write } = codec::decode_front(entry).expect("a command");
+        let Command { proposed, write } = codec::decode_front(&entry.content).expect("a command");
         let time = shard_time(transaction)?.max(proposed);
         transaction.put(TIME.to_vec(), codec::encode(&time)?);
         if let Some(Write { operation, key, value }) = write

@@ -188,9 +188,9 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_version_is_that_of_the_newest_command() {
+    fn no_command_is_newer_than_the_newest_version() {
         let commands = CORE.iter().flat_map(|one| one.commands);
         let released = commands.filter(|command| !command.name.starts_with("test."));
-        assert_eq!(released.map(|command| command.since).max(), Some(NEWEST));
+        assert!(released.map(|command| command.since).max() <= Some(NEWEST));
     }
 }

@@ -30,6 +30,7 @@ use settings::AgreedVersion;
 pub use settings::{AgreeOnVersion, agreed};
 
 pub use self::shard_time::ShardTime;
+use crate::frame::version::ShardVersion;
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
@@ -53,7 +54,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<ResumeDeliveries>(),
     ],
     records: &[
-        RecordType::of::<ShardTime>(),
+        RecordType::of::<ShardTime>(), RecordType::of::<ShardVersion>(),
         RecordType::of::<Node>(),
         RecordType::of::<LowDisk>(),
         RecordType::of::<AgreedVersion>(),

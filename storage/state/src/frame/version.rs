@@ -1,0 +1,69 @@
+//! The data version whose rules a shard applies. Each log entry carries the version on which the cluster had agreed.
+//!
+//! Invariant: the version never decreases along a log, although a new leader may receive an agreement late.
+//!
+//! Decision: the version is a record. Dry runs and checks outside of the log then use the same rules as `apply`.
+
+use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
+use janua_base::transaction::Transaction;
+use janua_base::version::OLDEST;
+use serde::{Deserialize, Serialize};
+
+use crate::frame::context::ApplyContext;
+use crate::frame::record::{self, Bound, Record};
+
+/// The newest version of the applied entries. A shard of the oldest version has no record.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct ShardVersion(u16);
+
+impl Record for ShardVersion {
+    const KIND: u16 = 13;
+    const BOUND: Bound = Bound::Single;
+    type Key<'a> = ();
+}
+
+/// Raises the version of a shard to that of its next entry.
+pub fn raise(transaction: &mut Transaction<'_>, version: u16) -> Result<(), StorageError> {
+    if version > OLDEST && version > load(transaction)? {
+        transaction.put(key(), ShardVersion(version).encode()?);
+        transaction.accept();
+    }
+    Ok(())
+}
+
+impl ApplyContext<'_, '_> {
+    /// The data version of the entry. A rule that changes after a release keeps its behaviour for earlier versions.
+    pub fn version(&self) -> Result<u16, StorageError> {
+        load(self.transaction)
+    }
+}
+
+/// Invariant: this read does not count for the limit of a command, because an older program may not make it.
+fn load(transaction: &Transaction<'_>) -> Result<u16, StorageError> {
+    let Some(value) = transaction.previous(&key())? else { return Ok(OLDEST) };
+    Ok(record::decode::<ShardVersion>(&value)?.0)
+}
+
+fn key() -> Vec<u8> {
+    record::key::<ShardVersion>(TenantNumber::CLUSTER, ())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::*;
+
+    #[test]
+    fn the_version_of_a_shard_never_decreases_and_costs_no_read_bytes() {
+        let records = BTreeMap::<Vec<u8>, Vec<u8>>::new();
+        let mut transaction = Transaction::new(&records);
+        for (of_entry, applied) in [(1, 1), (3, 3), (2, 3), (1, 3)] {
+            raise(&mut transaction, of_entry).expect("no fault");
+            transaction.discard();
+            assert_eq!(load(&transaction).expect("no fault"), applied);
+        }
+        assert_eq!(transaction.read_bytes(), 0);
+    }
+}
