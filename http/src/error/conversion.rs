@@ -19,7 +19,8 @@ const ONE_MINUTE: Duration = Duration::from_secs(60);
 impl From<Rejection> for Error {
     fn from(rejection: Rejection) -> Self {
         let code = Code::from(&rejection);
-        let error = Self::new(code, own_message(&rejection).unwrap_or(code.message().into()));
+        let mut error = Self::new(code, own_message(&rejection).unwrap_or(code.message().into()));
+        error.0.rejection = Some(rejection.clone());
         match rejection {
             Rejection::AccountLocked { retry_after } => error.after(retry_after),
             Rejection::LimitReached { retry_after, level } => {
@@ -36,9 +37,9 @@ impl From<Rejection> for Error {
 }
 
 impl Error {
-    /// True if the error reports a rejection that shares its code with others.
+    /// True if the error reports this rejection. Its code may belong to several.
     pub fn is(&self, rejection: &Rejection) -> bool {
-        own_message(rejection).is_some_and(|message| message == self.0.message)
+        self.0.rejection.as_ref() == Some(rejection)
     }
 }
 

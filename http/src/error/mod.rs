@@ -13,6 +13,7 @@ use std::time::Duration;
 use http::HeaderValue;
 use http::header::{ALLOW, CONNECTION, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 pub use janua_actors::error::{Detail, Problem};
+use janua_state::frame::command::Rejection;
 use serde::Serialize;
 
 pub use self::catalogue::{
@@ -37,6 +38,8 @@ pub struct Error(Box<Parts>);
 #[derive(Debug)]
 struct Parts {
     code: Code,
+    /// The rejection that the error reports, if a rule has caused it.
+    rejection: Option<Rejection>,
     message: Cow<'static, str>,
     details: Vec<Detail>,
     retry_after: Option<Duration>,
@@ -51,6 +54,7 @@ impl Error {
     pub fn new(code: Code, message: impl Into<Cow<'static, str>>) -> Self {
         Self(Box::new(Parts {
             code,
+            rejection: None,
             message: shorten(message),
             details: Vec::new(),
             retry_after: None,

@@ -36,6 +36,7 @@ pub const CAPABILITY: Capability = Capability {
     records: &[
         RecordType::of::<ApiKey>(),
         RecordType::of::<CurrentSecret>(),
+        RecordType::of::<ReplacedSecret>(),
         RecordType::of::<Usage>(),
     ],
     events: &[CREATED, UPDATED, REVOKED],
@@ -99,6 +100,16 @@ pub struct CurrentSecret(pub SecretHash);
 
 impl Record for CurrentSecret {
     const KIND: u16 = 19;
+    const BOUND: Bound = Bound::Per("ApiKey");
+    type Key<'a> = ApiKeyId;
+}
+
+/// Hash of the secret that the last rotation has replaced, by the id of the key.
+#[derive(Debug, Serialize, Deserialize)]
+struct ReplacedSecret(SecretHash);
+
+impl Record for ReplacedSecret {
+    const KIND: u16 = 21;
     const BOUND: Bound = Bound::Per("ApiKey");
     type Key<'a> = ApiKeyId;
 }
@@ -241,8 +252,10 @@ impl ApiKey {
 
     /// The other secret of the key, which a rotation has replaced.
     fn replaced(&self, context: &ApplyContext<'_, '_>) -> Result<Option<Self>, StorageError> {
-        let all = context.list::<Self>(())?;
-        Ok(all.into_iter().find(|other| other.id == self.id && other.hash != self.hash))
+        match context.get::<ReplacedSecret>(self.id)? {
+            Some(ReplacedSecret(hash)) if hash != self.hash => context.get::<Self>(hash),
+            _ => Ok(None),
+        }
     }
 }
 
@@ -331,6 +344,7 @@ impl Command for Rotate {
         let end = Timestamp(context.now.0.saturating_add(self.grace_ms));
         let end = key.expires.map_or(end, |expires| expires.min(end));
         context.put::<ApiKey>(key.hash, &ApiKey { expires: Some(end), ..key.clone() })?;
+        context.put::<ReplacedSecret>(key.id, &ReplacedSecret(key.hash))?;
         key.hash = self.hash;
         context.record_author::<ApiKey>(key.hash, Ending::listed("api_key", key.id))?;
         key.save(context)?;
@@ -354,6 +368,7 @@ impl Command for Revoke {
         }
         context.delete::<ApiKey>(key.hash);
         context.delete::<CurrentSecret>(self.id);
+        context.delete::<ReplacedSecret>(self.id);
         context.delete::<Usage>(self.id);
         record(context, REVOKED, self.id);
         context.tenant_changed();
