@@ -28,7 +28,7 @@ impl Logic for StateMachine {
         transaction: &mut Transaction<'_>,
         entry: &Payload,
     ) -> Result<Vec<u8>, StorageError> {
-version::raise(transaction, entry.data_version)?;
+        version::raise(transaction, entry.data_version)?;
         codec::encode(&state_machine::apply(transaction, codec::decode(&entry.content)?)?)
     }
 

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use janua_base::error::StorageError;
 use janua_base::transaction::Transaction;
-use janua_engine::{Components, Logic, Options, Shards};
+use janua_engine::{Components, Logic, Options, Payload, Shards};
 use janua_storage::replication::StateMachine;
 use janua_tests::cluster::{Cluster, is_ready};
 use janua_tests::command::Janua;

@@ -1,7 +1,8 @@
-//! The bounds of all types of records. A type without one does not compile.
+//! The bounds of all types of records. A type without one does not compile. The commands in the recorded logs.
 
 use janua_state::frame::capability::registry;
 use janua_state::frame::record::Bound;
+use janua_state::testing::replay;
 
 /// True if the example configuration has this setting.
 fn is_setting(section: &str, key: &str) -> bool {
@@ -42,14 +43,14 @@ fn the_bound_of_each_type_of_record_leads_to_a_limit_that_exists() {
 }
 
 #[test]
-fn every_registered_command_is_accepted_in_a_recorded_log() {
+fn every_registered_command_takes_effect_in_a_recorded_log() {
     janua::capabilities::register_extensions();
     let storage = janua_tests::program::workspace().join("storage");
-    let mut recorded = replay::accepted_commands(&storage.join("state"));
+    let mut recorded = replay::effective_commands(&storage.join("state"));
     for extension in crate::crates::EXTENSIONS {
-        recorded.extend(replay::accepted_commands(&storage.join(extension)));
+        recorded.extend(replay::effective_commands(&storage.join(extension)));
     }
-    let commands = capability::registry().capabilities().flat_map(|one| one.commands);
+    let commands = registry().capabilities().flat_map(|one| one.commands);
     let absent: Vec<_> =
         commands.map(|command| command.name).filter(|name| !recorded.contains(*name)).collect();
     assert!(absent.is_empty(), "propose {absent:?} in a test of `World`, then use RECORD_LOG=1");

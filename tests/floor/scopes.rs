@@ -7,7 +7,7 @@ use http::Request;
 use janua_base::codec;
 use janua_base::error::StorageError;
 use janua_base::transaction::Transaction;
-use janua_engine::Logic;
+use janua_engine::{Logic, Payload};
 use janua_state::composition::state_machine;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::Proposal;

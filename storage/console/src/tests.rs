@@ -191,3 +191,9 @@ fn the_end_of_an_authorship_takes_steps_and_spares_what_a_later_role_has_issued(
 fn everything_that_was_ever_written_is_read_and_written_alike() {
     golden::check(golden::formats([&CAPABILITY]));
 }
+
+#[test]
+fn the_recorded_log_replays_to_its_digests() {
+    new_world();
+    replay::check();
+}

@@ -118,7 +118,7 @@ impl Opening {
             problem: error.to_string(),
         };
         Ok(Arc::new(Core {
-supported: self.options.supported,
+            supported: self.options.supported,
             node: self.options.node,
             shard: id,
             store: self.store.clone(),

@@ -185,7 +185,7 @@ impl RecoveringShard {
         let mut transaction = Transaction::new(&*self.tree);
         for entry in self.run.drain(..) {
             if let Some(payload) = payload_of(&entry) {
-payload.require_version(NEWEST)?;
+                payload.require_version(NEWEST)?;
                 // The replies are not needed.
                 drop(self.logic.apply(&mut transaction, payload)?);
             }

@@ -150,7 +150,7 @@ impl Shard {
     /// core ends.
     pub async fn write(&self, mut payload: Payload) -> Result<AppliedEntry, Unavailable> {
         self.data_versions.check_version(payload.data_version)?;
-payload.data_version = self.data_versions.agreed();
+        payload.data_version = self.data_versions.agreed();
         let running = self.serving()?;
         running.check_time(payload.proposed)?;
         // The instance may have replicated the proposal before its end.

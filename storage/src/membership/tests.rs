@@ -6,18 +6,16 @@ use std::time::UNIX_EPOCH;
 
 use janua_base::node_clock::NodeClock;
 use janua_base::records::Records;
-use janua_base::transaction::Transaction;
-use janua_base::ids::{ShardId, TenantNumber};
-use janua_state::frame::authorization::{Authorization, Principal};
-use janua_state::frame::record;
-use janua_state::frame::view::View;
 use janua_base::secret::{Secret, SecretHash};
+use janua_base::transaction::Transaction;
 use janua_base::version::{NEWEST, OLDEST, TooNew, TooOld};
 use janua_engine::link::ProcessInfo;
 use janua_engine::{ClusterListener, Components, Logic, Options, Payload};
+use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::command::{ApplyError, Command};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::expiry::RemoveExpired;
+use janua_state::frame::record;
 use janua_state::identity::cluster::Join;
 use tempfile::TempDir;
 use tokio::time::{sleep, timeout};
@@ -58,7 +56,11 @@ fn marker() -> Vec<u8> {
 }
 
 impl Logic for LaterRules {
-    fn apply(&self, transaction: &mut Transaction<'_>, entry: &Payload) -> Result<Vec<u8>, StorageError> {
+    fn apply(
+        &self,
+        transaction: &mut Transaction<'_>,
+        entry: &Payload,
+    ) -> Result<Vec<u8>, StorageError> {
         let reply = StateMachine.apply(transaction, entry)?;
         let view = View::new(&*transaction, TenantNumber::CLUSTER);
         let system = Authorization::from(Principal::System);
@@ -117,7 +119,12 @@ impl Member {
         Self::start_with(directory, identity, supported, program).await
     }
 
-    async fn start_with(directory: TempDir, identity: NodeIdentity, supported: u16, program: Components) -> Self {
+    async fn start_with(
+        directory: TempDir,
+        identity: NodeIdentity,
+        supported: u16,
+        program: Components,
+    ) -> Self {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
         let address = listener.local_addr().expect("an address").to_string();
         let listener = ClusterListener {
@@ -189,11 +196,14 @@ impl Member {
     /// The records of the node's replica, if it has one.
     fn records(&self) -> BTreeMap<Vec<u8>, Vec<u8>> {
         let mut all = BTreeMap::new();
-        let Ok(records) = self.membership.inner.shards.shard(ShardId(0)).follow() else { return all };
-        let scanned = records.scan(&record::all_of(TenantNumber::CLUSTER), None, &mut |key, value| {
-            all.insert(key.to_vec(), value.to_vec());
-            ControlFlow::Continue(())
-        });
+        let Ok(records) = self.membership.inner.shards.shard(ShardId(0)).follow() else {
+            return all;
+        };
+        let scanned =
+            records.scan(&record::all_of(TenantNumber::CLUSTER), None, &mut |key, value| {
+                all.insert(key.to_vec(), value.to_vec());
+                ControlFlow::Continue(())
+            });
         scanned.expect("no fault");
         all
     }

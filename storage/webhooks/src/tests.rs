@@ -292,6 +292,12 @@ fn everything_that_was_ever_written_is_read_and_written_alike() {
 }
 
 #[test]
+fn the_recorded_log_replays_to_its_digests() {
+    new_world();
+    replay::check();
+}
+
+#[test]
 fn failed_deliveries_beyond_the_budget_of_an_organization_switch_its_webhook_off() {
     let mut world = new_world();
     world.found_organization(&[]);

@@ -198,7 +198,7 @@ impl Core {
             EntryPayload::Blank => Ok(None),
             EntryPayload::Normal(payload) => {
                 payload.require_version(self.supported)?;
-self.logic.apply(transaction, &payload).map(Some)
+                self.logic.apply(transaction, &payload).map(Some)
             }
             EntryPayload::Membership(members) => {
                 *membership = Some(Membership::new(Some(entry.log_id), members));

@@ -20,7 +20,7 @@ impl Logic for LastEntry {
         entry: &Payload,
     ) -> Result<Vec<u8>, StorageError> {
         transaction.get(KEY)?;
-        transaction.put(KEY.into(), entry.into());
+        transaction.put(KEY.into(), entry.content.to_vec());
         transaction.accept();
         Ok(Vec::new())
     }

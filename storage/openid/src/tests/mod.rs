@@ -368,3 +368,9 @@ fn a_resource_server_limits_the_scopes_and_the_life_of_its_tokens() {
 fn everything_that_was_ever_written_is_read_and_written_alike() {
     golden::check(golden::formats([&CAPABILITY]));
 }
+
+#[test]
+fn the_recorded_log_replays_to_its_digests() {
+    World::with_extension(&CAPABILITY, BOOKKEEPING);
+    replay::check();
+}

@@ -112,7 +112,7 @@ impl World {
     }
 
     pub fn write(&mut self, changes: Changes) {
-replay::write(&mut self.records, changes.writes);
+        replay::write(&mut self.records, changes.writes);
     }
 
     pub fn outcome(&mut self, tenant: TenantNumber, request: Request) -> Outcome {

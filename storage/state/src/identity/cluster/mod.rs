@@ -30,11 +30,11 @@ use settings::AgreedVersion;
 pub use settings::{AgreeOnVersion, agreed};
 
 pub use self::shard_time::ShardTime;
-use crate::frame::version::ShardVersion;
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
+use crate::frame::version::ShardVersion;
 use crate::frame::view::View;
 
 /// Registration of the capability.
@@ -54,7 +54,8 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<ResumeDeliveries>(),
     ],
     records: &[
-        RecordType::of::<ShardTime>(), RecordType::of::<ShardVersion>(),
+        RecordType::of::<ShardTime>(),
+        RecordType::of::<ShardVersion>(),
         RecordType::of::<Node>(),
         RecordType::of::<LowDisk>(),
         RecordType::of::<AgreedVersion>(),

@@ -22,10 +22,13 @@ use sha2::{Digest, Sha256};
 
 use crate::composition::state_machine;
 use crate::frame::command::{Outcome, Proposal};
-use crate::frame::version;
+use crate::frame::{record, version};
+use crate::identity::cluster::ShardTime;
 
 /// The result of a command that no rule has rejected.
 const ACCEPTED: &str = "accepted";
+/// The result of a rejected command whose changes remain.
+const FAILED_ATTEMPT: &str = "a failed attempt";
 
 type State = BTreeMap<Vec<u8>, Vec<u8>>;
 type Writes = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
@@ -47,7 +50,7 @@ struct Entry {
     /// Records that the test has written without a command, before this entry.
     setup: Writes,
     proposal: Proposal,
-    /// [`ACCEPTED`], or the name of the rejection.
+    /// [`ACCEPTED`], [`FAILED_ATTEMPT`], or the name of the rejection.
     result: String,
     digest: [u8; 8],
 }
@@ -70,11 +73,10 @@ pub fn check() {
     }
 }
 
-/// The names of the commands that are accepted in the newest log of the crate in this directory.
-pub fn accepted_commands(directory: &Path) -> BTreeSet<String> {
+/// The names of the commands that take effect in the newest log of the crate in this directory.
+pub fn effective_commands(directory: &Path) -> BTreeSet<String> {
     let entries = read(directory, NEWEST).into_iter().flat_map(|scenario| scenario.entries);
-    let accepted = entries.filter(|entry| entry.result == ACCEPTED);
-    accepted.map(|entry| entry.proposal.command.name).collect()
+    entries.filter(Entry::takes_effect).map(|entry| entry.proposal.command.name).collect()
 }
 
 fn file(directory: &Path, version: u16) -> PathBuf {
@@ -95,18 +97,26 @@ fn replay(log: &[Scenario], version: u16, rules: Rules) -> Result<(), String> {
         for (index, entry) in entries.iter().enumerate() {
             let found = match entry.apply(&mut state, version, rules) {
                 Ok((_, digest)) if digest == entry.digest => continue,
-                Ok((result, _)) if result == entry.result => "other records or another reply".into(),
+                Ok((result, _)) if result == entry.result => {
+                    "other records or another reply".into()
+                }
                 Ok((result, _)) => result,
                 Err(error) => error.to_string(),
             };
             let (command, recorded) = (&entry.proposal.command.name, &entry.result);
-            return Err(format!("entry {index} ({command}) of {name}: was {recorded}, now {found}"));
+            return Err(format!(
+                "entry {index} ({command}) of {name}: was {recorded}, now {found}"
+            ));
         }
     }
     Ok(())
 }
 
 impl Entry {
+    fn takes_effect(&self) -> bool {
+        self.result == ACCEPTED || self.result == FAILED_ATTEMPT
+    }
+
     /// Applies the entry, and returns its result and its digest.
     fn apply(
         &self,
@@ -124,9 +134,15 @@ impl Entry {
         let mut writes = transaction.finish().writes;
         writes.retain(|key, value| state.get(key) != value.as_ref());
         let digest = digest(&codec::encode(&outcome)?, &writes);
+        let tenant = record::all_of(self.proposal.tenant);
+        let has_changes =
+            writes.keys().any(|key| key.starts_with(&tenant) && *key != ShardTime::key());
         write(state, writes);
         let result = match outcome.result {
             Ok(_) => ACCEPTED.into(),
+            Err(_) if has_changes && self.proposal.idempotency_keys.is_empty() => {
+                FAILED_ATTEMPT.into()
+            }
             Err(rejection) => {
                 format!("{rejection:?}").chars().take_while(char::is_ascii_alphanumeric).collect()
             }

@@ -14,7 +14,7 @@ use flate2::write::GzEncoder;
 use janua_base::codec;
 use janua_base::version::NEWEST;
 
-use super::{ACCEPTED, Entry, Scenario, State, Writes};
+use super::{Entry, Scenario, State, Writes};
 use crate::composition::state_machine;
 use crate::frame::command::Proposal;
 
@@ -109,7 +109,7 @@ fn shorten(log: &mut [Scenario]) {
             if bytes <= SCENARIO_BYTES {
                 lengths[number] = length;
             }
-            if bytes <= MAX_REJECTION_BYTES || entry.result == ACCEPTED {
+            if bytes <= MAX_REJECTION_BYTES || entry.takes_effect() {
                 let way = (bytes, number, length);
                 let case = (&entry.proposal.command.name, &entry.result);
                 let known = shortest.entry(case).or_insert(way);

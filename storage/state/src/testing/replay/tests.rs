@@ -32,7 +32,8 @@ fn require_address<const SINCE: u16>(
 ) -> Result<Outcome, StorageError> {
     let context =
         ApplyContext::new(transaction, proposal.tenant, proposal.proposed, &proposal.authorization);
-    if context.version()? >= SINCE && is_of_user(&proposal) && proposal.origin.ip_address.is_none() {
+    if context.version()? >= SINCE && is_of_user(&proposal) && proposal.origin.ip_address.is_none()
+    {
         return Ok(Outcome::new(Err(Rejection::IpNotAllowed)));
     }
     state_machine::apply(transaction, proposal)
