@@ -137,10 +137,6 @@ fn is_declared(path: &Path) -> bool {
         .any(|text| text.lines().any(|line| line.trim_end().ends_with(&declaration)))
 }
 
-/// Commands that change only records of the cluster, which have no events.
-const OF_CLUSTER: [&str; 4] =
-    ["CreateCluster", "SetRecoveryKey", "ResetClusterId", "ResetOperator"];
-
 /// These tests check that each change has an event.
 #[test]
 fn each_command_runs_in_a_test_of_the_state_machine() {
@@ -164,7 +160,7 @@ fn each_command_runs_in_a_test_of_the_state_machine() {
                 let names = rest.split(end).next().unwrap_or_default();
                 names.split(|letter: char| !letter.is_alphanumeric()).any(|name| name == command)
             });
-            if !is_used && !OF_CLUSTER.contains(&command) {
+            if !is_used {
                 missing.push(capability.clone() + command);
             }
         }

@@ -12,7 +12,7 @@ use janua_state::identity::tenants::Tenant;
 use janua_state::identity::users::User;
 use janua_state::testing::{
     DAY, HOUR, START, TENANT, World, decode_reply, email, encrypted, golden, new_session, notice,
-    request, secret, session, user,
+    replay, request, secret, session, user,
 };
 
 use crate::{

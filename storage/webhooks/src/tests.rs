@@ -9,7 +9,8 @@ use janua_state::frame::record::Record;
 use janua_state::identity::organizations::{self, Leave, Organization};
 use janua_state::identity::roles::{RoleId, SystemRole};
 use janua_state::testing::{
-    DAY, HOUR, START, TENANT, World, acting, decode_reply, encrypted, golden, new_organization, org,
+    DAY, HOUR, START, TENANT, World, acting, decode_reply, encrypted, golden, new_organization,
+    org, replay,
 };
 
 use crate::{

@@ -14,7 +14,7 @@ use janua_state::frame::record::Record;
 use janua_state::identity::sessions::{Browser, Holder, Session};
 use janua_state::identity::tenants::{Algorithm, SigningKey, Tenant};
 use janua_state::testing::{
-    DAY, START, TENANT, World, acting, encrypted, golden, secret, session, token, user,
+    DAY, START, TENANT, World, acting, encrypted, golden, replay, secret, session, token, user,
 };
 
 use crate::*;

@@ -1,5 +1,7 @@
 //! API keys: publishable keys identify a tenant to its applications, secret keys authorize servers.
 
+mod usage;
+
 use std::ops::ControlFlow;
 
 use janua_base::error::StorageError;
@@ -9,6 +11,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
+pub use self::usage::{RecordUse, Usage};
 use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
@@ -114,21 +117,6 @@ impl Record for ReplacedSecret {
     type Key<'a> = ApiKeyId;
 }
 
-/// Prefix and last use of a key.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Usage {
-    /// The first characters of the current secret, by which people recognize the key.
-    pub prefix: String,
-    /// Time of its last use, accurate to some minutes.
-    pub last_used: Option<Timestamp>,
-}
-
-impl Record for Usage {
-    const KIND: u16 = 24;
-    const BOUND: Bound = Bound::Per("ApiKey");
-    type Key<'a> = ApiKeyId;
-}
-
 impl Reply for ApiKey {
     fn user(&self) -> Option<UserId> {
         None
@@ -172,13 +160,6 @@ pub struct Rotate {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Revoke {
     pub id: ApiKeyId,
-}
-
-/// Records the last use of some keys.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RecordUse {
-    /// The keys, with the time of their last use.
-    pub keys: Vec<(ApiKeyId, Timestamp)>,
 }
 
 impl ApiKey {
@@ -372,23 +353,6 @@ impl Command for Revoke {
         context.delete::<Usage>(self.id);
         record(context, REVOKED, self.id);
         context.tenant_changed();
-        Ok(())
-    }
-}
-
-impl Command for RecordUse {
-    const NAME: &'static str = "api_keys.record_use";
-    type Reply = ();
-
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        for (id, at) in self.keys {
-            let mut usage = context.get::<Usage>(id)?.unwrap_or_default();
-            let exists = context.contains::<CurrentSecret>(id)?;
-            if exists && usage.last_used.is_none_or(|last| last < at) {
-                usage.last_used = Some(at);
-                context.put::<Usage>(id, &usage)?;
-            }
-        }
         Ok(())
     }
 }

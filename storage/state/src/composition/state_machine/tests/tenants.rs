@@ -5,8 +5,8 @@ use janua_base::ids::TenantId;
 use super::*;
 use crate::identity::sessions::{EndAll, EndReason, Session};
 use crate::identity::tenants::{
-    Erase, IncompleteTenant, Publish, RemoveIncomplete, Rename, Reserve, TenantRegistryEntry,
-    Unpublish,
+    BackupRecipient, Cluster, CreateCluster, Erase, IncompleteTenant, Publish, RemoveIncomplete,
+    Rename, Reserve, ResetClusterId, ResetOperator, SetRecoveryKey, TenantRegistryEntry, Unpublish,
 };
 
 const CLUSTER: TenantNumber = TenantNumber::CLUSTER;
@@ -193,4 +193,31 @@ fn every_session_ends_after_a_restore_and_the_audit_log_verifies() {
         assert_eq!(world.user(number).sessions, 0);
     }
     assert_eq!(audit::verify(&world.records, TENANT).expect("a walk").first_invalid, None);
+}
+
+#[test]
+fn a_cluster_is_created_once_and_can_receive_another_id_and_token() {
+    let mut world = World::new();
+    let reset = ResetOperator { token: token(2) };
+    assert_eq!(world.propose_for(CLUSTER, reset.clone()), Err(Rejection::NotFound));
+    for expected in [Ok(()), Err(Rejection::AlreadyExists)] {
+        let cluster = Cluster { id: [1; 16], founded: START, operator_token: token(1) };
+        let create = CreateCluster { cluster, tenants: Vec::new(), keys: vec![(token(3), TENANT)] };
+        assert_eq!(world.propose_for(CLUSTER, create), expected);
+    }
+    assert_eq!(world.propose_for(CLUSTER, reset), Ok(()));
+    assert_eq!(world.propose_for(CLUSTER, ResetClusterId { id: [2; 16] }), Ok(()));
+    let cluster = View::new(&world.records, CLUSTER).get::<Cluster>(()).expect("no fault");
+    assert_eq!(cluster.map(|one| (one.id, one.operator_token)), Some(([2; 16], token(2))));
+}
+
+#[test]
+fn a_recovery_key_is_replaced_only_on_request() {
+    let mut world = World::new();
+    let mut set = |number, replace| {
+        let recipient = BackupRecipient { public: [number; 32], authentication: encrypted(b"key") };
+        world.propose_for(CLUSTER, SetRecoveryKey { recipient, fingerprint: "key".into(), replace })
+    };
+    assert_eq!([set(1, false), set(1, false)], [Ok(()), Ok(())]);
+    assert_eq!([set(2, false), set(2, true)], [Err(Rejection::AlreadyExists), Ok(())]);
 }
