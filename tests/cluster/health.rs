@@ -186,7 +186,7 @@ async fn a_replica_that_differs_is_reported_until_its_node_is_replaced() {
     assert_eq!(third.stop().await, Some(0));
     // The state is built again from the log, so all its checksums are valid.
     std::fs::remove_dir_all(third.data_dir().join("state")).unwrap();
-    janua::capabilities::register_extensions();
+    janua::register_extensions();
     let shards = cluster.shards().try_into().unwrap();
     let options = Options { node: 3, shards, founds: false, ..Options::new(third.data_dir()) };
     Shards::open(options, Components::new(ChangedRules)).await.unwrap().close().await;
