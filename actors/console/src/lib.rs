@@ -4,20 +4,19 @@ mod links;
 mod role_losses;
 mod sessions;
 
-use futures::future::BoxFuture;
-use janua_actors::administrators::Administrators;
-use janua_actors::extension::{Extension, ExtensionFactory};
-use janua_actors::mail::MailType;
-use janua_actors::runtime::LocalNode;
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
+use janua_actors::administrators::Administrators;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::extension::{Extension, ExtensionFactory};
+use janua_actors::mail::MailType;
 use janua_actors::proposal::PreparedCommand;
-use janua_actors::runtime::Runtime;
+use janua_actors::runtime::{LocalNode, Runtime};
 use janua_actors::settings::{Settings, Webauthn};
 use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
@@ -103,23 +102,25 @@ pub struct NewAdministrator {
 }
 
 /// Handle of the tenant `console`, on the leader of shard 0.
-pub struct Console(TenantRef);
+pub struct Console {
+    tenant: TenantRef,
+}
 
 impl Console {
     /// Returns the handle. Fails on a node that does not lead shard 0.
     pub async fn of(runtime: &Runtime) -> Result<Self, RequestError> {
-        runtime.cluster_tenant().await.map(Self)
+        Ok(Self { tenant: runtime.cluster_tenant().await? })
     }
 
     /// The tenant, for logins, sessions and the audit log.
     pub fn tenant(&self) -> &TenantRef {
-        &self.0
+        &self.tenant
     }
 
     /// Reads an account with all its grants.
     pub async fn account(&self, id: AdministratorId) -> Result<Account, RequestError> {
-        let records = self.0.shard().read().await?;
-        Ok(Account::read(&self.0.view(&records), id)?)
+        let records = self.tenant.shard().read().await?;
+        Ok(Account::read(&self.tenant.view(&records), id)?)
     }
 
     /// Lists the administrators whom the principal manages, oldest first.
@@ -129,7 +130,7 @@ impl Console {
         email: Option<EmailAddress>,
         request: PageRequest,
     ) -> Result<Page<Account>, RequestError> {
-        let (tenant, records) = (self.0.clone(), self.0.shard().read().await?);
+        let (tenant, records) = (self.tenant.clone(), self.tenant.shard().read().await?);
         let principal = context.authorization.principal;
         let read = move || {
             let view = tenant.view(&records);
@@ -147,7 +148,7 @@ impl Console {
             };
             Ok(page.try_filter_map(|one| manager.account(&view, one.id).map(Some))?)
         };
-        self.0.scan(self.0.party(None), read).await
+        self.tenant.scan(self.tenant.party(None), read).await
     }
 
     /// Creates an administrator and mails a link, or adds grants to the account of the address. Only an operator
@@ -157,9 +158,9 @@ impl Console {
         context: &Context,
         new: NewAdministrator,
     ) -> Result<(Account, Option<SetupLink>), RequestError> {
-        let invited = self.0.propose_with(context, async {
+        let invited = self.tenant.propose_with(context, async {
             let NewAdministrator { email, name, grants } = new;
-            let (node, email) = (self.0.node(), email.as_str().to_owned());
+            let (node, email) = (self.tenant.node(), email.as_str().to_owned());
             let (link, url) = links::new_link(node, links::LINK_TTL)?;
             let mail = self.invitation(&email, &name, &url).await?;
             let (id, limit) = (links::new_administrator_id(node), node.mail_limits.invitation);
@@ -173,7 +174,7 @@ impl Console {
 
     /// Changes the name or the grants of an administrator.
     pub async fn update(&self, context: &Context, update: Update) -> Result<Account, RequestError> {
-        let account = self.0.propose(context, update).await?;
+        let account = self.tenant.propose(context, update).await?;
         self.apply_role_losses(context, account.id).await?;
         Ok(account)
     }
@@ -185,7 +186,7 @@ impl Console {
         context: &Context,
         id: AdministratorId,
     ) -> Result<BTreeSet<RemainingAccess>, RequestError> {
-        self.0.propose(context, Remove { id }).await?;
+        self.tenant.propose(context, Remove { id }).await?;
         self.apply_role_losses(context, id).await
     }
 }

@@ -1,7 +1,5 @@
 //! Setup links of administrators: their issue, and the two ways to redeem them.
 
-use super::Shared;
-use janua_console_state::Account;
 use std::time::Duration;
 
 use base64::Engine;
@@ -21,7 +19,7 @@ use janua_base::ids::{TenantNumber, UserId};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_console_state::{
-    IssueFirstLink, IssueLink, Link, LoginMethod, NewLink, Operators, Redeem,
+    Account, IssueFirstLink, IssueLink, Link, LoginMethod, NewLink, Operators, Redeem,
 };
 use janua_identity::mfa::{Enrolment, Mfa};
 use janua_identity::passkeys;
@@ -34,7 +32,7 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::outbox::OutgoingMessage;
 use serde::{Deserialize, Serialize};
 
-use super::Console;
+use super::{Console, Shared};
 
 /// Mail with the setup link of a new administrator.
 pub(crate) const MAIL: MailType = MailType {
@@ -134,8 +132,8 @@ impl Console {
         context: &Context,
         id: AdministratorId,
     ) -> Result<SetupLink, RequestError> {
-        let issued = self.0.propose_with(context, async {
-            let (link, url) = new_link(self.0.node(), LINK_TTL)?;
+        let issued = self.tenant.propose_with(context, async {
+            let (link, url) = new_link(self.tenant.node(), LINK_TTL)?;
             Ok(PreparedCommand::new(&IssueLink { id, link })?.with_secrets(url))
         });
         let (expires, url) = issued.await?.with_secrets()?;
@@ -157,14 +155,14 @@ impl Console {
             valid_ms: Some(millis(LINK_TTL)),
             invitation: None,
         };
-        self.0.outgoing_mail(&content, LINK_TTL).await
+        self.tenant.outgoing_mail(&content, LINK_TTL).await
     }
 
     /// Reads the account of a link that is still valid.
     pub async fn setup_target(&self, token: &Secret) -> Result<SetupTarget, RequestError> {
-        let link: Link = self.0.unused_token(&token.hash()).await?;
-        let records = self.0.shard().read().await?;
-        let view = self.0.view(&records);
+        let link: Link = self.tenant.unused_token(&token.hash()).await?;
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         let id = link.target(&view, token.hash())?.id;
         let user = id.user();
         if link.is_first {
@@ -192,11 +190,11 @@ impl Console {
         context: &Context,
         applicant: &Applicant,
     ) -> Result<RegistrationOptions, RequestError> {
-        let begun = self.0.propose_with(context, async {
+        let begun = self.tenant.propose_with(context, async {
             let user = self.user_of(applicant).await?;
             let purpose = CeremonyPurpose::SetUp(applicant.token.hash());
             let names = (applicant.email.as_str(), applicant.name.as_str());
-            Passkeys::of(&self.0).prepare_registration(purpose, user, names, Vec::new()).await
+            Passkeys::of(&self.tenant).prepare_registration(purpose, user, names, Vec::new()).await
         });
         passkeys::options(&begun.await?.with_secrets()?.1)
     }
@@ -211,7 +209,7 @@ impl Console {
         self.redeem(context, &applicant.token, async {
             let user = self.user_of(applicant).await?;
             let purpose = CeremonyPurpose::SetUp(applicant.token.hash());
-            let (challenge, passkey) = Passkeys::of(&self.0)
+            let (challenge, passkey) = Passkeys::of(&self.tenant)
                 .verify_registration(context, &purpose, user, attested)
                 .await?;
             let method = LoginMethod::Passkey { challenge, passkey: Box::new(passkey) };
@@ -228,14 +226,18 @@ impl Console {
     ) -> Result<PendingSetup, RequestError> {
         self.user_of(applicant).await?;
         let (email, name) = (applicant.email.as_str().to_owned(), applicant.name.clone());
-        let settings = self.0.settings().await?;
+        let settings = self.tenant.settings().await?;
         let rules = Rules::of(&settings.passwords, &email, [&Some(name.clone()), &None]);
         let password_hash =
-            Passwords::of(&self.0).hash_new(self.0.party(None), password, rules).await?;
-        let state =
-            PendingState { email, name, password_hash, seed: Mfa::of(&self.0).new_seed().await? };
-        let enrolment = Mfa::of(&self.0).enrolment(&state.seed, &state.email).await?;
-        let (key, nonce) = (self.0.encryption_key().await?, self.0.node().clock.random());
+            Passwords::of(&self.tenant).hash_new(self.tenant.party(None), password, rules).await?;
+        let state = PendingState {
+            email,
+            name,
+            password_hash,
+            seed: Mfa::of(&self.tenant).new_seed().await?,
+        };
+        let enrolment = Mfa::of(&self.tenant).enrolment(&state.seed, &state.email).await?;
+        let (key, nonce) = (self.tenant.encryption_key().await?, self.tenant.node().clock.random());
         let encrypted = key.encrypt(nonce, &applicant.token.hash().0, &codec::encode(&state)?)?;
         Ok(PendingSetup { enrolment, state: URL_SAFE_NO_PAD.encode(codec::encode(&encrypted)?) })
     }
@@ -249,7 +251,7 @@ impl Console {
         self.setup_target(token).await?;
         let PendingState { seed, email, .. } = self.decrypt(token, state).await?;
         Ok(PendingSetup {
-            enrolment: Mfa::of(&self.0).enrolment(&seed, &email).await?,
+            enrolment: Mfa::of(&self.tenant).enrolment(&seed, &email).await?,
             state: state.into(),
         })
     }
@@ -265,7 +267,7 @@ impl Console {
         self.redeem(context, token, async {
             let PendingState { email, name, password_hash: hash, seed } =
                 self.decrypt(token, state).await?;
-            let time_step = Mfa::of(&self.0).step_of(code.expose(), &seed).await?;
+            let time_step = Mfa::of(&self.tenant).step_of(code.expose(), &seed).await?;
             let time_step = time_step.ok_or(Rejection::InvalidMfaCode)?;
             Ok((email, name, LoginMethod::Password { hash, seed, time_step }))
         })
@@ -273,7 +275,7 @@ impl Console {
     }
 
     async fn decrypt(&self, token: &Secret, state: &str) -> Result<PendingState, RequestError> {
-        let key = self.0.encryption_key().await?;
+        let key = self.tenant.encryption_key().await?;
         let decrypt = |bytes: Vec<u8>| {
             let plain = key.decrypt(&token.hash().0, &codec::decode(&bytes).ok()?).ok()?;
             codec::decode(&plain).ok()
@@ -288,13 +290,13 @@ impl Console {
         token: &Secret,
         verify: impl Future<Output = Result<(String, String, LoginMethod), RequestError>>,
     ) -> Result<LoggedIn, RequestError> {
-        let redeemed = self.0.propose_with(context, async {
+        let redeemed = self.tenant.propose_with(context, async {
             let (email, name, method) = verify.await?;
-            let (session, seed) = self.0.new_session(context, &DeviceInfo::default()).await?;
+            let (session, seed) = self.tenant.new_session(context, &DeviceInfo::default()).await?;
             let redeem = Redeem { token: token.hash(), email, name, method, session };
             Ok(PreparedCommand::new(&redeem)?.with_secrets(seed))
         });
         let (started, seed) = redeemed.await?.with_secrets()?;
-        self.0.login_response(context, started, seed).await
+        self.tenant.login_response(context, started, seed).await
     }
 }

@@ -1,6 +1,5 @@
 //! The end of the invitations and setup links of an administrator who has lost a role.
 
-use janua_console_state::Administrator;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +10,7 @@ use janua_actors::error::RequestError;
 use janua_actors::runtime::LocalNode;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
-use janua_console_state::{CompleteRoleLoss, EndAuthorship, RoleLoss};
+use janua_console_state::{Administrator, CompleteRoleLoss, EndAuthorship, RoleLoss};
 use janua_state::frame::administrator::{AdministratorId, Role};
 use janua_state::frame::view::View;
 use janua_state::identity::authorship::RemainingAccess;
@@ -33,12 +32,12 @@ impl Console {
         context: &Context,
         id: AdministratorId,
     ) -> Result<BTreeSet<RemainingAccess>, RequestError> {
-        let records = self.0.shard().read().await?;
-        let mut losses = self.0.view(&records).list::<RoleLoss>(id)?;
+        let records = self.tenant.shard().read().await?;
+        let mut losses = self.tenant.view(&records).list::<RoleLoss>(id)?;
         losses.retain(|loss| loss.actor == context.authorization.principal.name());
         let mut remaining = BTreeSet::new();
         for loss in losses {
-            remaining.extend(apply(self.0.node(), &loss).await?);
+            remaining.extend(apply(self.tenant.node(), &loss).await?);
         }
         Ok(remaining)
     }

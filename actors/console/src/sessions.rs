@@ -6,16 +6,15 @@
 //! Decision: the node reads them remotely and keeps the request, which may need the leader of another shard. A streamed
 //! body can be forwarded only once.
 
-use super::Shared;
-use futures::future::BoxFuture;
-use janua_actors::administrators::{AdministratorCaller, Administrators};
-use janua_actors::settings::{Registration, Settings};
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
+use janua_actors::administrators::{AdministratorCaller, Administrators};
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::runtime::{LocalNode, SessionCaller};
 use janua_actors::session::{Usage, parse_cookie};
+use janua_actors::settings::{Registration, Settings};
 use janua_base::ids::{CredentialId, SessionId, TenantNumber, UserId};
 use janua_base::secret::Secret;
 use janua_console_state::{Administrator, ExpireSession};
@@ -26,7 +25,7 @@ use janua_state::frame::pagination::PageRequest;
 use janua_state::identity::sessions::{PresentedCookie, Session};
 use janua_state::identity::users::{Activity, RecordActivity};
 
-use super::Console;
+use super::{Console, Shared};
 
 const CONSOLE: TenantNumber = TenantNumber::CLUSTER;
 
@@ -124,8 +123,8 @@ impl Shared {
 impl Console {
     /// Returns an administrator as a user of the tenant, for the own passkeys and sessions.
     pub async fn user(&self, caller: &AdministratorCaller) -> Result<SessionCaller, RequestError> {
-        let active = self.0.check(caller.id.user(), caller.session, Usage::Passive).await?;
-        Ok(SessionCaller { tenant: self.0.clone(), active, token_expires: None })
+        let active = self.tenant.check(caller.id.user(), caller.session, Usage::Passive).await?;
+        Ok(SessionCaller { tenant: self.tenant.clone(), active, token_expires: None })
     }
 
     /// Lists the sessions of the caller, oldest first.
@@ -133,8 +132,8 @@ impl Console {
         &self,
         caller: &AdministratorCaller,
     ) -> Result<Vec<Session>, RequestError> {
-        let (node, user) = (self.0.node(), caller.id.user());
-        let mut sessions = self.0.sessions(user, &PageRequest::all()).await?.items;
+        let (node, user) = (self.tenant.node(), caller.id.user());
+        let mut sessions = self.tenant.sessions(user, &PageRequest::all()).await?.items;
         let shared = node.extension::<Shared>()?;
         sessions.retain(|one| !shared.expiry(user, one.id).is_due(one, node.clock.now()));
         Ok(sessions)
@@ -148,6 +147,6 @@ impl Console {
         id: CredentialId,
     ) -> Result<(), RequestError> {
         let context = context.in_session(caller.id.user(), caller.session);
-        self.0.propose(&context, passkeys::Remove { id }).await
+        self.tenant.propose(&context, passkeys::Remove { id }).await
     }
 }

@@ -2,14 +2,15 @@
 //!
 //! The templates escape text from users. A name is used only if it cannot be anything but a name.
 
-use crate::extension::Extension;
+use std::sync::Arc;
+
 use askama::Template;
 use janua_state::identity::users::User;
-use std::sync::Arc;
 
 use super::message::MailContent;
 use super::texts::{Language, Texts};
 use crate::error::RequestError;
+use crate::extension::Extension;
 use crate::settings::Settings;
 use crate::theme::Colour;
 

@@ -1,8 +1,9 @@
 //! Texts of mails, in all supported languages.
 
+use std::sync::Arc;
+
 use super::message::MailKind;
 use crate::extension::Extension;
-use std::sync::Arc;
 
 /// Language of a mail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,6 +1,5 @@
 //! Events of a tenant: by sequence number, and as a stream.
 
-use janua_http::event_query::{parse_types, type_names};
 use std::fmt::Write;
 
 use garde::Validate;
@@ -10,6 +9,7 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get};
 use janua_http::error::{Detail, Error};
+use janua_http::event_query::{parse_types, type_names};
 use janua_http::input::Schemas;
 use janua_http::openapi::Tag;
 use janua_http::output::{Data, Raw};

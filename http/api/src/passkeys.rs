@@ -10,8 +10,7 @@ use janua_http::error::{Code, Detail, Error, REAUTHENTICATION};
 use janua_http::fields::{Email, FieldValue, Name, Password, RequiredName, Token};
 use janua_http::input::{Empty, Json, OptionalJson};
 use janua_http::output::{Created, Data, Done};
-use janua_http::resources::Passkey;
-use janua_http::resources::PasskeyList;
+use janua_http::resources::{Passkey, PasskeyList};
 use janua_http::webauthn::{
     AttestedCredential, CreationOptions, RequestOptions, Selection, SignedCredential,
 };

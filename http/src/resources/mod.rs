@@ -9,10 +9,8 @@ mod user;
 mod user_status;
 
 pub use self::export::Exported;
-pub use self::passkey::Passkey;
-pub use self::passkey::PasskeyList;
+pub use self::passkey::{Passkey, PasskeyList};
 pub use self::second_factors::SecondFactorStatus;
-pub use self::session::OwnSessions;
-pub use self::session::Session;
+pub use self::session::{OwnSessions, Session};
 pub use self::user::{ManagedUser, Profile};
 pub use self::user_status::UserStatus;

@@ -1,12 +1,11 @@
 //! Roles of administrators, and the authority to grant them.
 
-use janua_state::frame::administrator::{Grant, Roles};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
-use janua_state::frame::administrator::{AdministratorId, Role};
+use janua_state::frame::administrator::{AdministratorId, Grant, Role, Roles};
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::view::View;

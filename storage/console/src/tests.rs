@@ -1,6 +1,5 @@
 //! Administrators: their links, their authority and the end of their sessions.
 
-use crate::CAPABILITY;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::administrator::{AdministratorId, Role};
@@ -16,8 +15,8 @@ use janua_state::testing::{
 };
 
 use crate::{
-    CompleteRoleLoss, EndAuthorship, ExpireSession, Invite, IssueFirstLink, IssueLink, LoginMethod,
-    NewLink, Redeem, Remove, RequestedGrant, RoleLoss, Update,
+    CAPABILITY, CompleteRoleLoss, EndAuthorship, ExpireSession, Invite, IssueFirstLink, IssueLink,
+    LoginMethod, NewLink, Redeem, Remove, RequestedGrant, RoleLoss, Update,
 };
 
 const CONSOLE: TenantNumber = TenantNumber::CLUSTER;

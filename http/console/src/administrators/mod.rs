@@ -4,8 +4,7 @@ mod audit;
 mod own;
 mod types;
 
-use janua_console_actors::Console;
-use janua_console_actors::NewAdministrator;
+use janua_console_actors::{Console, NewAdministrator};
 use janua_console_state::Update;
 use janua_http::call::Call;
 use janua_http::capability::Capability;

@@ -8,9 +8,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, delete, get};
 use janua_http::error::{Code, Error};
 use janua_http::input::Empty;
 use janua_http::output::{Data, Done, WithCookies};
-use janua_http::resources::OwnSessions;
-use janua_http::resources::Passkeys;
-use janua_http::resources::{Passkey, Session};
+use janua_http::resources::{OwnSessions, Passkey, Passkeys, Session};
 use janua_identity::passkeys::Passkeys;
 use janua_identity::sessions::Sessions;
 

@@ -1,6 +1,5 @@
 //! Requests and responses about administrators.
 
-use janua_state::identity::authorship;
 use std::collections::HashSet;
 
 use garde::Validate;
@@ -14,8 +13,8 @@ use janua_http::fields::{Email, FieldValue, RequiredName, TenantId, string};
 use janua_http::pagination::PageInfo;
 use janua_http::serialize;
 use janua_identity::tenants::Tenants;
-use janua_state::frame::administrator::Role;
 use janua_state::frame::administrator::{Grant, Role};
+use janua_state::identity::authorship;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa::openapi::{Array, ArrayBuilder, Object};

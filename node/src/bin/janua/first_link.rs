@@ -38,7 +38,7 @@ pub async fn offer(
 
 async fn print(runtime: Runtime, output: Output) {
     loop {
-        match janua_console_actors::issue_first_link(runtime).await {
+        match janua_console_actors::issue_first_link(&runtime).await {
             Ok(Some(link)) => return output.print_setup_link(&link),
             Ok(None) => return,
             Err(error) => tracing::debug!(%error, "the setup link cannot be issued yet"),

@@ -1,9 +1,9 @@
 //! Id and roles of an administrator, which authorization reads. The accounts belong to the extension `console`.
 
-use janua_base::ids::UserId;
-use janua_base::ids::{TenantId, TenantNumber};
-use serde::{Deserialize, Serialize};
 use std::fmt;
+
+use janua_base::ids::{TenantId, TenantNumber, UserId};
+use serde::{Deserialize, Serialize};
 
 use crate::frame::permission::{Permission, Permissions, SUPPORT_USERS};
 
