@@ -28,8 +28,9 @@ mod single_use;
 #[cfg(test)]
 mod tests;
 
-use janua_state::frame::capability::{Capability, CommandType, Hooks, RecordType};
+use janua_state::frame::capability::{Capability, CommandType, RecordType};
 use janua_state::frame::permission::Permission;
+use janua_state::identity::hooks::Hooks;
 
 pub use self::access::{Access, Denial, Failure, Verdict, scopes};
 pub use self::approval::{Approval, Authorization, ClientRef};

@@ -3,7 +3,8 @@
 pub mod scim;
 pub mod setup_links;
 
-use janua_state::frame::capability::{Capability, CommandType, Hooks, RecordType, TokenType};
+use janua_state::frame::capability::{Capability, CommandType, RecordType, TokenType};
+use janua_state::identity::hooks::Hooks;
 
 /// Registration of the extension.
 pub static CAPABILITY: Capability = Capability {

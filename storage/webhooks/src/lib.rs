@@ -22,9 +22,10 @@ pub use endpoint::{Changes, Create, Delete, PreviousSecret, RotateSecret, Update
 pub use health::Health;
 pub use history::may_read_history;
 use janua_base::encryption::Encrypted;
-use janua_state::frame::capability::{Capability, CommandType, Hooks, RecordType};
+use janua_state::frame::capability::{Capability, CommandType, RecordType};
 use janua_state::frame::event_type::{DetailType, EventType};
 use janua_state::frame::permission::entry;
+use janua_state::identity::hooks::Hooks;
 pub use report::{DeliveryReport, ReportDeliveries};
 use serde::{Deserialize, Serialize};
 

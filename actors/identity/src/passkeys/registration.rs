@@ -8,9 +8,9 @@ use janua_actors::webauthn::{AttestationResponse, RegistrationOptions};
 use janua_base::ids::{CredentialId, UserId};
 use janua_base::secret::SecretHash;
 use janua_services::hashing::Plaintext;
-use janua_state::features::passkeys::{CeremonyPurpose, MAX_PASSKEYS, Register};
+use janua_state::features::passkeys::{CeremonyPurpose, Register};
 use janua_state::frame::command::Rejection;
-use janua_state::identity::users::Passkey;
+use janua_state::identity::users::{MAX_PASSKEYS, Passkey};
 
 use super::relying_party::{ClientData, TIMEOUT, VerificationError};
 use super::{Passkeys, options};

@@ -5,13 +5,14 @@ use janua_base::rate::Rate;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::frame::capability::{Capability, CommandType, Hooks, RecordType};
+use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::outbox::{OutgoingMessage, Urgency};
 use crate::frame::record::{Bound, Record};
 use crate::frame::subject_index::{self, Subject};
+use crate::identity::hooks::Hooks;
 use crate::identity::users::{self, User};
 
 /// Registration of the capability.

@@ -10,10 +10,11 @@ use serde::{Deserialize, Serialize};
 use super::organizations::access;
 use super::passwords::Lockout;
 use super::sessions::Session;
-use crate::frame::capability::{Capability, Hooks, RecordType};
+use crate::frame::capability::{Capability, RecordType};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{self, Bound, Record};
 use crate::frame::view::View;
+use crate::identity::hooks::Hooks;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {

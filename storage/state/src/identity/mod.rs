@@ -12,6 +12,7 @@ pub mod device_tokens;
 pub mod email_verification;
 pub mod groups;
 pub mod growth;
+pub mod hooks;
 pub mod impact;
 pub mod linked_accounts;
 mod notices;

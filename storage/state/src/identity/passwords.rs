@@ -10,7 +10,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::frame::capability::{Capability, CommandType, Hooks, RecordType};
+use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
@@ -19,6 +19,7 @@ use crate::frame::event_type::details::{EMAIL, METHOD, REASON};
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::audit::resources;
+use crate::identity::hooks::Hooks;
 use crate::identity::sessions::{EndReason, LOGIN_FAILED, NewCookie};
 use crate::identity::users::User;
 use crate::identity::{device_tokens, proofs, sessions};

@@ -2,11 +2,12 @@
 
 use janua_base::error::StorageError;
 
-use crate::frame::capability::{Capability, Hooks};
+use crate::frame::capability::Capability;
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::Grant;
 use crate::frame::subject_index::{Subject, remove_tokens};
+use crate::identity::hooks::Hooks;
 use crate::identity::sessions::Session;
 use crate::identity::users::{Profile, User};
 

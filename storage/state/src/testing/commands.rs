@@ -4,9 +4,10 @@ use std::cell::RefCell;
 
 use serde::{Deserialize, Serialize};
 
-use crate::frame::capability::{Capability, CommandType, Hooks};
+use crate::frame::capability::{Capability, CommandType};
 use crate::frame::command::{ApplyError, Command};
 use crate::frame::context::ApplyContext;
+use crate::identity::hooks::Hooks;
 use crate::identity::users::{RegisteredUser, Registration};
 
 /// Registration of the commands and hooks.

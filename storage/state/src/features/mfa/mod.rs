@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 pub(crate) use verification::FailedCodes;
 pub use verification::{GUESSES, Proof, StepUp, VerifySecondFactor, unlock};
 
-use crate::frame::capability::{Capability, CommandType, Hooks, RecordType, TokenType};
+use crate::frame::capability::{Capability, CommandType, RecordType, TokenType};
 use crate::frame::command::{ApplyError, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
@@ -26,6 +26,7 @@ use crate::frame::one_time_token::{Grant, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
 use crate::frame::view::View;
 use crate::identity::audit::resources;
+use crate::identity::hooks::Hooks;
 use crate::identity::organizations::access;
 use crate::identity::organizations::access::Authentication;
 use crate::identity::sessions;

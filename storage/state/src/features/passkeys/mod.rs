@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::features::mfa;
 use crate::features::mfa::{LoginOutcome, NewLogin};
-use crate::frame::capability::{Capability, CommandType, Hooks, RecordType, TokenType};
+use crate::frame::capability::{Capability, CommandType, RecordType, TokenType};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
@@ -21,6 +21,7 @@ use crate::frame::event_type::DetailType;
 use crate::frame::one_time_token::OneTimeToken;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
+use crate::identity::hooks::Hooks;
 use crate::identity::sessions::Method;
 use crate::identity::users::{Passkey, User};
 use crate::identity::{device_tokens, proofs, users};

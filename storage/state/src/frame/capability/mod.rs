@@ -3,12 +3,10 @@
 //! A capability declares its parts in a constant. A module of the core adds that constant to `CORE`. An extension is a
 //! crate of its own, and the program passes its constant to [`register`].
 
-mod hooks;
 mod registry;
 mod settings;
 mod types;
 
-pub use hooks::Hooks;
 pub use registry::{Registry, register, registry};
 pub use settings::SettingsSection;
 pub use types::{CommandType, EncodedReply, RecordType, TokenType};
@@ -16,6 +14,7 @@ pub use types::{CommandType, EncodedReply, RecordType, TokenType};
 use crate::frame::credential::CredentialType;
 use crate::frame::event::EventType;
 use crate::frame::permission::{CatalogueEntry, Permission};
+use crate::identity::hooks::Hooks;
 
 /// A capability's part of the state machine.
 pub struct Capability {

@@ -150,7 +150,7 @@ mod tests {
     use janua_base::version::NEWEST;
 
     use super::*;
-    use crate::frame::capability::Hooks;
+    use crate::identity::hooks::Hooks;
     use crate::identity::users::User;
 
     #[test]

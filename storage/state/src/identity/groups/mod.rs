@@ -12,11 +12,12 @@ pub use remapping::{ContinueRemapping, Remapping};
 pub use roles::{default_role, is_within, role_sources};
 use serde::{Deserialize, Serialize};
 
-use crate::frame::capability::{Capability, CommandType, Hooks, RecordType};
+use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
 use crate::frame::record::{Bound, Record};
 use crate::identity::audit::resources;
+use crate::identity::hooks::Hooks;
 use crate::identity::roles::{RoleId, SystemRole};
 
 /// Registration of the capability.

@@ -10,13 +10,14 @@ use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
-use crate::frame::capability::{Capability, Hooks, RecordType};
+use crate::frame::capability::{Capability, RecordType};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::details::PROVIDER;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
+use crate::identity::hooks::Hooks;
 use crate::identity::organizations::Member;
 use crate::identity::single_sign_on::{Connection, ConnectionOwner};
 use crate::identity::users::{Profile, User};

@@ -51,7 +51,7 @@ pub use timeouts::Timeouts;
 pub use withdrawal::Withdrawal;
 
 use super::single_sign_on::domain_of;
-use crate::frame::capability::{Capability, CommandType, Hooks, RecordType, TokenType};
+use crate::frame::capability::{Capability, CommandType, RecordType, TokenType};
 use crate::frame::command::{ApplyError, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
@@ -60,6 +60,7 @@ use crate::frame::event_type::details::{EMAIL, FIELDS};
 use crate::frame::feature_set::Features;
 use crate::frame::record::{Bound, Record};
 use crate::identity::audit::resources;
+use crate::identity::hooks::Hooks;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {

@@ -21,10 +21,11 @@ pub use resources::{GrantResource, ResourceGrant, RevokeResource};
 pub(crate) use system::DELETE_ORGANIZATION;
 pub use system::{CustomRoleId, RoleId, SystemRole};
 
-use crate::frame::capability::{Capability, CommandType, Hooks, RecordType};
+use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::event::EventType;
 use crate::frame::event_type::DetailType;
 use crate::identity::audit;
+use crate::identity::hooks::Hooks;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {

@@ -22,13 +22,14 @@ pub(crate) use start::start;
 pub use start::{NewSession, StartedSession};
 pub use transfer::{SessionTransfer, Transfer};
 
-use crate::frame::capability::{Capability, CommandType, Hooks, RecordType, TokenType};
+use crate::frame::capability::{Capability, CommandType, RecordType, TokenType};
 use crate::frame::command::{ApplyError, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, Origin};
 use crate::frame::event_type::details::{EMAIL, METHOD, PROVIDER, REASON, SESSION_ID, SUCCESS};
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
+use crate::identity::hooks::Hooks;
 use crate::identity::organizations::access::SessionRequest;
 use crate::identity::organizations::{Timeouts, access};
 use crate::identity::roles::Grants;

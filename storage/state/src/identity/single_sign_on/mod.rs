@@ -17,10 +17,11 @@ pub(crate) use login::{enabled_connection, remap};
 pub use protocol::{ConnectionChanges, OidcSettings, Protocol};
 pub use test_logins::{TestLogin, TestResult};
 
-use crate::frame::capability::{Capability, CommandType, Hooks, RecordType};
+use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::event::EventType;
 use crate::frame::event_type::DetailType;
 use crate::identity::audit::resources;
+use crate::identity::hooks::Hooks;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {

@@ -6,7 +6,7 @@
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 
-use super::registry;
+use crate::frame::capability::registry;
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::notice::Item;
