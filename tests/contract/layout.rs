@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 
 use janua_tests::program::workspace;
 
+use crate::floors::FLOORS;
+
 const MAX_FILE_LINES: usize = 400;
 
 const CRATES: [&str; 5] = ["node", "actors", "storage", "http", "tests"];
@@ -61,7 +63,8 @@ fn a_capability_has_the_same_name_in_every_crate() {
     let decided = nouns("actors/identity/src");
     let untested: Vec<_> = decided.difference(&behaviour).cloned().collect();
     assert!(untested.is_empty(), "decisions without tests/api: {untested:?}");
-    let recorded = nouns("storage/state/src/capability");
+    let recorded =
+        FLOORS.iter().flat_map(|floor| nouns(&format!("storage/state/src/{floor}"))).collect();
     let decided: Vec<_> = decided.difference(&recorded).cloned().collect();
     assert!(decided.is_empty(), "actors decide on {decided:?}, which storage does not record");
 }
@@ -106,6 +109,13 @@ fn every_file_is_declared_as_a_module() {
     assert!(dead.is_empty(), "no module declares {dead:?}");
 }
 
+#[test]
+fn a_module_with_a_folder_has_its_file_in_that_folder() {
+    let beside: Vec<_> =
+        all_sources().into_iter().filter(|path| path.with_extension("").is_dir()).collect();
+    assert!(beside.is_empty(), "these files must be the mod.rs of their folders: {beside:?}");
+}
+
 fn is_declared(path: &Path) -> bool {
     let stem = path.file_stem().and_then(|stem| stem.to_str()).unwrap_or_default();
     let directory = path.parent().expect("a directory");
@@ -124,13 +134,8 @@ fn is_declared(path: &Path) -> bool {
     } else {
         (stem, directory)
     };
-    let beside = parents
-        .file_name()
-        .and_then(|name| name.to_str())
-        .map(|name| parents.with_file_name(format!("{name}.rs")));
     let candidates = ["mod.rs", "lib.rs", "main.rs"].map(|file| parents.join(file));
-    let declaring =
-        candidates.into_iter().chain(beside).filter_map(|file| fs::read_to_string(file).ok());
+    let declaring = candidates.into_iter().filter_map(|file| fs::read_to_string(file).ok());
     let declaration = format!("mod {name};");
     declaring
         .into_iter()

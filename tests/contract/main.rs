@@ -8,6 +8,7 @@ mod crates;
 mod documents;
 mod errors;
 mod events;
+mod floors;
 mod layout;
 mod links;
 mod members;

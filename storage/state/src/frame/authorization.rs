@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 use crate::frame::administrator::{AdministratorId, Role};
 use crate::frame::capability::registry;
 use crate::frame::permission::Permission;
-use crate::identity::api_keys::ApiKey;
 
 /// Originator of a proposal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

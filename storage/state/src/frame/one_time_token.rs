@@ -18,7 +18,6 @@ use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
 use crate::frame::subject_index;
 use crate::frame::subject_index::Subject;
-use crate::identity::sessions::Session;
 
 /// Registration of the records.
 pub const CAPABILITY: Capability =

@@ -20,7 +20,6 @@ use crate::frame::one_time_token::OneTimeToken;
 use crate::frame::outbox::Message;
 use crate::frame::record::{Bound, Record};
 use crate::frame::{capability, record};
-use crate::identity::users::User;
 
 /// Registration of the index.
 pub const CAPABILITY: Capability = Capability {

@@ -98,7 +98,7 @@ pub(super) fn issue(
 }
 
 /// Ends all tokens of a user. Their counters remain until they expire.
-pub(super) fn end_all(context: &mut ApplyContext<'_, '_>, user: UserId) {
+pub(crate) fn end_all(context: &mut ApplyContext<'_, '_>, user: UserId) {
     context.delete::<DeviceTokens>(user);
 }
 
@@ -131,7 +131,7 @@ fn counter_prefix(user: UserId) -> String {
 
 impl View<'_> {
     /// The device of a token, if the token is valid for this user.
-    pub(super) fn device_of_token(
+    pub(crate) fn device_of_token(
         &self,
         user: UserId,
         token: Option<SecretHash>,

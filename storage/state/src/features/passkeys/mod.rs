@@ -23,7 +23,7 @@ use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::hooks::Hooks;
 use crate::identity::sessions::Method;
-use crate::identity::users::{Passkey, User};
+use crate::identity::users::{MAX_PASSKEYS, Passkey, User};
 use crate::identity::{device_tokens, proofs, users};
 
 /// Registration of the capability.
@@ -54,9 +54,6 @@ pub const REGISTERED: EventType = EventType::new("user.passkey_registered", "Pas
 pub const REMOVED: EventType = EventType::new("user.passkey_removed", "Passkey removed")
     .published_as("auth.passkey_removed")
     .with(&[CREDENTIAL_ID]);
-
-/// Maximum number of passkeys of one account.
-pub const MAX_PASSKEYS: usize = 50;
 
 impl Reply for Passkey {
     fn user(&self) -> Option<UserId> {

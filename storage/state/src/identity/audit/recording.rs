@@ -6,9 +6,9 @@ use janua_base::ids::TenantNumber;
 use super::Head;
 use crate::frame::administrator::AdministratorId;
 use crate::frame::authorization::Principal;
+use crate::frame::context::ApplyContext;
 use crate::frame::effect::Effect;
 use crate::frame::event::{ACTOR, EventType, PendingEvent};
-use crate::frame::record;
 use crate::identity::sessions::{LOGGED_IN, LOGIN_FAILED};
 
 impl ApplyContext<'_, '_> {

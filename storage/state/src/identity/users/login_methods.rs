@@ -10,6 +10,9 @@ use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
 use crate::identity::users::User;
 
+/// Maximum number of passkeys of one account.
+pub const MAX_PASSKEYS: usize = 50;
+
 /// A passkey of a user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Passkey {

@@ -20,7 +20,7 @@ use janua_base::ids::{DeviceId, UserId};
 use janua_base::password::Password;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-pub use login_methods::Passkey;
+pub use login_methods::{MAX_PASSKEYS, Passkey};
 pub use managed::ManagedUser;
 pub use registration::{NewUser, RegisteredUser, Registration};
 pub use search::Order;
