@@ -13,6 +13,7 @@ mod wakeup;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use futures::future::BoxFuture;
 use janua_services::fair::Party;
 use janua_state::frame::capability::registry;
 use janua_state::frame::command::{Outcome, Proposal};
@@ -103,14 +104,16 @@ impl LocalNode {
     }
 
     /// Passes the proposal of a stream, a job or another node to the actor of its tenant. A full queue delays it.
-    pub(crate) async fn write(
-        &self,
-        shard: &ShardHandle,
+    pub(crate) fn write<'a>(
+        &'a self,
+        shard: &'a ShardHandle,
         proposal: Proposal,
         ticket: Ticket,
-    ) -> Result<Outcome, RequestError> {
-        let mailbox = self.mailboxes.of(shard, proposal.tenant);
-        mailbox.write(proposal.into(), Ticket { waits_if_full: true, ..ticket }).await
+    ) -> BoxFuture<'a, Result<Outcome, RequestError>> {
+        Box::pin(async move {
+            let mailbox = self.mailboxes.of(shard, proposal.tenant);
+            mailbox.write(proposal.into(), Ticket { waits_if_full: true, ..ticket }).await
+        })
     }
 }
 

@@ -27,7 +27,7 @@ impl Input for ScimBody {
     const MEDIA_TYPES: &'static [&'static str] = &[MEDIA_TYPE, "application/json"];
 
     fn decode(_: &Call, body: &[u8]) -> Result<Self, Error> {
-        json::decode(body).map(Self)
+        json::decode_fields(body).map(Self)
     }
 
     fn describe(_: &mut Schemas) -> Option<RequestBody> {

@@ -34,7 +34,7 @@ const ESSENTIAL_FIELDS: [&str; 3] = ["email", "suspended", "totpSecret"];
 
 /// Parses the user on a line. Invalid fields are left out and returned, unless they are essential.
 pub fn read(line: &Line) -> Result<(ImportedUser, Vec<Detail>), Error> {
-    let mut fields: Map<String, Value> = json::decode(line.content()?)?;
+    let mut fields: Map<String, Value> = json::decode_fields(line.content()?)?;
     reject_unknown(&fields)?;
     convert_numeric_ids(&mut fields);
     let mut losses = Vec::new();

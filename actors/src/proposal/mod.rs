@@ -1,19 +1,24 @@
 //! Proposals. A request proposes one command, and its outcome is recorded. A retry of the request
 //! receives the recorded outcome and changes nothing.
+//!
+//! Decision: only encoding and decoding are generic. The other steps return boxed futures, so that they compile once.
 
-use std::marker::PhantomData;
+mod command;
+
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use janua_base::encryption::Key;
-use janua_base::ids::{SessionId, TenantNumber, UserId};
+use janua_base::ids::TenantNumber;
 use janua_base::secret::Secret;
 use janua_services::fair::Party;
 use janua_state::composition::state_machine;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{Command, EncodedCommand, Outcome, Proposal, Reply};
 use janua_state::frame::idempotency::{self, IdempotencyKey, Retention};
-use janua_state::frame::priority::Priority;
 
+use self::command::Request;
+pub use self::command::{AcceptedCommand, PreparedCommand};
 use crate::admission::Ticket;
 use crate::context::Context;
 use crate::error::RequestError;
@@ -24,91 +29,6 @@ use crate::tenant::{LimitKey, Permit, TenantRef};
 
 /// Size from which a stranger's command reaches the log only if it has an effect. No budget would count it otherwise.
 const LARGE_COMMAND_BYTES: usize = 64 << 10;
-
-/// A command that is ready to be proposed.
-pub struct PreparedCommand<R> {
-    command: EncodedCommand,
-    secrets: Option<Secret>,
-    permit: Option<Permit>,
-    forward_if_not_leader: bool,
-    on_any_leader: bool,
-    sender: Option<UserId>,
-    priority: Option<Priority>,
-    waits_if_full: bool,
-    /// The principal, if the context does not contain it.
-    principal: Option<Principal>,
-    reply: PhantomData<fn() -> R>,
-}
-
-impl<R: Reply> PreparedCommand<R> {
-    /// Encodes a command.
-    pub fn new<C: Command<Reply = R>>(command: &C) -> Result<Self, RequestError> {
-        let command = EncodedCommand::new(command)?;
-        Ok(Self {
-            command,
-            secrets: None,
-            permit: None,
-            forward_if_not_leader: false,
-            on_any_leader: false,
-            sender: None,
-            priority: None,
-            waits_if_full: false,
-            principal: None,
-            reply: PhantomData,
-        })
-    }
-
-    /// Adds the secrets of the response, as one text. A retried request receives them again.
-    pub fn with_secrets(self, secrets: Secret) -> Self {
-        Self { secrets: Some(secrets), ..self }
-    }
-
-    /// Makes the command an action of the user in whose session the request started.
-    pub fn in_session(self, user: UserId, session: SessionId) -> Self {
-        Self { principal: Some(Principal::User { user, session }), ..self }
-    }
-
-    /// Counts the command for the user whose token the request has proven, and not for its network.
-    pub fn sent_by(self, user: UserId) -> Self {
-        Self { sender: Some(user), ..self }
-    }
-
-    /// Replaces the priority of a command whose content decides about it.
-    pub fn with_priority(self, priority: Priority) -> Self {
-        Self { priority: Some(priority), ..self }
-    }
-
-    /// Attaches a permit, which is released after the proposal.
-    pub fn with_permit(self, permit: Option<Permit>) -> Self {
-        Self { permit, ..self }
-    }
-
-    /// Marks a command whose content cannot be obtained again, such as the response of a provider.
-    /// If another node leads the shard by now, the command is forwarded.
-    pub fn forward_if_not_leader(self) -> Self {
-        Self { forward_if_not_leader: true, ..self }
-    }
-
-    /// The request cannot be repeated, because its body arrives once. The command is sent to the leader of the
-    /// shard, on whichever node that is.
-    pub fn on_any_leader(self) -> Self {
-        Self { on_any_leader: true, ..self }
-    }
-}
-
-/// The reply to a command, and the secrets of the response.
-pub struct AcceptedCommand<R> {
-    pub reply: R,
-    secrets: Option<Secret>,
-}
-
-impl<R> AcceptedCommand<R> {
-    /// Returns the reply with the secrets that the first attempt of the request proposed.
-    pub fn with_secrets(self) -> Result<(R, Secret), RequestError> {
-        let missing = || RequestError::unavailable("a recorded outcome without its secrets");
-        Ok((self.reply, self.secrets.ok_or_else(missing)?))
-    }
-}
 
 /// An attempt of a request.
 pub enum IdempotencyCheck<R> {
@@ -138,8 +58,21 @@ impl TenantRef {
         context: &Context,
         command: C,
     ) -> Result<C::Reply, RequestError> {
-        let accepted = self.propose_with(context, async { PreparedCommand::new(&command) }).await?;
-        Ok(accepted.reply)
+        let request = PreparedCommand::new(&command)?.0;
+        Ok(self.propose_encoded(context, request).await?.decode()?.reply)
+    }
+
+    fn propose_encoded<'a>(
+        &'a self,
+        context: &'a Context,
+        request: Request,
+    ) -> BoxFuture<'a, Result<AcceptedCommand<Vec<u8>>, RequestError>> {
+        Box::pin(async move {
+            match self.attempt_encoded(context).await? {
+                IdempotencyCheck::Replay(accepted) => Ok(accepted),
+                IdempotencyCheck::New(first) => self.submit_encoded(context, &first, request).await,
+            }
+        })
     }
 
     /// Proposes the command that `prepare` returns. `prepare` does not run for a repeated request.
@@ -148,10 +81,14 @@ impl TenantRef {
         context: &Context,
         prepare: impl Future<Output = Result<PreparedCommand<R>, RequestError>>,
     ) -> Result<AcceptedCommand<R>, RequestError> {
-        match self.attempt(context).await? {
-            IdempotencyCheck::Replay(accepted) => Ok(accepted),
-            IdempotencyCheck::New(first) => self.submit(context, &first, prepare.await?).await,
-        }
+        let accepted = match self.attempt_encoded(context).await? {
+            IdempotencyCheck::Replay(accepted) => accepted,
+            IdempotencyCheck::New(first) => {
+                let request = prepare.await?.0;
+                self.submit_encoded(context, &first, request).await?
+            }
+        };
+        accepted.decode()
     }
 
     /// Proposes a command that records a failed attempt, while the request is being prepared. Returns the
@@ -164,9 +101,8 @@ impl TenantRef {
                 idempotency_keys: self.idempotency_keys(context).await?,
                 _permit: None,
             };
-            let prepared =
-                PreparedCommand { waits_if_full: true, ..PreparedCommand::new(command)? };
-            self.submit(context, &first, prepared).await
+            let request = Request { waits_if_full: true, ..PreparedCommand::new(command)?.0 };
+            self.submit_encoded(context, &first, request).await
         };
         match submit.await {
             Ok(_) => RequestError::unavailable("a failed attempt was accepted"),
@@ -180,22 +116,36 @@ impl TenantRef {
         &self,
         context: &Context,
     ) -> Result<IdempotencyCheck<R>, RequestError> {
-        let idempotency_keys = self.idempotency_keys(context).await?;
-        let Some(first) = idempotency_keys.first() else {
-            return Ok(IdempotencyCheck::New(FirstAttempt { idempotency_keys, _permit: None }));
-        };
-        let permit = match first.retention {
-            Retention::Client => Some(self.enter(LimitKey::Duplicates(first.digest), 1).await?),
-            Retention::Node => None,
-        };
-        let records = self.0.shard.read().await?;
-        match idempotency::find(&self.0.view(&records), &idempotency_keys)? {
-            Some(outcome) => {
-                let key = &self.cached().await?.key;
-                Ok(IdempotencyCheck::Replay(accepted(outcome, &idempotency_keys, key, None)?))
+        Ok(match self.attempt_encoded(context).await? {
+            IdempotencyCheck::Replay(accepted) => IdempotencyCheck::Replay(accepted.decode()?),
+            IdempotencyCheck::New(first) => IdempotencyCheck::New(first),
+        })
+    }
+
+    fn attempt_encoded<'a>(
+        &'a self,
+        context: &'a Context,
+    ) -> BoxFuture<'a, Result<IdempotencyCheck<Vec<u8>>, RequestError>> {
+        Box::pin(async move {
+            let idempotency_keys = self.idempotency_keys(context).await?;
+            let Some(first) = idempotency_keys.first() else {
+                return Ok(IdempotencyCheck::New(FirstAttempt { idempotency_keys, _permit: None }));
+            };
+            let permit = match first.retention {
+                Retention::Client => Some(self.enter(LimitKey::Duplicates(first.digest), 1).await?),
+                Retention::Node => None,
+            };
+            let records = self.0.shard.read().await?;
+            match idempotency::find(&self.0.view(&records), &idempotency_keys)? {
+                Some(outcome) => {
+                    let key = &self.cached().await?.key;
+                    Ok(IdempotencyCheck::Replay(accepted(outcome, &idempotency_keys, key, None)?))
+                }
+                None => {
+                    Ok(IdempotencyCheck::New(FirstAttempt { idempotency_keys, _permit: permit }))
+                }
             }
-            None => Ok(IdempotencyCheck::New(FirstAttempt { idempotency_keys, _permit: permit })),
-        }
+        })
     }
 
     /// True if the request was accepted before, and its outcome is recorded.
@@ -213,58 +163,74 @@ impl TenantRef {
         first: &FirstAttempt,
         prepared: PreparedCommand<R>,
     ) -> Result<AcceptedCommand<R>, RequestError> {
-        let PreparedCommand { command, secrets, permit: _permit, principal, .. } = prepared;
-        let (forward_if_not_leader, on_any_leader) =
-            (prepared.forward_if_not_leader, prepared.on_any_leader);
-        let node = &self.0.node;
-        if let Principal::Administrator { id, role, .. } = context.authorization.principal {
-            Box::pin(node.require_role(id, role, self.0.number)).await?;
-        }
-        let mut proposal = node.proposal(self.0.number, context, command);
-        proposal.idempotency_keys.clone_from(&first.idempotency_keys);
-        if let Some(principal) = principal {
-            proposal.authorization = principal.into();
-        }
-        let is_large = proposal.command.content.len() >= LARGE_COMMAND_BYTES;
-        if context.exceeds_rate_limit || (is_large && !proposal.authorization.principal.is_server())
-        {
-            let records = self.0.shard.read().await?;
-            if let Some(outcome) = state_machine::outcome_without_effect(&records, &proposal)? {
-                return Ok(AcceptedCommand { reply: outcome.reply()?, secrets });
+        self.submit_encoded(context, first, prepared.0).await?.decode()
+    }
+
+    fn submit_encoded<'a>(
+        &'a self,
+        context: &'a Context,
+        first: &'a FirstAttempt,
+        prepared: Request,
+    ) -> BoxFuture<'a, Result<AcceptedCommand<Vec<u8>>, RequestError>> {
+        Box::pin(async move {
+            let Request { command, secrets, permit: _permit, principal, .. } = prepared;
+            let (forward_if_not_leader, on_any_leader) =
+                (prepared.forward_if_not_leader, prepared.on_any_leader);
+            let node = &self.0.node;
+            if let Principal::Administrator { id, role, .. } = context.authorization.principal {
+                Box::pin(node.require_role(id, role, self.0.number)).await?;
             }
-        }
-        if let (Some(idempotency_key), Some(secrets)) = (first.idempotency_keys.first(), &secrets) {
-            let (nonce, text) = (node.clock.random(), secrets.expose().as_bytes());
-            // Every replica has the key.
-            let cached = self.cached().await.or_else(|_| self.0.follow())?;
-            proposal.secrets = Some(cached.key.encrypt(nonce, &idempotency_key.digest, text)?);
-        }
-        if on_any_leader {
-            let reply = node.write_anywhere(proposal).await?.reply()?;
-            return Ok(AcceptedCommand { reply, secrets });
-        }
-        let may_forward = forward_if_not_leader && !first.idempotency_keys.is_empty();
-        let copy = may_forward.then(|| proposal.clone());
-        let (priority, waits_if_full) = (prepared.priority, prepared.waits_if_full || may_forward);
-        let user = prepared.sender.map(|user| Party::of_user(self.0.number, user));
-        let party = user.unwrap_or_else(|| self.party(proposal.authorization.organization));
-        let ticket = Ticket { party, priority, waits_if_full };
-        let outcome = match (self.0.mailbox.write(proposal.into(), ticket).await, copy) {
-            (
-                Err(RequestError::NotLeader(_) | RequestError::OutcomeUnknown { .. }),
-                Some(proposal),
-            ) => {
-                node.write_anywhere(proposal).await?.result?;
-                // The node that leads the shard now has the outcome.
-                return Err(self.0.shard.not_leader());
+            let mut proposal = node.proposal(self.0.number, context, command);
+            proposal.idempotency_keys.clone_from(&first.idempotency_keys);
+            if let Some(principal) = principal {
+                proposal.authorization = principal.into();
             }
-            (outcome, _) => outcome?,
-        };
-        let cached = if outcome.secrets.is_some() { Some(self.cached().await?) } else { None };
-        match cached {
-            Some(cached) => accepted(outcome, &first.idempotency_keys, &cached.key, secrets),
-            None => Ok(AcceptedCommand { reply: outcome.reply()?, secrets }),
-        }
+            let is_large = proposal.command.content.len() >= LARGE_COMMAND_BYTES;
+            if context.exceeds_rate_limit
+                || (is_large && !proposal.authorization.principal.is_server())
+            {
+                let records = self.0.shard.read().await?;
+                if let Some(outcome) = state_machine::outcome_without_effect(&records, &proposal)? {
+                    return Ok(AcceptedCommand { reply: outcome.result?, secrets });
+                }
+            }
+            if let (Some(idempotency_key), Some(secrets)) =
+                (first.idempotency_keys.first(), &secrets)
+            {
+                let (nonce, text) = (node.clock.random(), secrets.expose().as_bytes());
+                // Every replica has the key.
+                let cached = self.cached().await.or_else(|_| self.0.follow())?;
+                proposal.secrets =
+                    Some(cached.key.encrypt(nonce, &idempotency_key.digest, text)?);
+            }
+            if on_any_leader {
+                let reply = node.write_anywhere(proposal).await?.result?;
+                return Ok(AcceptedCommand { reply, secrets });
+            }
+            let may_forward = forward_if_not_leader && !first.idempotency_keys.is_empty();
+            let copy = may_forward.then(|| proposal.clone());
+            let (priority, waits_if_full) =
+                (prepared.priority, prepared.waits_if_full || may_forward);
+            let user = prepared.sender.map(|user| Party::of_user(self.0.number, user));
+            let party = user.unwrap_or_else(|| self.party(proposal.authorization.organization));
+            let ticket = Ticket { party, priority, waits_if_full };
+            let outcome = match (self.0.mailbox.write(proposal.into(), ticket).await, copy) {
+                (
+                    Err(RequestError::NotLeader(_) | RequestError::OutcomeUnknown { .. }),
+                    Some(proposal),
+                ) => {
+                    node.write_anywhere(proposal).await?.result?;
+                    // The node that leads the shard now has the outcome.
+                    return Err(self.0.shard.not_leader());
+                }
+                (outcome, _) => outcome?,
+            };
+            let cached = if outcome.secrets.is_some() { Some(self.cached().await?) } else { None };
+            match cached {
+                Some(cached) => accepted(outcome, &first.idempotency_keys, &cached.key, secrets),
+                None => Ok(AcceptedCommand { reply: outcome.result?, secrets }),
+            }
+        })
     }
 
     async fn idempotency_keys(
@@ -341,19 +307,19 @@ impl LocalNode {
 }
 
 /// The reply of an outcome, with the recorded secrets or else those that were proposed.
-fn accepted<R: Reply>(
+fn accepted(
     outcome: Outcome,
     idempotency_keys: &[IdempotencyKey],
     key: &Key,
     proposed: Option<Secret>,
-) -> Result<AcceptedCommand<R>, RequestError> {
+) -> Result<AcceptedCommand<Vec<u8>>, RequestError> {
     let recorded = match (&outcome.secrets, idempotency_keys.first()) {
         (Some(encrypted), Some(idempotency_key)) => {
             Some(text(key.decrypt(&idempotency_key.digest, encrypted)?)?)
         }
         _ => None,
     };
-    Ok(AcceptedCommand { reply: outcome.reply()?, secrets: recorded.or(proposed) })
+    Ok(AcceptedCommand { reply: outcome.result?, secrets: recorded.or(proposed) })
 }
 
 /// The idempotency keys of a request: for its client, which may repeat it for a day, and for the node that has received it.

@@ -1,0 +1,113 @@
+//! A command before and after its proposal.
+
+use std::marker::PhantomData;
+
+use janua_base::codec;
+use janua_base::ids::{SessionId, UserId};
+use janua_base::secret::Secret;
+use janua_state::frame::authorization::Principal;
+use janua_state::frame::command::{Command, EncodedCommand, Reply};
+use janua_state::frame::priority::Priority;
+
+use crate::error::RequestError;
+use crate::tenant::Permit;
+
+/// A command that is ready to be proposed.
+pub struct PreparedCommand<R>(pub(super) Request, PhantomData<fn() -> R>);
+
+/// A prepared command without the type of its reply.
+pub(super) struct Request {
+    pub(super) command: EncodedCommand,
+    pub(super) secrets: Option<Secret>,
+    pub(super) permit: Option<Permit>,
+    pub(super) forward_if_not_leader: bool,
+    pub(super) on_any_leader: bool,
+    pub(super) sender: Option<UserId>,
+    pub(super) priority: Option<Priority>,
+    pub(super) waits_if_full: bool,
+    /// The principal, if the context does not contain it.
+    pub(super) principal: Option<Principal>,
+}
+
+impl<R: Reply> PreparedCommand<R> {
+    /// Encodes a command.
+    pub fn new<C: Command<Reply = R>>(command: &C) -> Result<Self, RequestError> {
+        let command = EncodedCommand::new(command)?;
+        let request = Request {
+            command,
+            secrets: None,
+            permit: None,
+            forward_if_not_leader: false,
+            on_any_leader: false,
+            sender: None,
+            priority: None,
+            waits_if_full: false,
+            principal: None,
+        };
+        Ok(Self(request, PhantomData))
+    }
+
+    /// Adds the secrets of the response, as one text. A retried request receives them again.
+    pub fn with_secrets(mut self, secrets: Secret) -> Self {
+        self.0.secrets = Some(secrets);
+        self
+    }
+
+    /// Makes the command an action of the user in whose session the request started.
+    pub fn in_session(mut self, user: UserId, session: SessionId) -> Self {
+        self.0.principal = Some(Principal::User { user, session });
+        self
+    }
+
+    /// Counts the command for the user whose token the request has proven, and not for its network.
+    pub fn sent_by(mut self, user: UserId) -> Self {
+        self.0.sender = Some(user);
+        self
+    }
+
+    /// Replaces the priority of a command whose content decides about it.
+    pub fn with_priority(mut self, priority: Priority) -> Self {
+        self.0.priority = Some(priority);
+        self
+    }
+
+    /// Attaches a permit, which is released after the proposal.
+    pub fn with_permit(mut self, permit: Option<Permit>) -> Self {
+        self.0.permit = permit;
+        self
+    }
+
+    /// Marks a command whose content cannot be obtained again, such as the response of a provider.
+    /// If another node leads the shard by now, the command is forwarded.
+    pub fn forward_if_not_leader(mut self) -> Self {
+        self.0.forward_if_not_leader = true;
+        self
+    }
+
+    /// The request cannot be repeated, because its body arrives once. The command is sent to the leader of the
+    /// shard, on whichever node that is.
+    pub fn on_any_leader(mut self) -> Self {
+        self.0.on_any_leader = true;
+        self
+    }
+}
+
+/// The reply to a command, and the secrets of the response.
+pub struct AcceptedCommand<R> {
+    pub reply: R,
+    pub(super) secrets: Option<Secret>,
+}
+
+impl<R> AcceptedCommand<R> {
+    /// Returns the reply with the secrets that the first attempt of the request proposed.
+    pub fn with_secrets(self) -> Result<(R, Secret), RequestError> {
+        let missing = || RequestError::unavailable("a recorded outcome without its secrets");
+        Ok((self.reply, self.secrets.ok_or_else(missing)?))
+    }
+}
+
+impl AcceptedCommand<Vec<u8>> {
+    pub(super) fn decode<R: Reply>(self) -> Result<AcceptedCommand<R>, RequestError> {
+        Ok(AcceptedCommand { reply: codec::decode(&self.reply)?, secrets: self.secrets })
+    }
+}
