@@ -34,7 +34,7 @@ fn replayed(shard: &Shard, index: u64) -> BTreeMap<Vec<u8>, Vec<u8>> {
     for entry in shard.core.log.entries(0, index + 1).expect("the log") {
         let EntryPayload::Normal(payload) = entry.payload else { continue };
         let mut transaction = Transaction::new(&records);
-        Churn.apply(&mut transaction, &payload.content).expect("no fault");
+        Churn.apply(&mut transaction, &payload).expect("no fault");
         for (key, value) in transaction.finish().writes {
             match value {
                 Some(value) => records.insert(key, value),
