@@ -6,6 +6,7 @@
 //! Decision: the node reads them remotely and keeps the request, which may need the leader of another shard. A streamed
 //! body can be forwarded only once.
 
+use janua_identity::sessions::Sessions;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
@@ -133,7 +134,7 @@ impl Console {
         caller: &AdministratorCaller,
     ) -> Result<Vec<Session>, RequestError> {
         let (node, user) = (self.tenant.node(), caller.id.user());
-        let mut sessions = self.tenant.sessions(user, &PageRequest::all()).await?.items;
+        let mut sessions = Sessions::of(&self.tenant).list(user, &PageRequest::all()).await?.items;
         let shared = node.extension::<Shared>()?;
         sessions.retain(|one| !shared.expiry(user, one.id).is_due(one, node.clock.now()));
         Ok(sessions)

@@ -8,7 +8,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, delete, get};
 use janua_http::error::{Code, Error};
 use janua_http::input::Empty;
 use janua_http::output::{Data, Done, WithCookies};
-use janua_http::resources::{OwnSessions, Passkey, Passkeys, Session};
+use janua_http::resources::{OwnSessions, Passkey, PasskeyList, Session};
 use janua_identity::passkeys::Passkeys;
 use janua_identity::sessions::Sessions;
 
@@ -59,10 +59,10 @@ async fn revoke_session(call: Call, _: Empty) -> Result<Done, Error> {
     Ok(Done("Session revoked successfully"))
 }
 
-async fn passkeys(call: Call, _: Empty) -> Result<Data<Passkeys>, Error> {
+async fn passkeys(call: Call, _: Empty) -> Result<Data<PasskeyList>, Error> {
     let user = user(&call).await?;
     let passkeys = Passkeys::of(&user.tenant).list(&user).await?;
-    Ok(Data(Passkeys { passkeys: passkeys.into_iter().map(Passkey::from).collect() }))
+    Ok(Data(PasskeyList { passkeys: passkeys.into_iter().map(Passkey::from).collect() }))
 }
 
 async fn remove_passkey(call: Call, _: Empty) -> Result<Done, Error> {
