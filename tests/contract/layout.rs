@@ -60,7 +60,9 @@ fn a_capability_has_the_same_name_in_every_crate() {
     let behaviour = nouns("tests/api");
     let untested: Vec<_> = endpoint_nouns().difference(&behaviour).cloned().collect();
     assert!(untested.is_empty(), "endpoints without tests/api: {untested:?}");
-    let decided = nouns("actors/identity/src");
+    let mut decided = nouns("actors/identity/src");
+    // A step of several capabilities, without records or endpoints.
+    decided.remove("reauthentication");
     let untested: Vec<_> = decided.difference(&behaviour).cloned().collect();
     assert!(untested.is_empty(), "decisions without tests/api: {untested:?}");
     let recorded =
@@ -146,13 +148,13 @@ fn is_declared(path: &Path) -> bool {
 #[test]
 fn each_command_runs_in_a_test_of_the_state_machine() {
     let read = |path: PathBuf| fs::read_to_string(path).unwrap();
-    let tests = ["state_machine/tests", "testing"]
+    let tests = ["composition/state_machine/tests", "testing"]
         .map(|name| workspace().join("storage/state/src").join(name));
     let tests: String = tests.iter().flat_map(|directory| sources(directory)).map(read).collect();
-    let directory = workspace().join("storage/state/src/capability");
+    let directory = workspace().join("storage/state/src");
     let mut missing = Vec::new();
-    for path in sources(&directory) {
-        let capability = path.strip_prefix(&directory).unwrap().iter().next().unwrap();
+    for path in FLOORS.iter().flat_map(|floor| sources(&directory.join(floor))) {
+        let capability = path.strip_prefix(&directory).unwrap().iter().nth(1).unwrap();
         let capability = capability.to_str().unwrap().trim_end_matches(".rs").to_owned() + "::";
         let text = read(path);
         let commands = text.lines().filter_map(|line| line.strip_prefix("impl Command for "));

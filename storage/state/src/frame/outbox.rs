@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, CommandType, RecordType};
-use crate::frame::command::{ApplyError, Command, Rejection, Reply};
+use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::level::Bucket;
 use crate::frame::limits::ActionLimit;

@@ -1,13 +1,17 @@
 //! Ids, secrets and commands for tests. Each derives from a small number.
 
-use janua_base::ids::{MessageId, OrganizationId};
+use janua_base::encryption::{Encrypted, Key};
+use janua_base::ids::{DeviceId, MessageId, OrganizationId, SessionId, UserId};
 use janua_base::rate::Rate;
 
 use super::*;
+use crate::features::mfa::NewLogin;
 use crate::frame::outbox::{OutgoingMessage, TokenMail};
 use crate::identity::device_tokens::DeviceTokenHashes;
 use crate::identity::organizations::{Organization, Settings};
-use crate::identity::sessions::{NewCookie, RevokeOthers};
+use crate::identity::passwords::LockoutPolicy;
+use crate::identity::sessions::{NewCookie, NewSession, RevokeOthers};
+use crate::identity::users::{NewUser, Registration};
 
 pub const TENANT: TenantNumber = TenantNumber(1);
 pub const START: Timestamp = Timestamp(1_736_937_000_000);

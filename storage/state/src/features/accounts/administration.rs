@@ -4,15 +4,14 @@ use janua_base::ids::{CredentialId, SessionId, UserId};
 use serde::{Deserialize, Serialize};
 
 use crate::features::{mfa, passkeys, phones, upstream};
-use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
+use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::priority::Priority;
 use crate::identity::organizations::suspensions;
 use crate::identity::sessions::EndReason;
 use crate::identity::users::{
-    Changes, ManagedUser, NewUser, Passkey, Status, SuspendedBy, UPDATED, User, reactivate, search,
-    suspend,
+    Changes, ManagedUser, NewUser, Status, SuspendedBy, UPDATED, User, reactivate, search, suspend,
 };
 use crate::identity::{
     device_tokens, email_verification, organizations, passwords, proofs, sessions, users,

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::features::phones;
 use crate::frame::capability::{Capability, CommandType};
-use crate::frame::command::{ApplyError, Command, Reply};
+use crate::frame::command::{ApplyError, Command};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::identity::users::{Changes, Profile, UPDATED, search};

@@ -5,7 +5,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 
-use crate::frame::command::{ApplyError, Charge, Command};
+use crate::frame::command::{ApplyError, Charge, Command, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::TokenPayload;
 use crate::frame::priority::Priority;

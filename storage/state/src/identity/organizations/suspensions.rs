@@ -6,7 +6,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
-use super::{MEMBER_REACTIVATED, MEMBER_SUSPENDED, Member};
+use super::{MEMBER_REACTIVATED, MEMBER_SUSPENDED, Member, event};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;

@@ -1,6 +1,6 @@
 //! Connections of organizations to their identity providers.
 //!
-//! Decision: a connection is a provider like any other one (`capability/upstream`). Its id is the name of the provider.
+//! Decision: a connection is a provider like any other one (`features/upstream`). Its id is the name of the provider.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
