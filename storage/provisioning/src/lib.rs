@@ -2,6 +2,8 @@
 
 pub mod scim;
 pub mod setup_links;
+#[cfg(test)]
+mod tests;
 
 use janua_state::frame::capability::{Capability, CommandType, RecordType, TokenType};
 use janua_state::identity::hooks::Hooks;

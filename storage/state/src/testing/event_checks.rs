@@ -36,9 +36,7 @@ const SILENT: &[(&str, &str)] = &[
     ("expiry.remove_expired", "the end was known at the beginning"),
     ("mfa.enroll", "the second factor is not in use yet"),
     ("organizations.resend_invitation", "the invitation stays the same"),
-    ("scim.continue_group", "a step may only read members whose roles stay"),
     ("scim.continue_remapping", "the change of the connection has the event"),
-    ("scim.record_request", "time of the last request, and requests during a setup"),
     ("sessions.expire", "the end was known at the beginning"),
     ("sessions.record_visit", "times of the last activity"),
     ("sessions.refresh", "the session continues"),
@@ -47,7 +45,6 @@ const SILENT: &[(&str, &str)] = &[
     ("single_sign_on.begin_refresh", "rate limit"),
     ("single_sign_on.record_refresh", "the metadata may be unchanged"),
     ("single_sign_on.record_test_login", "result of a test"),
-    ("single_sign_on.revoke_setup_links", "the links were not used"),
     ("tenants.erase", "the audit log is erased as well"),
     ("users.record_activity", "times of the last activity"),
 ];
@@ -83,7 +80,7 @@ pub(super) fn check_events(command: &str, world: &World, changes: &Changes) {
     changed.retain(|kind| !is_bookkeeping(kind) && !world.bookkeeping.contains(kind));
     let is_silent = is_expiry
         || command.starts_with("test.")
-        || SILENT.iter().any(|(name, _)| *name == command);
+        || SILENT.iter().chain(world.silent).any(|(name, _)| *name == command);
     assert!(
         events > 0 || is_silent || changed.is_empty(),
         "{command} changes {changed:?} without an event"

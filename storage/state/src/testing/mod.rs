@@ -4,6 +4,7 @@
 mod bound_checks;
 mod commands;
 mod event_checks;
+pub mod fixtures;
 pub mod golden;
 pub mod replay;
 mod scenarios;
@@ -76,6 +77,8 @@ pub struct World {
     pub idempotency_keys: Vec<IdempotencyKey>,
     /// The kinds of records of an extension whose changes need no event.
     pub bookkeeping: &'static [u16],
+    /// The commands of an extension that need no event, each with the reason.
+    pub silent: &'static [(&'static str, &'static str)],
     /// The number of the session of each refresh token that is not the first one.
     pub successors: BTreeMap<u8, u8>,
 }
@@ -97,6 +100,7 @@ impl World {
             is_space_low: false,
             idempotency_keys: Vec::new(),
             bookkeeping: &[],
+            silent: &[],
             successors: BTreeMap::new(),
         }
     }

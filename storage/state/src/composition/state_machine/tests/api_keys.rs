@@ -1,11 +1,12 @@
 //! Requests of servers with an API key, while the key is valid and has the permission.
 
-use super::key_management::{create, encode, key, revoke, rotate, update};
+use super::key_management::{create, encode, revoke, rotate, update};
 use super::*;
 use crate::features::accounts::{Action, Delete, Import, ImportedUser, Manage};
 use crate::frame::authorization::Authorization;
 use crate::frame::permission::{Permission, Permissions};
 use crate::identity::api_keys::ApiKey;
+use crate::testing::fixtures::key_management::key;
 
 fn permissions(names: &[&str]) -> Permissions {
     names.iter().map(|name| name.parse::<Permission>().expect("a permission")).collect()

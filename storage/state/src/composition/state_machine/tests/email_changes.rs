@@ -1,7 +1,6 @@
 //! Changes of addresses: the reader of the new one confirms, and that of the old one can undo.
 
-use super::fixtures::{set_password, update_account};
-use super::mails::{confirm_as, limit, mail, outgoing};
+use super::fixtures::set_password;
 use super::*;
 use crate::features::accounts::EndSessions;
 use crate::features::password_reset;
@@ -9,15 +8,8 @@ use crate::frame::level::Bucket;
 use crate::frame::outbox::{Channel, Length, MAX_WAITING_ORDINARY, Message, MessagePayer, Urgency};
 use crate::identity::email_verification::{Confirm, Confirmation, RequestChange};
 use crate::identity::sessions::Revoke;
-
-pub(super) fn request_change(number: u16) -> RequestChange {
-    RequestChange {
-        email: email(2),
-        mail: mail(number),
-        notice: outgoing(number + 1, Channel::Mail),
-        limit: limit(Bucket::EmailVerification, 3),
-    }
-}
+use crate::testing::fixtures::accounts::update_account;
+use crate::testing::fixtures::email_changes::{confirm_as, limit, mail, request_change};
 
 /// Changes the address of the first user to that of the second one.
 fn changed() -> World {

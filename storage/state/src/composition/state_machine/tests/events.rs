@@ -5,7 +5,6 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use janua_base::error::StorageError;
 use janua_base::records::Visit;
 
-use super::fixtures::update_account;
 use super::*;
 use crate::features::accounts::Update;
 use crate::features::audit::EventFilter;
@@ -13,6 +12,7 @@ use crate::frame::pagination::PageRequest;
 use crate::identity::audit::index;
 use crate::identity::sessions::LOGIN_FAILED;
 use crate::identity::users::{Changes, DeleteOwnAccount, Erasure};
+use crate::testing::fixtures::accounts::update_account;
 
 /// Records that count how many of them are read.
 struct Counted<'a> {

@@ -7,7 +7,7 @@ use janua_base::rate::Rate;
 use janua_base::upstream_account::Account;
 
 use super::*;
-use crate::features::accounts::{Update, UpdateAccount};
+use crate::features::accounts::Update;
 use crate::features::mfa::{Enable, Enroll, FirstFactor};
 use crate::features::passkeys::{AllowedUser, Ceremony, CeremonyPurpose};
 use crate::features::phones::SendCode;
@@ -22,6 +22,7 @@ use crate::identity::email_verification::{AccountProof, Confirm, Verification};
 use crate::identity::passwords::SetPassword;
 use crate::identity::sessions::{Method, Transfer};
 use crate::identity::users::{Changes, Passkey};
+use crate::testing::fixtures::accounts::account;
 
 /// Numbers of the tokens of `with_all_pending`.
 pub(super) const MAGIC_LINK: u8 = 3;
@@ -29,22 +30,6 @@ pub(super) const TRANSFER: u8 = 4;
 pub(super) const LINK_CODE: u8 = 6;
 pub(super) const REGISTRATION_CHALLENGE: u8 = 7;
 pub(super) const FIRST_FACTOR: u8 = 9;
-
-pub(super) fn account() -> Account {
-    Account {
-        provider: "acme".into(),
-        issuer: "https://acme.example".into(),
-        subject: "subject-1".into(),
-        email: None,
-        email_verified: false,
-        first_name: Some("Alice".into()),
-        last_name: None,
-        avatar: None,
-        groups: Vec::new(),
-        has_more_groups: false,
-        auth_time: None,
-    }
-}
 
 /// A text message that is sent to the number of a user.
 pub(super) fn text_message(number: u8) -> OutgoingMessage {
@@ -123,21 +108,6 @@ pub(super) fn set_password(log_out_others: bool) -> Request {
 pub(super) fn reset() -> Request {
     let (token, password, notice) = (secret(1, 1), "new".into(), notice());
     request(Principal::Anonymous, &password_reset::Complete { token, password, notice })
-}
-
-pub(super) fn update_account(change: impl FnOnce(&mut UpdateAccount)) -> Request {
-    let mut update_account = UpdateAccount {
-        user: user(1),
-        changes: Changes::default(),
-        email: None,
-        email_verified: None,
-        phone_verified: None,
-        external_id: None,
-        app_metadata: None,
-        password: None,
-    };
-    change(&mut update_account);
-    request(Principal::Operator, &update_account)
 }
 
 /// Opens the verification link in a client of this user, or in an anonymous one.

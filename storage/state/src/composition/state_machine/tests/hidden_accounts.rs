@@ -2,11 +2,12 @@
 
 use janua_base::upstream_account::Account;
 
-use super::fixtures::{account, update_account};
-use super::mails::{confirm_as, register};
+use super::mails::register;
 use super::*;
 use crate::features::upstream::{CompleteProviderLogin, FlowOutcome, NextStep};
 use crate::identity::email_verification::Confirmation;
+use crate::testing::fixtures::accounts::{account, update_account};
+use crate::testing::fixtures::email_changes::confirm_as;
 
 impl World {
     fn register_hidden(&mut self) {

@@ -9,24 +9,7 @@ use crate::identity::api_keys::{
     ApiKey, ApiKeyKind, Create, CurrentSecret, MAX_KEYS, RecordUse, Revoke, Rotate, Update, Usage,
 };
 use crate::identity::tenants::Tenant;
-
-fn id(number: u8) -> ApiKeyId {
-    ApiKeyId::new(1, number.into())
-}
-
-/// A key whose id and secret have the same number.
-pub(super) fn key(number: u8, expires: Option<Timestamp>) -> ApiKey {
-    ApiKey {
-        id: id(number),
-        kind: ApiKeyKind::Secret,
-        name: "Key".into(),
-        scopes: Permissions::all(),
-        hash: token(number),
-        created: START,
-        expires,
-        rate_limit: None,
-    }
-}
+use crate::testing::fixtures::key_management::{id, key};
 
 pub(super) fn create(key: ApiKey) -> EncodedCommand {
     encode(&Create { key, prefix: "jsk_1".into() })
@@ -251,16 +234,4 @@ fn a_tenant_has_a_maximum_number_of_keys() {
     assert_eq!(world.by_operator(rotate(1, 4, HOUR)), Ok(()));
     assert_eq!(world.by_operator(revoke(2)), Ok(()));
     assert_eq!(world.by_operator(create(key(3, None))), Ok(()));
-}
-
-impl World {
-    /// Stores a secret key with these scopes.
-    pub(super) fn secret_key(&mut self, scopes: &[&'static str]) -> Principal {
-        let scopes =
-            scopes.iter().map(|scope| crate::frame::permission::Permission::new(scope)).collect();
-        let key = ApiKey { scopes, ..key(201, None) };
-        self.change(|context| Ok(context.put::<ApiKey>(key.hash, &key)?));
-        self.change(|context| Ok(context.put::<CurrentSecret>(key.id, &CurrentSecret(key.hash))?));
-        Principal::ApiKey { key: key.id, secret: key.hash }
-    }
 }

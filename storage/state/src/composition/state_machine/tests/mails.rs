@@ -1,43 +1,17 @@
 //! The outbox, and the tokens in mails: used once, for one address, before their expiry.
 
 use janua_base::ids::{MagicLinkId, MessageId};
-use janua_base::rate::Rate;
 
 use super::*;
 use crate::features::upstream::{FlowOutcome, NextStep};
 use crate::features::{magic_links, password_reset};
 use crate::frame::level::{Bucket, Level};
-use crate::frame::limits::{ActionLimit, Counter};
-use crate::frame::outbox::{
-    Channel, Length, MAX_STORED, MAX_WAITING, Message, OutgoingMessage, Remove, TokenMail,
-};
-use crate::identity::email_verification::{self, AccountProof, Confirmation, MailRequested};
+use crate::frame::limits::Counter;
+use crate::frame::outbox::{Channel, Length, MAX_STORED, MAX_WAITING, Message, Remove, TokenMail};
+use crate::identity::email_verification;
+use crate::identity::email_verification::{Confirmation, MailRequested};
 use crate::identity::users::DeleteOwnAccount;
-
-pub(super) fn outgoing(number: u16, channel: Channel) -> OutgoingMessage {
-    let id = MessageId::new(number.into(), number.into());
-    OutgoingMessage {
-        id,
-        channel,
-        content: encrypted(b"mail"),
-        ttl_ms: 3_600_000,
-        user_rate: Rate::OFF,
-    }
-}
-
-fn secret(number: u16) -> SecretHash {
-    let mut hash = [0xee; 32];
-    hash[..2].copy_from_slice(&number.to_be_bytes());
-    SecretHash(hash)
-}
-
-pub(super) fn mail(number: u16) -> TokenMail {
-    TokenMail { token: secret(number), mail: outgoing(number, Channel::Mail) }
-}
-
-pub(super) fn limit(bucket: Bucket, count: u32) -> ActionLimit {
-    ActionLimit { bucket, rate: Rate::new(count, HOUR) }
-}
+use crate::testing::fixtures::email_changes::{confirm_as, limit, mail, outgoing, secret};
 
 /// A registration of the first address, with the mails of this number and the next one.
 pub(super) fn register(
@@ -57,11 +31,6 @@ pub(super) fn register(
 
 fn confirm(number: u16) -> email_verification::Confirm {
     confirm_as(None, number)
-}
-
-pub(super) fn confirm_as(user: Option<UserId>, number: u16) -> email_verification::Confirm {
-    let proof = user.map_or(AccountProof::None, AccountProof::User);
-    email_verification::Confirm { token: secret(number), proof, undo: None }
 }
 
 fn request_reset(address: String, number: u16) -> password_reset::Request {

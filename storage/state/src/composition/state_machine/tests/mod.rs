@@ -15,7 +15,6 @@ mod fixtures;
 mod growth;
 mod hidden_accounts;
 mod hooks;
-mod hostile;
 mod key_management;
 mod lockouts;
 mod mails;
@@ -27,7 +26,6 @@ mod read_bytes;
 mod refresh;
 mod remaining_commands;
 mod repetitions;
-mod scim;
 mod single_sign_on;
 mod statistics;
 mod support;
@@ -53,18 +51,11 @@ use crate::frame::event::{Event, Origin};
 use crate::frame::expiry::RemoveExpired;
 use crate::frame::idempotency::IdempotencyKey;
 use crate::frame::one_time_token::OneTimeToken;
-use crate::frame::outbox::Channel;
 use crate::frame::view::View;
 use crate::frame::{expiry, record};
 use crate::identity::passwords::RecordFailedLogin;
 use crate::identity::sessions::{AccessGrant, NewSession, Refresh, StartedSession};
-use crate::identity::single_sign_on::{OidcSettings, Protocol};
 use crate::identity::users::{NewUser, Registration, User};
 use crate::identity::{audit, passwords};
+use crate::testing::fixtures::single_sign_on::oidc;
 use crate::testing::*;
-
-/// The settings of a complete connection to an OpenID provider.
-fn oidc(issuer: &str) -> Protocol {
-    let (issuer, client_id) = (issuer.into(), "janua".into());
-    Protocol::Oidc(OidcSettings { issuer, client_id, ..OidcSettings::default() })
-}

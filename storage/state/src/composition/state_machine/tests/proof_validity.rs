@@ -4,7 +4,7 @@ use janua_base::pkce::{Challenge, Proof};
 
 use super::fixtures::{
     FIRST_FACTOR, MAGIC_LINK, TRANSFER, confirm, enable, enroll, link, log_in_with_provider,
-    passkey, register_passkey, reset, set_password, update_account,
+    passkey, register_passkey, reset, set_password,
 };
 use super::*;
 use crate::features::accounts::{Action, EndSessions, Manage, Update};
@@ -14,6 +14,7 @@ use crate::features::upstream::{FlowOutcome, RedeemCode, Unlink};
 use crate::frame::outbox::Channel;
 use crate::identity::sessions::{EndedSession, Revoke, Session};
 use crate::identity::users::{Changes, DeleteOwnAccount};
+use crate::testing::fixtures::accounts::update_account;
 
 /// The pending tokens that grant access.
 const GRANTS: [u8; 3] = [MAGIC_LINK, FIRST_FACTOR, TRANSFER];

@@ -1,10 +1,11 @@
 //! Support for users: their search, and the removal of their credentials.
 
-use super::fixtures::{account, passkey};
+use super::fixtures::passkey;
 use super::*;
 use crate::features::accounts::{Credential, Delete, RemoveCredential, Update};
 use crate::identity::users::Changes;
 use crate::identity::users::search::{NameHolder, NewestFirst};
+use crate::testing::fixtures::accounts::account;
 
 #[test]
 fn the_index_of_names_follows_the_profile_and_ends_with_it() {

@@ -17,32 +17,22 @@ use crate::frame::outbox::Channel;
 use crate::frame::pagination::PageRequest;
 use crate::frame::permission::{Permission, Permissions};
 use crate::identity::organizations::{
-    AcceptInvitation, AddMember, Changes, Create, Delete, Invitation, InvitationId, Invite, Leave,
-    ListFilter, Member, MemberCounts, Memberships, Organization, RegisterByInvitation, Removal,
-    RemoveMember, ResendInvitation, RevokeInvitation, RoleHolder, SearchEntry, SetRole, SlugOwner,
-    Transfer, Update,
+    AddMember, Changes, Create, Delete, Invitation, InvitationId, Invite, Leave, ListFilter,
+    Member, MemberCounts, Memberships, Organization, Removal, RemoveMember, ResendInvitation,
+    RevokeInvitation, RoleHolder, SearchEntry, SetRole, SlugOwner, Transfer, Update,
 };
 use crate::identity::roles::{
-    AssignRole, CreateRole, CustomRoleId, DefinePermission, DeleteRole, DeletedRole,
-    PermissionDefinition, Role, RoleId, SystemRole, UnassignRole, UpdateRole,
+    AssignRole, CustomRoleId, DefinePermission, DeleteRole, DeletedRole, PermissionDefinition,
+    Role, RoleId, SystemRole, UnassignRole, UpdateRole,
 };
 use crate::identity::users::{Changes as ProfileChanges, DeleteOwnAccount};
-
-const OWNER: RoleId = RoleId::System(SystemRole::Owner);
-const ADMIN: RoleId = RoleId::System(SystemRole::Admin);
-const MEMBER: RoleId = RoleId::System(SystemRole::Member);
-const VIEWER: RoleId = RoleId::System(SystemRole::Viewer);
-
-fn custom(number: u8) -> RoleId {
-    RoleId::Custom(CustomRoleId::new(1, number.into()))
-}
+use crate::testing::fixtures::organizations::{
+    accept, custom, invite, permissions, register_by, role,
+};
+use crate::testing::fixtures::roles::{ADMIN, MEMBER, OWNER, VIEWER};
 
 fn missing(permission: &'static str) -> Rejection {
     Rejection::MissingPermission(Permission::new(permission))
-}
-
-fn permissions(texts: &[&'static str]) -> Permissions {
-    texts.iter().map(|text| Permission::new(text)).collect()
 }
 
 fn create(number: u8) -> Create {
@@ -50,61 +40,9 @@ fn create(number: u8) -> Create {
     Create { organization, has_derived_slug: false, owner: None }
 }
 
-pub(super) fn invite(number: u8, role: RoleId, token: u8) -> Invite {
-    let invitation = Invitation {
-        id: InvitationId::new(1, token.into()),
-        organization: org(1),
-        email: email(number),
-        role,
-        permissions: Permissions::default(),
-        message: None,
-        invited_by: None,
-        token: super::token(0),
-        created: START,
-        expires: START,
-    };
-    let limit = crate::identity::organizations::InvitationLimits::default();
-    Invite { invitation, mail: mail(number, token, Channel::Mail), limit }
-}
-
-fn accept(number: u8, token: u8) -> AcceptInvitation {
-    AcceptInvitation { token: secret(number, token) }
-}
-
-/// Registers the address of a user by an invitation. `id` identifies the account and its session.
-fn register_by(number: u8, token: u8, id: u8) -> RegisterByInvitation {
-    let password = Some("$argon2id$".into());
-    let account = NewUser { id: user(id), password, ..new_user(number) };
-    RegisterByInvitation { token: secret(number, token), user: account, session: new_session(id) }
-}
-
-fn role(number: u8, texts: &[&'static str]) -> CreateRole {
-    let role = Role {
-        id: CustomRoleId::new(1, number.into()),
-        name: "Role".into(),
-        description: String::new(),
-        permissions: permissions(texts),
-        created: START,
-    };
-    CreateRole { role }
-}
-
 impl World {
-    fn member(&self, number: u8) -> Option<Member> {
-        self.get::<Member>((org(1), user(number)))
-    }
-
     fn role_of(&self, number: u8) -> RoleId {
         self.member(number).expect("a member").role
-    }
-
-    fn member_counts(&self) -> MemberCounts {
-        self.view().member_counts(org(1)).expect("no fault")
-    }
-
-    fn set_role(&mut self, by: u8, number: u8, role: RoleId) -> Result<Member, Rejection> {
-        let set = SetRole { user: user(number), role: Some(role), permissions: None };
-        self.act(acting(by), set)
     }
 
     fn search(&self, text: &str) -> Vec<UserId> {

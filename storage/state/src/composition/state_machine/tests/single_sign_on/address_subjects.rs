@@ -1,8 +1,8 @@
 //! Links whose subject is an email address.
 
-use super::super::fixtures::update_account;
 use super::*;
 use crate::features::upstream::LinkIdentity;
+use crate::testing::fixtures::accounts::update_account;
 
 const A: &str = "a@acme1.example";
 const B: &str = "b@acme1.example";

@@ -1,8 +1,8 @@
 //! Accounts of people who have left the organization of their identity provider.
 
-use super::super::fixtures::update_account;
 use super::*;
 use crate::identity::organizations::RemoveMember;
+use crate::testing::fixtures::accounts::update_account;
 
 impl World {
     /// Alice signs in with the provider of her employer.

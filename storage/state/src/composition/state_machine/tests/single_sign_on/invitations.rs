@@ -1,8 +1,8 @@
 //! Invited people who join by single sign-on.
 
 use super::*;
-use crate::composition::state_machine::tests::organizations::invite;
 use crate::identity::organizations::{AcceptInvitation, Invitation, RemoveMember};
+use crate::testing::fixtures::organizations::invite;
 
 impl World {
     /// Invites an employee of the first organization to the organization with this number.

@@ -9,13 +9,11 @@ mod invitations;
 mod people;
 mod role_sources;
 mod saml;
-mod setup_links;
 
-use janua_base::ids::{ConnectionId, OrganizationId};
+use janua_base::ids::ConnectionId;
 use janua_base::pkce::Proof;
 use janua_base::upstream_account::Account;
 
-use super::fixtures::account;
 use super::*;
 use crate::features::password_login::LogIn;
 use crate::features::upstream::{CompleteProviderLogin, FlowOutcome, NextStep, RedeemCode};
@@ -24,125 +22,14 @@ use crate::identity::linked_accounts::Identity;
 use crate::identity::organizations::{Member, SettingsChanges, Update};
 use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::single_sign_on::{
-    AddDomain, Connection, ConnectionChanges, CreateConnection, DeleteConnection, Domain,
-    RemoveDomain, UpdateConnection, VerifyDomain,
+    AddDomain, Connection, ConnectionChanges, DeleteConnection, RemoveDomain, UpdateConnection,
+    VerifyDomain,
 };
 use crate::identity::{organizations, sessions};
-
-const ADMIN: RoleId = RoleId::System(SystemRole::Admin);
-const MEMBER: RoleId = RoleId::System(SystemRole::Member);
-const VIEWER: RoleId = RoleId::System(SystemRole::Viewer);
-const SETUP: SecretHash = SecretHash([0xab; 32]);
-
-fn organization(number: u8) -> OrganizationId {
-    OrganizationId::new(1, number.into())
-}
-
-fn connection(number: u8) -> ConnectionId {
-    ConnectionId::new(1, number.into())
-}
-
-fn authorization(principal: Principal, number: u8) -> Authorization {
-    let is_directory = matches!(principal, Principal::ScimClient { .. });
-    Authorization {
-        principal,
-        permission: Some(Permission::new(if is_directory {
-            "scim:write"
-        } else {
-            "settings:write"
-        })),
-        organization: Some(organization(number)),
-    }
-}
-
-/// An account of the provider that the organization with this number has connected.
-fn employee(number: u8, name: &str) -> Account {
-    Account {
-        provider: connection(number).to_string(),
-        issuer: format!("https://login{number}.example"),
-        subject: name.into(),
-        email: Some(format!("{name}@acme{number}.example")),
-        email_verified: true,
-        ..account()
-    }
-}
+use crate::testing::fixtures::roles::{ADMIN, MEMBER, VIEWER};
+use crate::testing::fixtures::single_sign_on::{SETUP, connection, employee, organization};
 
 impl World {
-    fn act_in<C: Command>(
-        &mut self,
-        principal: Principal,
-        number: u8,
-        command: C,
-    ) -> Result<C::Reply, Rejection> {
-        let command = EncodedCommand::new(&command).expect("a command");
-        let outcome = self.outcome_of(TENANT, authorization(principal, number), command);
-        decode_reply(outcome)
-    }
-
-    fn set_up<C: Command>(&mut self, number: u8, command: C) -> C::Reply {
-        match self.act_in(Principal::Operator, number, command) {
-            Ok(reply) => reply,
-            Err(rejection) => panic!("{}: {rejection:?}", C::NAME),
-        }
-    }
-
-    fn verify_domain(&mut self, number: u8, domain: &str) -> Result<Domain, Rejection> {
-        let (domain, txt_value) = (domain.to_owned(), format!("proof {number}"));
-        self.set_up(
-            number,
-            AddDomain { domain: domain.clone(), txt_value: txt_value.clone(), is_verified: false },
-        );
-        self.act_in(Principal::Operator, number, VerifyDomain { domain, txt_value })
-    }
-
-    /// Two organizations with connections to different issuers. Both have verified their domains.
-    fn with_connections() -> Self {
-        let mut world = Self::new();
-        for number in [1, 2] {
-            let id = organization(number);
-            let organization = new_organization(id, number);
-            world
-                .propose(organizations::Create {
-                    organization,
-                    has_derived_slug: false,
-                    owner: None,
-                })
-                .expect("an organization");
-            let connection = Connection {
-                protocol: oidc(&format!("https://login{number}.example")),
-                is_enabled: true,
-                ..Connection::new(connection(number), id, START)
-            };
-            world.set_up(number, CreateConnection { connection });
-            world.verify_domain(number, &format!("acme{number}.example")).expect("a domain");
-        }
-        world
-    }
-
-    fn enter(&mut self, session: u8, account: Account) -> Result<StartedSession, Rejection> {
-        let next = NextStep::LogIn(new_login(session, temporary(session)));
-        let login = CompleteProviderLogin {
-            account,
-            new_user: user(session),
-            may_register: true,
-            needs_verified_email: false,
-            notice: notice(),
-            next,
-        };
-        match self.propose(login)? {
-            FlowOutcome::LoggedIn { login, .. } => Ok(started(Ok::<_, ()>(login))),
-            other => panic!("no login: {other:?}"),
-        }
-    }
-
-    fn role_in(&self, number: u8, member: u8) -> Option<RoleId> {
-        self.get::<Member>((organization(number), user(member))).map(|member| member.role)
-    }
-
-    fn change_connection(&mut self, changes: ConnectionChanges) {
-        self.set_up(1, UpdateConnection { id: connection(1), changes });
-    }
-
     fn change_settings(&mut self, settings: SettingsChanges) {
         let changes = organizations::Changes { settings, ..organizations::Changes::default() };
         self.set_up(1, Update { changes });

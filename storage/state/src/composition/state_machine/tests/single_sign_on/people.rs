@@ -1,6 +1,5 @@
 //! A person stays the same user while client, address and name change at the provider.
 
-use super::role_sources::creation;
 use super::*;
 use crate::identity::organizations::AddMember;
 
@@ -78,19 +77,6 @@ fn a_provider_does_not_change_the_account_of_a_guest() {
     let profile = world.enter(5, account).expect("a session").profile;
     assert_eq!(profile.email, email(1));
     assert_ne!(profile.first_name.as_deref(), Some("Eve"));
-}
-
-#[test]
-fn a_provisioned_user_follows_only_what_changes_at_the_provider() {
-    let mut world = World::with_connections();
-    world.set_up(1, creation(5, "alice"));
-    for (session, sent, name) in
-        [(5, "Al", "Directory"), (6, "Al", "Directory"), (7, "Alice", "Alice")]
-    {
-        let account = Account { first_name: Some(sent.into()), ..employee(1, "alice") };
-        let profile = world.enter(session, account).expect("a session").profile;
-        assert_eq!(profile.first_name.as_deref(), Some(name));
-    }
 }
 
 #[test]

@@ -1,6 +1,5 @@
 //! SAML connections: responses, refreshes of metadata, and reminders.
 
-use super::setup_links::create_link;
 use super::*;
 use crate::features::accounts::Delete;
 use crate::features::upstream::{
@@ -9,25 +8,12 @@ use crate::features::upstream::{
 };
 use crate::frame::notice::NoticeKind;
 use crate::identity::single_sign_on::saml::{
-    BeginRefresh, Certificate, CertificateReminder, Failure, IdpMetadata, RecordRefresh,
-    RefreshTimer, SamlSettings, Warning,
+    BeginRefresh, CertificateReminder, Failure, IdpMetadata, RecordRefresh, RefreshTimer,
+    SamlSettings, Warning,
 };
+use crate::testing::fixtures::saml::{URL, metadata};
 
-const URL: &str = "https://login1.example/metadata";
 const EXPIRING: &str = "organization.connection_expiring";
-
-/// Metadata with one certificate for each of these lifetimes in days.
-fn metadata(lifetimes: &[u8]) -> IdpMetadata {
-    let certificate =
-        |days: &u8| Certificate { der: vec![*days], expires: START.after(DAY * u32::from(*days)) };
-    IdpMetadata {
-        url: Some(URL.into()),
-        entity_id: "https://login1.example".into(),
-        sso_url: "https://login1.example/sso".into(),
-        wants_signed_requests: false,
-        certificates: lifetimes.iter().map(certificate).collect(),
-    }
-}
 
 fn assertion(id: &str) -> AssertionId {
     AssertionId { id: id.into(), expires: START.after(HOUR) }
@@ -39,21 +25,6 @@ fn valid(id: &str) -> Result<VerifiedLogin, Failure> {
 }
 
 impl World {
-    /// The first organization has a SAML connection, whose certificate is valid for 100 days.
-    fn with_saml() -> Self {
-        let mut world = Self::with_connections();
-        world.set_up(1, DeleteConnection { id: connection(1) });
-        let keys = SamlSettings::new(encrypted(b"key"), Vec::new());
-        let saml = SamlSettings { metadata: Some(metadata(&[100])), ..keys };
-        let connection = Connection {
-            protocol: Protocol::Saml(saml.into()),
-            is_enabled: true,
-            ..Connection::new(connection(1), organization(1), START)
-        };
-        world.set_up(1, CreateConnection { connection });
-        world
-    }
-
     fn saml(&self) -> SamlSettings {
         let stored = self.get::<Connection>((organization(1), connection(1)));
         stored.expect("a connection").saml().expect("SAML").clone()
@@ -180,27 +151,6 @@ fn an_unsolicited_response_needs_the_setting_and_logs_in_once() {
     assert_eq!(world.enter_unsolicited(6, "a"), Err(Rejection::InvalidToken));
     world.change_connection(ConnectionChanges { is_enabled: Some(false), ..Default::default() });
     assert_eq!(world.enter_unsolicited(6, "b"), Err(Rejection::InvalidToken));
-}
-
-#[test]
-fn a_setup_link_that_changes_the_entity_id_or_the_keys_clears_the_role_mapping() {
-    let upload = |lifetimes| IdpMetadata { url: None, ..metadata(lifetimes) };
-    for (metadata, entries) in [
-        (metadata(&[200]), 1),
-        (upload(&[100]), 1),
-        (upload(&[100, 200]), 0),
-        (IdpMetadata { url: Some("https://other.example".into()), ..metadata(&[100]) }, 0),
-        (IdpMetadata { entity_id: "urn:other".into(), ..metadata(&[100]) }, 0),
-    ] {
-        let mut world = World::with_saml();
-        let role_mapping = Some(vec![("admins".into(), ADMIN)]);
-        world.change_connection(ConnectionChanges { role_mapping, ..Default::default() });
-        world.set_up(1, create_link());
-        let changes = ConnectionChanges { metadata: Some(metadata), ..Default::default() };
-        let update = UpdateConnection { id: connection(1), changes };
-        let changed = world.act_in(Principal::SetupLink(SETUP), 1, update).expect("a change");
-        assert_eq!(changed.role_mapping.len(), entries);
-    }
 }
 
 #[test]

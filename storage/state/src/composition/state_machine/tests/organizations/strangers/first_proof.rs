@@ -1,73 +1,15 @@
 //! The first proof of an address ends the things that a stranger has attached to its account.
 
-use janua_base::ids::ConnectionId;
-use janua_base::rate::Rate;
-
 use super::*;
-use crate::frame::level::Bucket;
-use crate::frame::limits::ActionLimit;
-use crate::identity::email_verification::AccountProof;
 use crate::identity::organizations::FrozenAccount;
 use crate::identity::sessions::SelectOrganization;
-use crate::identity::single_sign_on::{Connection, CreateConnection};
-
-/// A stranger has registered address 1, created organization 1, and joined it with the own account 2.
-fn prepared() -> World {
-    let mut world = World::with_organization(&[]);
-    world.register(2).expect("a session");
-    world.act(acting(1), invite(2, OWNER, 40)).expect("an invitation");
-    world.propose_as(acting(2), accept(2, 40)).expect("a member");
-    world
-}
+use crate::testing::fixtures::organizations::{change_address, prepared, undo};
 
 impl World {
-    /// A member creates a connection with the member's number.
-    fn attach_endpoints(&mut self, by: u8) {
-        let mut connection = Connection::new(ConnectionId::new(1, by.into()), org(1), START);
-        connection.protocol = oidc("https://stranger.example");
-        connection.is_enabled = true;
-        self.act(acting(by), CreateConnection { connection }).expect("a connection");
-    }
-
-    /// The state of each connection.
-    fn enabled_endpoints(&self) -> Vec<bool> {
-        self.list::<Connection>(()).into_iter().map(|one| one.is_enabled).collect()
-    }
-
-    fn selected_for(&self, number: u8) -> Option<OrganizationId> {
-        self.view().default_organization(user(number), None).expect("no fault")
-    }
-
     fn shown_name(&self, number: u8) -> Option<String> {
         let account = self.view().account_of(&self.member(number).expect("a member"));
         account.expect("no fault").expect("an account").profile.first_name
     }
-}
-
-#[test]
-fn the_first_proof_ends_the_credentials_and_disables_the_endpoints_of_the_account() {
-    let mut world = prepared();
-    world.issue_credentials(1);
-    world.attach_endpoints(1);
-    world.attach_endpoints(2);
-    world.move_to("192.0.2.7");
-    let seen = world.seen_by(1, |world| world.verify_ownership(1));
-    assert_eq!(world.credentials(), [0, 0, 0]);
-    assert_eq!(world.enabled_endpoints(), [false, true]);
-    assert_eq!((seen.len(), seen.iter().any(has_origin)), (4, false));
-    let mail = world.notices().pop().expect("a mail");
-    assert_eq!(
-        (mail.kind, mail.to, mail.has_more),
-        (NoticeKind::AttachmentsEnded, email(1), false)
-    );
-    let connection = ConnectionId::new(1, 1);
-    let expected = [
-        Item::ScimToken,
-        Item::SetupLink,
-        Item::Connection(connection),
-        Item::Invitation(email(9)),
-    ];
-    assert_eq!(mail.sections[0].items, expected);
 }
 
 #[test]
@@ -78,17 +20,6 @@ fn the_first_proof_of_the_only_member_disables_the_endpoints_of_former_members()
     world.verify_ownership(1);
     assert_eq!(world.enabled_endpoints(), [false]);
     assert_eq!(world.selected_for(1), Some(org(1)));
-}
-
-#[test]
-fn the_first_proof_changes_nothing_in_an_organization_that_manages_the_user() {
-    let mut world = prepared();
-    world.issue_credentials(1);
-    world.attach_endpoints(1);
-    world.set_domain(true);
-    world.verify_ownership(1);
-    assert_eq!((world.credentials(), world.enabled_endpoints()), ([1, 1, 1], vec![true]));
-    assert_eq!((world.selected_for(1), world.notices()), (Some(org(1)), Vec::new()));
 }
 
 #[test]
@@ -155,46 +86,6 @@ fn earlier_memberships_count_for_no_limit() {
     assert_eq!(create_all(&mut world, acting(1), 1..=101), 100);
     world.verify_ownership(1);
     assert_eq!(create_all(&mut world, verified_owner(1), 101..=201), 100);
-}
-
-/// User 1 changes the address to that of user 5. The undo link has the secret 61.
-fn change_address(world: &mut World) {
-    let limit = ActionLimit { bucket: Bucket::EmailVerification, rate: Rate::OFF };
-    let (email, notice) = (email(5), notice());
-    let change = email_verification::RequestChange {
-        email,
-        mail: mail(1, 60, Channel::Mail),
-        notice,
-        limit,
-    };
-    world.propose_as(acting(1), change).expect("a request");
-    let undo = Some(mail(1, 61, Channel::Mail));
-    let confirm = email_verification::Confirm {
-        token: secret(1, 60),
-        proof: AccountProof::User(user(1)),
-        undo,
-    };
-    world.propose_as(acting(1), confirm).expect("a new address");
-}
-
-fn undo(world: &mut World) {
-    let undo =
-        email_verification::Confirm { token: secret(1, 61), proof: AccountProof::None, undo: None };
-    assert_eq!(world.propose(undo), Ok(email_verification::Confirmation::Restored));
-}
-
-#[test]
-fn an_undo_link_is_a_first_proof_unless_the_account_had_a_verified_owner() {
-    for had_owner in [false, true] {
-        let mut world = prepared();
-        world.must(update_account(|update| update.email_verified = Some(had_owner)));
-        world.pass(Duration::from_secs(60));
-        change_address(&mut world);
-        world.issue_credentials(1);
-        undo(&mut world);
-        assert_eq!(world.credentials(), [0, 0, 0]);
-        assert_eq!(world.selected_for(1).is_some(), had_owner);
-    }
 }
 
 #[test]

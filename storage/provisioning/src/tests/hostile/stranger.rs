@@ -1,16 +1,16 @@
 //! Actions of the stranger. They use any session, token, organization and address that the stranger can name.
 
-use janua_provisioning_state::scim::{Change, ScimUser, Write};
-
-use super::*;
-use crate::features::password_login;
-use crate::features::upstream::LinkIdentity;
-use crate::identity::email_verification::{AccountProof, Confirm, RequestChange};
-use crate::identity::groups::Scope;
-use crate::identity::organizations::{
+use janua_state::features::password_login;
+use janua_state::features::upstream::LinkIdentity;
+use janua_state::identity::email_verification::{AccountProof, Confirm, RequestChange};
+use janua_state::identity::groups::Scope;
+use janua_state::identity::organizations::{
     AcceptInvitation, Changes, RemoveMember, SettingsChanges, Transfer, Update,
 };
-use crate::identity::single_sign_on::RemoveDomain;
+use janua_state::identity::single_sign_on::RemoveDomain;
+
+use super::*;
+use crate::scim::{Change, ScimUser, Write};
 
 pub(super) const ACTIONS: &[Action] = &[
     ("stranger registers an address", register),
@@ -77,7 +77,7 @@ impl Model {
         let id = self.any_user().map_or(user(0), |user| user.profile.id);
         let record = self.world.get::<ScimUser>((Scope::Organization(org(number)), id));
         let changes = vec![change(id, record.map_or(0, |record| record.version))];
-        self.act(Principal::ScimClient { token }, number, Write { changes }).map(drop)
+        self.act(ScimToken::holder(token), number, Write { changes }).map(drop)
     }
 }
 
@@ -90,7 +90,7 @@ fn register(model: &mut Model) -> Option<()> {
     let token = verification.token;
     let registration =
         Registration { user, session: Some(new_session(model.step)), hides_accounts: false };
-    let register = crate::identity::email_verification::Register {
+    let register = janua_state::identity::email_verification::Register {
         registration,
         verification,
         notice: notice(),

@@ -1,14 +1,20 @@
 //! Setup links, and the test logins of their holders.
 
-use janua_provisioning_state::scim::{RecordRequest, ScimClientRequests};
-use janua_provisioning_state::setup_links::{CompleteSetup, CreateSetupLink, RevokeSetupLinks};
+use janua_state::features::upstream::RecordTestLogin;
+use janua_state::identity::organizations::InvitationLimits;
+use janua_state::identity::single_sign_on::{TestLogin, TestResult};
 
 use super::*;
-use crate::features::upstream::RecordTestLogin;
-use crate::identity::organizations::InvitationLimits;
-use crate::identity::single_sign_on::{TestLogin, TestResult};
+use crate::scim::{RecordRequest, ScimClientRequests};
+use crate::setup_links::{CompleteSetup, CreateSetupLink, RevokeSetupLinks};
 
-impl World {
+trait SetupLinksSteps {
+    fn record_request(&mut self, status: u16);
+    fn statuses(&self) -> Vec<u16>;
+    fn with_setup_link() -> Self;
+}
+
+impl SetupLinksSteps for World {
     fn record_request(&mut self, status: u16) {
         let (organization, request) = (organization(1), "GET /scim/v2/Users".into());
         let record = RecordRequest { organization, request, status, reason: None };
@@ -22,7 +28,7 @@ impl World {
     }
 
     fn with_setup_link() -> Self {
-        let mut world = Self::with_connections();
+        let mut world = extended(Self::with_connections);
         world.set_up(1, DeleteConnection { id: connection(1) });
         world.set_up(1, create_link());
         world
@@ -45,7 +51,7 @@ fn draft() -> CreateConnection {
 #[test]
 fn a_setup_link_is_valid_for_its_organization_until_it_is_completed() {
     let mut world = World::with_setup_link();
-    let holder = Principal::SetupLink(SETUP);
+    let holder = SetupLink::holder(SETUP);
     let denied = Some(Rejection::InsufficientPermissions);
     assert_eq!(world.act_in(holder, 2, draft()).err(), denied);
     assert_eq!(world.act_in(holder, 1, RevokeSetupLinks).err(), denied);
@@ -65,7 +71,7 @@ fn a_setup_link_is_valid_for_its_organization_until_it_is_completed() {
 #[test]
 fn a_successful_test_enables_the_connection() {
     let mut world = World::with_setup_link();
-    let holder = Principal::SetupLink(SETUP);
+    let holder = SetupLink::holder(SETUP);
     world.act_in(holder, 1, draft()).expect("a connection");
     let id = connection(7);
     let test = |login| RecordTestLogin { connection: id, login, attributes: Vec::new() };
@@ -91,7 +97,7 @@ fn a_successful_test_enables_the_connection() {
 fn a_setup_link_ends_when_it_is_revoked_or_expires() {
     let mut world = World::with_setup_link();
     world.set_up(1, RevokeSetupLinks);
-    let holder = Principal::SetupLink(SETUP);
+    let holder = SetupLink::holder(SETUP);
     assert_eq!(world.act_in(holder, 1, draft()).err(), Some(Rejection::InvalidToken));
     let mut world = World::with_setup_link();
     world.pass(7 * DAY);
@@ -104,7 +110,7 @@ fn the_latest_requests_of_a_directory_are_recorded_during_the_setup() {
     (201..=212).for_each(|status| world.record_request(status));
     let latest: Vec<_> = (203..=212).collect();
     assert_eq!(world.statuses(), latest);
-    world.act_in(Principal::SetupLink(SETUP), 1, CompleteSetup).expect("an end");
+    world.act_in(SetupLink::holder(SETUP), 1, CompleteSetup).expect("an end");
     world.record_request(404);
     assert_eq!(world.statuses(), latest);
     world.pass(Duration::from_millis(WEEK_MS));

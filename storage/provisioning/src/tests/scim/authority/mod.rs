@@ -1,14 +1,17 @@
 //! Authority of a directory over managed members and guests.
 
+mod suspensions;
+
+use janua_state::features::accounts::{Action, Manage};
+use janua_state::identity::organizations::{Leave, RemoveMember, SetRole};
+use janua_state::identity::single_sign_on::RemoveDomain;
+
 use super::*;
-use crate::features::accounts::{Action, Manage};
-use crate::identity::organizations::{Leave, RemoveMember, SetRole};
-use crate::identity::single_sign_on::RemoveDomain;
 
 const ADMIN: RoleId = RoleId::System(SystemRole::Admin);
 const MEMBER: RoleId = RoleId::System(SystemRole::Member);
 const OWNER: RoleId = RoleId::System(SystemRole::Owner);
-const SCIM_CLIENT: Principal = Principal::ScimClient { token: TOKEN };
+const SCIM_CLIENT: Principal = ScimToken::holder(TOKEN);
 const STOLEN: &str = "$argon2id$stolen";
 
 fn takeover(address: u8) -> UserData {
@@ -23,7 +26,21 @@ fn missing(permission: &'static str) -> Result<(), Rejection> {
     Err(Rejection::MissingPermission(Permission::new(permission)))
 }
 
-impl World {
+trait AuthoritySteps {
+    fn add_to(&mut self, organization: u8, number: u8, role: RoleId);
+    fn with_guest() -> Self;
+    /// The token belongs to user 5, who has this role.
+    fn with_token_of(role: RoleId, permissions: &[&'static str]) -> Self;
+    fn version(&self, number: u8) -> u32;
+    fn write_as(&mut self, principal: Principal, change: Change) -> Result<(), Rejection>;
+    fn update_as(&mut self, by: Principal, number: u8, data: UserData) -> Result<(), Rejection>;
+    fn delete_as(&mut self, by: Principal, number: u8) -> Result<(), Rejection>;
+    fn has_stolen_password(&self, number: u8) -> bool;
+    fn is_suspended(&self, number: u8) -> bool;
+    fn has_session(&self, number: u8) -> bool;
+}
+
+impl AuthoritySteps for World {
     fn add_to(&mut self, organization: u8, number: u8, role: RoleId) {
         let add = AddMember { user: user(number), role, permissions: Permissions::default() };
         self.propose_in(Principal::Operator, organization, add).expect("a member");
@@ -36,7 +53,6 @@ impl World {
         world
     }
 
-    /// The token belongs to user 5, who has this role.
     fn with_token_of(role: RoleId, permissions: &[&'static str]) -> Self {
         let mut world = Self::with_directory();
         world.provision_user(2);
@@ -153,71 +169,6 @@ fn a_deleted_member_with_another_organization_keeps_the_account_and_loses_all_se
     world.add_to(1, 2, MEMBER);
     assert_eq!(world.delete_as(SCIM_CLIENT, 2), Ok(()));
     assert!(world.membership(2).is_none() && !world.has_session(2) && !world.is_suspended(2));
-}
-
-#[test]
-fn a_directory_lifts_only_its_own_suspension() {
-    let suspend = Manage { user: user(2), action: Action::Suspend };
-    for is_directory_first in [true, false] {
-        let mut world = World::with_directory();
-        world.provision_user(2);
-        if is_directory_first {
-            world.set_active(2, false);
-        }
-        world.propose(suspend).expect("a suspension");
-        world.set_active(2, false);
-        world.set_active(2, true);
-        assert!(world.is_suspended(2));
-        world.set_active(2, false);
-        world.propose(Manage { action: Action::Reactivate, ..suspend }).expect("a user");
-        assert!(!world.is_suspended(2), "a server lifts all");
-    }
-}
-
-#[test]
-fn a_key_without_users_support_lifts_no_suspension_of_a_guest() {
-    let mut world = World::with_guest();
-    world.set_active(2, false);
-    let key = world.secret_key(&["scim:write"]);
-    assert_eq!(world.update_as(key, 2, activity(2, true)), missing("users:support"));
-    world.propose_in(acting(1), 1, RemoveMember { user: user(2) }).expect("a removal");
-    let profile = world.user(2).profile;
-    world.change(|context| {
-        context.principal = key;
-        Member::new(organization(1), user(2), MEMBER, START).add(context, &profile)
-    });
-    assert!(world.membership(2).expect("a member").is_suspended);
-}
-
-#[test]
-fn the_removal_of_a_member_lifts_no_suspension() {
-    let mut world = World::with_directory();
-    world.provision_user(2);
-    world.set_active(2, false);
-    world.propose_in(acting(1), 1, RemoveMember { user: user(2) }).expect("a removal");
-    assert!(world.is_suspended(2));
-    world.provision_user(2);
-    assert!(!world.is_suspended(2), "the directory brings the user back");
-}
-
-#[test]
-fn a_guest_who_leaves_and_joins_again_is_still_suspended() {
-    let mut world = World::with_guest();
-    world.set_active(2, false);
-    let leave = Leave { organization: organization(1) };
-    world.propose_as(acting(2), leave.clone()).expect("a departure");
-    let profile = world.user(2).profile;
-    world.change(|context| {
-        context.principal = acting(2);
-        Member::new(organization(1), user(2), MEMBER, START).add(context, &profile)
-    });
-    assert!(world.membership(2).expect("a member").is_suspended);
-    world.propose_as(acting(2), leave).expect("a departure");
-    world.add_to(1, 2, MEMBER);
-    assert!(!world.membership(2).expect("a member").is_suspended, "a server has added the user");
-    world.set_active(2, false);
-    world.propose(Manage { user: user(2), action: Action::Reactivate }).expect("a user");
-    assert!(!world.membership(2).expect("a member").is_suspended, "a server has reactivated");
 }
 
 #[test]

@@ -1,8 +1,9 @@
 //! The budget of an organization limits changes that leave only events.
 
-use super::quota::sized;
+use janua_state::identity::organizations::quota::configure;
+
+use super::quota::{QuotaSteps, sized};
 use super::*;
-use crate::identity::organizations::quota::configure;
 
 /// A directory that may write 320 KiB in a day.
 fn limited_directory() -> World {
@@ -63,9 +64,7 @@ fn organizations_share_the_budget_of_their_creator_while_the_creator_is_an_owner
         let (id, added, removed) = (group(1), Vec::new(), Vec::new());
         let save = Change::SaveGroup { id, expected: None, data, added, removed };
         let changes = vec![save, Change::DeleteGroup { id, expected: 1 }];
-        world
-            .propose_in(Principal::ScimClient { token: token(number) }, number, Write { changes })
-            .map(drop)
+        world.propose_in(ScimToken::holder(token(number)), number, Write { changes }).map(drop)
     };
     exhaust(|_| cycle(&mut world, 2));
     assert!(matches!(cycle(&mut world, 3), Err(Rejection::LimitReached { .. })));

@@ -1,13 +1,13 @@
 //! Actions of the honest user and of the honest organization.
 
-use janua_provisioning_state::scim::{Change, Write};
+use janua_state::features::accounts::Update;
+use janua_state::features::upstream::LinkIdentity;
+use janua_state::identity::organizations::{AcceptInvitation, Leave};
+use janua_state::identity::sessions::SelectOrganization;
+use janua_state::identity::users::Changes;
 
 use super::*;
-use crate::features::accounts::Update;
-use crate::features::upstream::LinkIdentity;
-use crate::identity::organizations::{AcceptInvitation, Leave};
-use crate::identity::sessions::SelectOrganization;
-use crate::identity::users::Changes;
+use crate::scim::{Change, Write};
 
 pub(super) const ACTIONS: &[Action] = &[
     ("user logs in by mail", |model| model.log_in_honestly(Model::log_in_by_mail)),
@@ -112,7 +112,7 @@ fn invite(model: &mut Model) -> Option<()> {
 fn provision(model: &mut Model) -> Option<()> {
     let (id, data) = (user(model.step), resource(model.address));
     let changes = vec![Change::CreateUser { id, data, may_register: true }];
-    model.act(Principal::ScimClient { token: scim_token(CORP) }, CORP, Write { changes }).map(drop)
+    model.act(ScimToken::holder(scim_token(CORP)), CORP, Write { changes }).map(drop)
 }
 
 fn pass_time(model: &mut Model) -> Option<()> {

@@ -6,18 +6,19 @@ mod events;
 mod quota;
 
 use janua_base::ids::OrganizationId;
-use janua_provisioning_state::scim::{
-    Change, GroupData, IssueToken, ResourceIds, RevokeToken, ScimUser, UserData, Write,
-};
+use janua_state::frame::permission::{Permission, Permissions};
+use janua_state::identity::groups::{GroupId, GroupMember, IndexedAttribute, IndexedValues, Scope};
+use janua_state::identity::organizations;
+use janua_state::identity::organizations::{AddMember, Member};
+use janua_state::identity::roles::{CreateRole, CustomRoleId, Role, RoleId, SystemRole};
+use janua_state::identity::sessions::Session;
+use janua_state::identity::single_sign_on::AddDomain;
+use janua_state::identity::users::Status;
 
 use super::*;
-use crate::frame::permission::{Permission, Permissions};
-use crate::identity::groups::{GroupId, GroupMember, IndexedAttribute, IndexedValues, Scope};
-use crate::identity::organizations::{self, AddMember, Member};
-use crate::identity::roles::{CreateRole, CustomRoleId, Role, RoleId, SystemRole};
-use crate::identity::sessions::Session;
-use crate::identity::single_sign_on::AddDomain;
-use crate::identity::users::Status;
+use crate::scim::{
+    Change, GroupData, IssueToken, ResourceIds, RevokeToken, ScimUser, UserData, Write,
+};
 
 const TOKEN: SecretHash = SecretHash([200; 32]);
 
@@ -46,7 +47,25 @@ fn creation(number: u8, data: UserData) -> Change {
     Change::CreateUser { id: user(number), data, may_register: true }
 }
 
-impl World {
+trait ScimSteps {
+    fn propose_in<C: Command>(
+        &mut self,
+        principal: Principal,
+        number: u8,
+        command: C,
+    ) -> Result<C::Reply, Rejection>;
+    /// Creates an organization whose owner is a new user.
+    fn found(&mut self, number: u8);
+    /// Organization 1 with the domain `example.com`, and the token of its owner.
+    fn with_directory() -> Self;
+    fn provision(&mut self, changes: Vec<Change>) -> Result<ResourceIds, Rejection>;
+    fn provision_user(&mut self, number: u8);
+    fn set_active(&mut self, number: u8, is_active: bool);
+    fn membership(&self, number: u8) -> Option<Member>;
+    fn save_group(&mut self, expected: Option<u32>, name: &str, added: &[u8], removed: &[u8]);
+}
+
+impl ScimSteps for World {
     fn propose_in<C: Command>(
         &mut self,
         principal: Principal,
@@ -59,7 +78,6 @@ impl World {
         decode_reply(self.outcome_of(TENANT, authorization, command))
     }
 
-    /// Creates an organization whose owner is a new user.
     fn found(&mut self, number: u8) {
         self.register(number).expect("a user");
         let organization = new_organization(organization(number), number);
@@ -68,9 +86,8 @@ impl World {
         self.propose(create).expect("an organization");
     }
 
-    /// Organization 1 with the domain `example.com`, and the token of its owner.
     fn with_directory() -> Self {
-        let mut world = Self::new();
+        let mut world = new_world();
         world.found(1);
         let (domain, txt_value) = ("example.com".into(), String::new());
         let verify = AddDomain { domain, txt_value, is_verified: true };
@@ -81,7 +98,7 @@ impl World {
     }
 
     fn provision(&mut self, changes: Vec<Change>) -> Result<ResourceIds, Rejection> {
-        self.propose_in(Principal::ScimClient { token: TOKEN }, 1, Write { changes })
+        self.propose_in(ScimToken::holder(TOKEN), 1, Write { changes })
     }
 
     fn provision_user(&mut self, number: u8) {
@@ -240,14 +257,13 @@ fn a_token_is_valid_until_it_is_replaced_or_revoked() {
     let issue = IssueToken { token: next, grace_ms: HOUR.as_millis() as u64 };
     world.propose_in(acting(1), 1, issue).expect("a token");
     let works = |world: &mut World, token| {
-        world.propose_in(Principal::ScimClient { token }, 1, Write { changes: Vec::new() }).is_ok()
+        world.propose_in(ScimToken::holder(token), 1, Write { changes: Vec::new() }).is_ok()
     };
     assert!(works(&mut world, TOKEN) && works(&mut world, next));
     world.pass(HOUR);
     assert!(!works(&mut world, TOKEN) && works(&mut world, next));
     world.found(2);
-    let other =
-        world.propose_in(Principal::ScimClient { token: next }, 2, Write { changes: vec![] });
+    let other = world.propose_in(ScimToken::holder(next), 2, Write { changes: vec![] });
     assert_eq!(other, Err(Rejection::InvalidToken));
     world.propose_in(acting(1), 1, RevokeToken).expect("a revocation");
     assert!(!works(&mut world, next));

@@ -1,31 +1,38 @@
 //! The storage quota of an organization.
 
+use janua_state::composition::state_machine::{is_urgent, outcome_without_effect};
+use janua_state::features::accounts;
+use janua_state::frame::capability::registry;
+use janua_state::frame::record::Bound;
+use janua_state::identity::organizations::{Changes, Update};
+use janua_state::identity::users;
+
 use super::*;
-use crate::composition::state_machine::{is_urgent, outcome_without_effect};
-use crate::features::accounts;
-use crate::frame::capability::registry;
-use crate::frame::record::Bound;
-use crate::identity::organizations::{Changes, Update};
-use crate::identity::users;
 
 /// The resource of a user with attributes of this size.
 pub(super) fn sized(number: u8, bytes: usize) -> UserData {
     UserData { attributes: "x".repeat(bytes), ..data(number) }
 }
 
-impl World {
-    pub(super) fn set_quota(&mut self, bytes: u64) {
+pub(super) trait QuotaSteps {
+    fn set_quota(&mut self, bytes: u64);
+    fn replace_resource(&mut self, number: u8, data: UserData) -> Result<(), Rejection>;
+    /// The use of the only organization, which must equal the size of its records.
+    fn used(&self) -> u64;
+}
+
+impl QuotaSteps for World {
+    fn set_quota(&mut self, bytes: u64) {
         let changes = Changes { storage_quota: Some(Some(bytes)), ..Changes::default() };
         self.act(Principal::Operator, Update { changes }).expect("a quota");
     }
 
-    pub(super) fn replace_resource(&mut self, number: u8, data: UserData) -> Result<(), Rejection> {
+    fn replace_resource(&mut self, number: u8, data: UserData) -> Result<(), Rejection> {
         let record = self.get::<ScimUser>((Scope::Organization(org(1)), user(number)));
         let expected = record.map_or(0, |record| record.version);
         self.provision(vec![Change::UpdateUser { id: user(number), expected, data }]).map(drop)
     }
 
-    /// The use of the only organization, which must equal the size of its records.
     fn used(&self) -> u64 {
         let counted = self.records.iter().filter(|(key, _)| {
             let (_, kind) = record::type_of(key).expect("a key");
@@ -125,7 +132,7 @@ fn a_small_deactivation_takes_the_last_space_of_the_log_once() {
         Change::UpdateUser { id: user(2), expected, data }
     };
     let proposal = |changes| {
-        let principal = Principal::ScimClient { token: TOKEN };
+        let principal = ScimToken::holder(TOKEN);
         let authorization =
             Authorization { principal, permission: None, organization: Some(org(1)) };
         world.proposal(TENANT, authorization, request(principal, &Write { changes }).command)
@@ -153,7 +160,11 @@ fn a_large_command_pays_for_its_size_although_it_stores_little() {
         let data = UserData { is_active: Some(false), ..sized(2, bytes) };
         world.replace_resource(2, data).expect("a deactivation that drops its values");
         world.change(|context| {
-            assert_eq!(crate::identity::budget::has_room(context, org(1))?, has_room, "{bytes}");
+            assert_eq!(
+                janua_state::identity::budget::has_room(context, org(1))?,
+                has_room,
+                "{bytes}"
+            );
             Ok(())
         });
     }

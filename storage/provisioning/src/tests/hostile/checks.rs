@@ -1,9 +1,10 @@
 //! The properties that hold after each step. They run on a copy of the records.
 
+use janua_state::frame::event::Personal;
+use janua_state::identity::organizations::{Leave, Member};
+use janua_state::identity::sessions::SelectOrganization;
+
 use super::*;
-use crate::frame::event::Personal;
-use crate::identity::organizations::{Leave, Member};
-use crate::identity::sessions::SelectOrganization;
 
 /// Number of everything that the checks create.
 const PROBE: u8 = 250;

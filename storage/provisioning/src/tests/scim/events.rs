@@ -1,12 +1,17 @@
 //! The events of suspended members, and of users who join and leave groups.
 
+use janua_state::features::accounts::{Action, Manage};
 use serde_json::{Value, json};
 
 use super::*;
-use crate::features::accounts::{Action, Manage};
 
-impl World {
+trait EventsSteps {
     /// The start (true) and the end of each suspension of user 2.
+    fn suspensions(&self) -> Vec<bool>;
+    fn admit(&mut self);
+}
+
+impl EventsSteps for World {
     fn suspensions(&self) -> Vec<bool> {
         let events = self.all_events().into_iter().filter(|event| event.user == Some(user(2)));
         let changes = events.filter_map(|event| match &*event.name {

@@ -14,19 +14,20 @@ use std::collections::BTreeSet;
 use janua_base::ids::{ConnectionId, MagicLinkId, OrganizationId};
 use janua_base::rate::Rate;
 use janua_base::upstream_account::Account;
-use janua_provisioning_state::scim::{IssueToken, UserData};
+use janua_state::features::magic_links;
+use janua_state::features::upstream::{CompleteProviderLogin, FlowOutcome, NextStep};
+use janua_state::frame::level::Bucket;
+use janua_state::frame::limits::ActionLimit;
+use janua_state::frame::permission::Permissions;
+use janua_state::identity::groups::IndexedValues;
+use janua_state::identity::organizations;
+use janua_state::identity::organizations::{Invitation, InvitationId, InvitationLimits, Invite};
+use janua_state::identity::roles::{RoleId, SystemRole};
+use janua_state::identity::single_sign_on::{AddDomain, Connection, CreateConnection};
+use janua_state::testing::fixtures::accounts::account;
 
-use super::fixtures::account;
 use super::*;
-use crate::features::magic_links;
-use crate::features::upstream::{CompleteProviderLogin, FlowOutcome, NextStep};
-use crate::frame::level::Bucket;
-use crate::frame::limits::ActionLimit;
-use crate::frame::permission::Permissions;
-use crate::identity::groups::IndexedValues;
-use crate::identity::organizations::{self, Invitation, InvitationId, InvitationLimits, Invite};
-use crate::identity::roles::{RoleId, SystemRole};
-use crate::identity::single_sign_on::{AddDomain, Connection, CreateConnection};
+use crate::scim::{IssueToken, UserData};
 
 /// The number of steps of a sequence.
 const STEPS: u8 = 30;
@@ -86,7 +87,7 @@ struct Model {
 impl Model {
     fn new(seed: u64) -> Self {
         let mut model = Self {
-            world: World::new(),
+            world: new_world(),
             random: seed,
             step: 0,
             address: ["alice@corp.example", "alice@mail.example"][seed as usize % 2],

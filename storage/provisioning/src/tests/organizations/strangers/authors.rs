@@ -1,16 +1,16 @@
 //! Invitations, setup links and SCIM tokens end with the authority of their author.
 
 use janua_base::rate::Rate;
-use janua_provisioning_state::scim::RevokeToken;
-use janua_provisioning_state::setup_links::CompleteSetup;
+use janua_state::features::accounts;
+use janua_state::identity::organizations::withdrawal::Withdrawal;
 
 use super::*;
-use crate::features::accounts;
-use crate::identity::organizations::withdrawal::Withdrawal;
+use crate::scim::RevokeToken;
+use crate::setup_links::CompleteSetup;
 
 /// Organization 1 with a second owner, who has issued one credential of each kind.
 fn with_author() -> World {
-    let mut world = World::with_organization(&[OWNER]);
+    let mut world = extended(|| World::with_organization(&[OWNER]));
     world.issue_credentials(2);
     world
 }
@@ -30,12 +30,8 @@ fn expect_invalid(world: &mut World, name: &str) {
     let invalid = Some(Rejection::InvalidToken);
     let accepted = world.propose_as(Principal::Anonymous, register_by(9, 50, 9));
     assert_eq!(accepted.err(), invalid, "{name}");
-    assert_eq!(world.act(Principal::SetupLink(LINK), CompleteSetup).err(), invalid, "{name}");
-    assert_eq!(
-        world.act(Principal::ScimClient { token: SCIM }, RevokeToken).err(),
-        invalid,
-        "{name}"
-    );
+    assert_eq!(world.act(SetupLink::holder(LINK), CompleteSetup).err(), invalid, "{name}");
+    assert_eq!(world.act(ScimToken::holder(SCIM), RevokeToken).err(), invalid, "{name}");
 }
 
 #[test]
@@ -98,7 +94,7 @@ fn each_use_of_a_credential_checks_its_author() {
 
 #[test]
 fn a_transfer_ends_only_the_credentials_that_need_an_owner() {
-    let mut world = World::with_organization(&[MEMBER]);
+    let mut world = extended(|| World::with_organization(&[MEMBER]));
     world.issue_credentials(1);
     world.act(acting(1), invite(8, OWNER, 51)).expect("an invitation");
     world.act(acting(1), Transfer { user: user(2) }).expect("a transfer");
@@ -112,7 +108,7 @@ fn credentials_end_with_the_custom_role_that_permitted_them() {
     let fewer = Some(permissions(&["billing:read"]));
     let update = UpdateRole { id, name: None, description: None, permissions: fewer };
     for is_deleted in [false, true] {
-        let mut world = World::with_organization(&[MEMBER]);
+        let mut world = extended(|| World::with_organization(&[MEMBER]));
         world.act(acting(1), role(1, &["invites:write", "scim:write"])).expect("a role");
         world.act(acting(1), AssignRole { role: custom(1), user: user(2) }).expect("a member");
         world.act(acting(1), invite(8, MEMBER, 51)).expect("an invitation");
@@ -132,7 +128,7 @@ fn a_token_has_the_author_of_its_setup_link_and_that_of_a_server_has_none() {
     let mut world = with_author();
     let (second, third) = (SecretHash([203; 32]), SecretHash([204; 32]));
     let permission = Some(Permission::new("scim:write"));
-    let principal = Principal::SetupLink(LINK);
+    let principal = SetupLink::holder(LINK);
     let holder = Authorization { principal, permission, organization: Some(org(1)) };
     let issue = EncodedCommand::new(&IssueToken { token: second, grace_ms: 0 }).expect("a command");
     assert!(world.outcome_of(TENANT, holder, issue).result.is_ok());
@@ -148,7 +144,7 @@ fn a_token_has_the_author_of_its_setup_link_and_that_of_a_server_has_none() {
 
 #[test]
 fn many_invitations_are_invalid_at_once_and_removed_in_steps() {
-    let mut world = World::with_organization(&[ADMIN]);
+    let mut world = extended(|| World::with_organization(&[ADMIN]));
     for number in 10..=250 {
         for token in 1..=3 {
             let mut invite = invite(number, MEMBER, token);

@@ -1,0 +1,149 @@
+//! Authority over connections, domains and setup links.
+
+use janua_state::frame::feature_set::{Feature, Features};
+use janua_state::testing::fixtures::roles::OWNER;
+use janua_state::testing::fixtures::single_sign_on::new_issuer;
+
+use super::setup_links::create_link;
+use super::*;
+use crate::scim::{IssueToken, ScimToken};
+use crate::setup_links::RevokeSetupLinks;
+
+fn domain(is_verified: bool) -> AddDomain {
+    AddDomain { domain: "new.example".into(), txt_value: "proof".into(), is_verified }
+}
+
+trait AuthoritySteps {
+    /// The results of all changes of single sign-on.
+    fn change_everything(&mut self, by: Principal) -> [Result<(), Rejection>; 8];
+}
+
+impl AuthoritySteps for World {
+    fn change_everything(&mut self, by: Principal) -> [Result<(), Rejection>; 8] {
+        let name = || domain(false).domain;
+        let connection = Connection::new(super::connection(9), organization(1), START);
+        [
+            self.act_in(by, 1, CreateConnection { connection }).map(drop),
+            self.act_in(by, 1, new_issuer()).map(drop),
+            self.act_in(by, 1, create_link()).map(drop),
+            self.act_in(by, 1, DeleteConnection { id: super::connection(1) }),
+            self.act_in(by, 1, domain(false)).map(drop),
+            self.act_in(by, 1, VerifyDomain { domain: name(), txt_value: "proof".into() })
+                .map(drop),
+            self.act_in(by, 1, RemoveDomain { domain: name() }),
+            self.act_in(by, 1, RevokeSetupLinks),
+        ]
+    }
+}
+
+#[test]
+fn connections_domains_and_setup_links_need_an_owner() {
+    let results = extended(|| World::with_member(ADMIN)).change_everything(acting(1));
+    assert_eq!(results, [const { Err(Rejection::OwnerRequired) }; 8]);
+    assert_eq!(
+        extended(|| World::with_member(OWNER)).change_everything(acting(1)),
+        [const { Ok(()) }; 8]
+    );
+}
+
+#[test]
+fn only_a_server_verifies_a_domain_without_a_record() {
+    let mut world = extended(|| World::with_member(OWNER));
+    world.set_up(1, create_link());
+    for principal in [acting(1), SetupLink::holder(SETUP)] {
+        assert_eq!(world.act_in(principal, 1, domain(true)), Err(Rejection::ServerRequired));
+    }
+    assert!(world.set_up(1, domain(true)).verified.is_some());
+    let taken = world.act_in(Principal::Operator, 2, domain(true));
+    assert_eq!(taken, Err(Rejection::DomainTaken));
+}
+
+#[test]
+fn a_key_that_changes_a_connection_needs_the_scope_for_users() {
+    let mut world = extended(World::with_connections);
+    let key = world.secret_key(&["settings:write", "scim:write"]);
+    let missing = Err(Rejection::MissingPermission(Permission::new("users:write")));
+    let results = world.change_everything(key);
+    assert!(results[..4].iter().all(|result| *result == missing), "{results:?}");
+    assert!(results[4..].iter().all(Result::is_ok), "{results:?}");
+    assert_eq!(world.act_in(key, 1, domain(true)).map(drop), missing);
+}
+
+#[test]
+fn a_setup_link_that_changes_the_issuer_drops_the_privileged_roles() {
+    for (before, after) in [(ADMIN, MEMBER), (VIEWER, VIEWER)] {
+        let mut world = extended(World::with_connections);
+        world.change_connection(ConnectionChanges {
+            default_role: Some(before),
+            role_mapping: Some(vec![("admins".into(), ADMIN)]),
+            ..ConnectionChanges::default()
+        });
+        world.set_up(1, create_link());
+        let changed = world.act_in(SetupLink::holder(SETUP), 1, new_issuer()).expect("a change");
+        assert_eq!((changed.default_role, changed.role_mapping), (after, Vec::new()));
+    }
+}
+
+#[test]
+fn the_token_of_a_setup_link_has_the_scopes_of_the_key_that_created_the_link() {
+    let mut world = extended(World::with_connections);
+    let key = world.secret_key(&["settings:write", "scim:write", "users:write"]);
+    world.act_in(key, 1, create_link()).expect("a link");
+    let issue = IssueToken { token: token(9), grace_ms: 0 };
+    world.act_in(SetupLink::holder(SETUP), 1, issue).expect("a token");
+    let scopes = world.get::<ScimToken>(token(9)).expect("a token").scopes;
+    assert!(!scopes.covers(&Permission::new("users:delete")));
+}
+
+#[test]
+fn another_groups_claim_needs_the_authority_for_the_mapped_roles() {
+    for (mapped, is_allowed) in [(OWNER, false), (MEMBER, true)] {
+        let mut world = extended(|| World::with_member(OWNER));
+        let role_mapping = Some(vec![("board".into(), mapped)]);
+        world.change_connection(ConnectionChanges { role_mapping, ..Default::default() });
+        world.set_up(1, create_link());
+        let key = world.secret_key(&["settings:write", "users:write"]);
+        let link = SetupLink::holder(SETUP);
+        for (by, claim, is_allowed) in
+            [(key, "a", is_allowed), (link, "b", is_allowed), (acting(1), "c", true)]
+        {
+            let changes =
+                ConnectionChanges { groups_claim: Some(Some(claim.into())), ..Default::default() };
+            let changed = world.act_in(by, 1, UpdateConnection { id: connection(1), changes });
+            assert_eq!(changed.is_ok(), is_allowed, "{mapped:?}, {claim}");
+        }
+    }
+}
+
+#[test]
+fn an_owner_needs_the_feature_for_everything_but_deletions() {
+    let needs = |features: Features| Err(Rejection::FeatureNotEnabled(features));
+    let (sso, any) = (|| needs(Feature::Sso.into()), || needs(Features::WITH_DOMAINS));
+    let results = |feature: Feature, by| {
+        let mut world = extended(|| World::with_member(OWNER));
+        world.set_up(1, domain(false));
+        world.default_self_service = feature.into();
+        world.change_everything(by)
+    };
+    let without = [sso(), sso(), any(), Ok(()), any(), any(), Ok(()), Ok(())];
+    assert_eq!(results(Feature::EventDelivery, acting(1)), without);
+    let with_scim = [sso(), sso(), Ok(()), Ok(()), Ok(()), Ok(()), Ok(()), Ok(())];
+    assert_eq!(results(Feature::Scim, acting(1)), with_scim);
+    assert_eq!(results(Feature::Sso, acting(1)), [const { Ok(()) }; 8]);
+    assert_eq!(results(Feature::EventDelivery, Principal::Operator), [const { Ok(()) }; 8]);
+}
+
+#[test]
+fn only_the_setup_link_of_a_member_needs_the_feature_at_each_use() {
+    for (author, is_allowed) in [(acting(1), false), (Principal::Operator, true)] {
+        let (mut world, link) = (extended(|| World::with_member(OWNER)), SetupLink::holder(SETUP));
+        world.act_in(author, 1, create_link()).expect("a link");
+        world.default_self_service = Features::default();
+        let results = [
+            world.act_in(link, 1, domain(false)).is_ok(),
+            world.act_in(link, 1, new_issuer()).is_ok(),
+            world.act_in(link, 1, IssueToken { token: token(9), grace_ms: 0 }).is_ok(),
+        ];
+        assert_eq!(results, [is_allowed; 3]);
+    }
+}
