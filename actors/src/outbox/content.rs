@@ -35,7 +35,10 @@ impl TenantRef {
 }
 
 /// Decrypts the content of a message.
-pub fn decrypt<T: DeserializeOwned>(key: &Key, message: &Message) -> Result<T, RequestError> {
+pub(crate) fn decrypt<T: DeserializeOwned>(
+    key: &Key,
+    message: &Message,
+) -> Result<T, RequestError> {
     let unreadable = || RequestError::unavailable("a message of the outbox that cannot be read");
     let Content::Encrypted(encrypted) = &message.content else { return Err(unreadable()) };
     let text = Zeroizing::new(key.decrypt(&associated_data(message.id), encrypted)?);

@@ -9,7 +9,7 @@ mod queue;
 mod sender;
 mod text_message;
 
-pub use content::{decrypt, millis};
-pub use delivery::DeliveryError;
+pub(crate) use content::decrypt;
+pub use content::millis;
 pub(crate) use sender::{OutboxSender, OutboxSenderMessage};
 pub use text_message::TextMessage;

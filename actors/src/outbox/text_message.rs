@@ -6,7 +6,8 @@ use janua_state::frame::outbox::Message;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::{DeliveryError, decrypt};
+use super::decrypt;
+use super::delivery::DeliveryError;
 use crate::error::RequestError;
 use crate::settings::decrypt_setting;
 use crate::tenant::TenantRef;
