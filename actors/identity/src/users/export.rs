@@ -10,7 +10,6 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::event::{ACTOR, Event};
 use janua_state::frame::pagination::PageRequest;
 use janua_state::identity::audit;
-use janua_state::identity::linked_accounts::Identity;
 use janua_state::identity::users::{ManagedUser, User};
 use serde_json::Value;
 
