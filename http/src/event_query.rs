@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use garde::Validate;
 use janua_base::ids::OrganizationId;
+use janua_state::features::audit::EventFilter;
 use janua_state::frame::event::Event;
 use janua_state::frame::event_type::{EventType, matches};
 use janua_state::frame::pagination::PageRequest;
-use janua_state::identity::audit::{self, EventFilter};
+use janua_state::identity::audit;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;

@@ -16,7 +16,7 @@ use crate::identity::tenants::{
     Algorithm, Cause, Configure, ResetTenantKeys, RotateSigningKey, SigningKey, Tenant,
 };
 use crate::identity::users::{Activity, RecordActivity};
-use crate::identity::{email_verification, tenants, users};
+use crate::identity::{email_verification, tenants};
 
 #[test]
 fn changes_of_accounts_have_events() {

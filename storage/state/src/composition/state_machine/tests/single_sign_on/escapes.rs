@@ -4,7 +4,6 @@ use super::*;
 use crate::features::accounts;
 use crate::identity::email_verification::Confirmation;
 use crate::identity::organizations::{Leave, SetRole};
-use crate::identity::users;
 use crate::testing::fixtures::escapes::{
     alice, confirm_change, delete_account, with_pending_change,
 };

@@ -8,7 +8,6 @@ mod snapshots;
 use super::*;
 use crate::features::accounts::{Action, Manage};
 use crate::frame::outbox::Message;
-use crate::identity::users;
 use crate::testing::fixtures::accounts::update_account;
 use crate::testing::fixtures::organizations::{names, verified_owner};
 
