@@ -4,7 +4,6 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use janua_state::features::administrators::Ending;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use janua_state::frame::context::ApplyContext;
@@ -12,11 +11,11 @@ use janua_state::frame::feature_set::Feature;
 use janua_state::frame::permission::{Permission, Permissions};
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
+use janua_state::identity::authorship::Ending;
 use janua_state::identity::{api_keys, organizations};
 use serde::{Deserialize, Serialize};
 
 use super::credential;
-use crate::identity::authorship::Ending;
 
 /// A token of a directory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

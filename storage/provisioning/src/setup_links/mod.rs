@@ -7,7 +7,6 @@ use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use janua_state::features::administrators::Ending;
 use janua_state::frame::administrator::AdministratorId;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
@@ -20,14 +19,13 @@ use janua_state::frame::permission::{Permission, Permissions};
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::subject_index::Subject;
 use janua_state::frame::view::View;
+use janua_state::identity::authorship::Ending;
 use janua_state::identity::organizations::{AUTHOR_ID, InvitationLimits, withdrawal};
 use janua_state::identity::single_sign_on::{
     CONNECTION_UPDATED, Connection, SetupChange, TestLogin, TestResult, require_authority,
 };
 use janua_state::identity::{api_keys, organizations, roles};
 use serde::{Deserialize, Serialize};
-
-use crate::identity::authorship::Ending;
 
 /// Maximum number of links of an organization that can be used at the same time.
 const MAX_LINKS: usize = 20;

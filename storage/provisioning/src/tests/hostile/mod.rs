@@ -24,7 +24,7 @@ use janua_state::identity::organizations;
 use janua_state::identity::organizations::{Invitation, InvitationId, InvitationLimits, Invite};
 use janua_state::identity::roles::{RoleId, SystemRole};
 use janua_state::identity::single_sign_on::{AddDomain, Connection, CreateConnection};
-use janua_state::testing::fixtures::accounts::account;
+use janua_state::testing::fixtures::accounts::{account, provider_login};
 
 use super::*;
 use crate::scim::{IssueToken, UserData};
@@ -170,7 +170,7 @@ impl Model {
         let login = CompleteProviderLogin {
             account,
             new_user: user(self.step),
-            ..fixtures::provider_login(self.next_step())
+            ..provider_login(self.next_step())
         };
         session_of(self.send(Principal::Anonymous, login)?)
     }

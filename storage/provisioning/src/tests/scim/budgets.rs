@@ -1,6 +1,6 @@
 //! The budget of an organization limits changes that leave only events.
 
-use janua_state::identity::organizations::quota::configure;
+use janua_state::testing::fixtures::organizations::configure_quota;
 
 use super::quota::{QuotaSteps, sized};
 use super::*;
@@ -9,7 +9,7 @@ use super::*;
 fn limited_directory() -> World {
     let mut world = World::with_directory();
     world.account_changes = "10/day".parse().expect("a rate");
-    world.change(|context| Ok(configure(context, r#"{"organizations":{"storageQuota":50000}}"#)?));
+    configure_quota(&mut world, r#"{"organizations":{"storageQuota":50000}}"#);
     world
 }
 

@@ -36,7 +36,7 @@ impl QuotaSteps for World {
     fn used(&self) -> u64 {
         let counted = self.records.iter().filter(|(key, _)| {
             let (_, kind) = record::type_of(key).expect("a key");
-            registry().record(kind).is_ok_and(|one| one.bound == Bound::Quota)
+            registry().records().any(|one| one.kind == kind && one.bound == Bound::Quota)
         });
         let size: usize = counted.map(|(key, value)| key.len() + value.len()).sum();
         let used = self.view().storage_of(org(1)).expect("no fault").expect("a quota").used;

@@ -3,6 +3,7 @@
 use janua_base::rate::Rate;
 use janua_state::features::accounts;
 use janua_state::identity::organizations::withdrawal::Withdrawal;
+use janua_state::testing::fixtures::organizations::set_suspended;
 
 use super::*;
 use crate::scim::RevokeToken;
@@ -17,13 +18,6 @@ fn with_author() -> World {
 
 fn manage(world: &mut World, action: Action) {
     world.propose_as(Principal::Operator, Manage { user: user(2), action }).expect("a user");
-}
-
-fn set_suspended(world: &mut World, is_suspended: bool) {
-    let before = world.member(2).expect("a member");
-    world.change(|context| {
-        Ok(Member { is_suspended, ..before.clone() }.save(context, Some(&before))?)
-    });
 }
 
 fn expect_invalid(world: &mut World, name: &str) {

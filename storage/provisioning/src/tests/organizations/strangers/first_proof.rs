@@ -1,7 +1,7 @@
 //! The first proof of an address ends the things that a stranger has attached to its account.
 
 use janua_base::ids::ConnectionId;
-use janua_state::testing::fixtures::organizations::{change_address, prepared, undo};
+use janua_state::testing::fixtures::organizations::{change_address, has_origin, prepared, undo};
 
 use super::*;
 

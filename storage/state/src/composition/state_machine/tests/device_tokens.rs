@@ -6,6 +6,7 @@ use crate::features::mfa::{Proof, VerifySecondFactor};
 use crate::features::password_login;
 use crate::identity::device_tokens::DeviceTokens;
 use crate::identity::users::DeleteOwnAccount;
+use crate::testing::fixtures::accounts::update_account;
 
 fn world_with_devices(count: u8) -> World {
     let mut world = World::new();

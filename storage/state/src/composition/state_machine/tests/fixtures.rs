@@ -4,16 +4,13 @@ use std::time::Duration;
 
 use janua_base::ids::{CredentialId, MagicLinkId, MessageId};
 use janua_base::rate::Rate;
-use janua_base::upstream_account::Account;
 
 use super::*;
 use crate::features::accounts::Update;
 use crate::features::mfa::{Enable, Enroll, FirstFactor};
 use crate::features::passkeys::{AllowedUser, Ceremony, CeremonyPurpose};
 use crate::features::phones::SendCode;
-use crate::features::upstream::{
-    CompleteLink, CompleteProviderLogin, Flow, NextStep, OfferLink, Purpose,
-};
+use crate::features::upstream::{CompleteLink, Flow, NextStep, OfferLink, Purpose};
 use crate::features::{magic_links, passkeys, password_reset, upstream};
 use crate::frame::level::Bucket;
 use crate::frame::limits::ActionLimit;
@@ -22,7 +19,7 @@ use crate::identity::email_verification::{AccountProof, Confirm, Verification};
 use crate::identity::passwords::SetPassword;
 use crate::identity::sessions::{Method, Transfer};
 use crate::identity::users::{Changes, Passkey};
-use crate::testing::fixtures::accounts::account;
+use crate::testing::fixtures::accounts::{account, provider_login};
 
 /// Numbers of the tokens of `with_all_pending`.
 pub(super) const MAGIC_LINK: u8 = 3;
@@ -114,22 +111,6 @@ pub(super) fn reset() -> Request {
 pub(super) fn confirm(user: Option<UserId>) -> Request {
     let proof = user.map_or(AccountProof::None, AccountProof::User);
     request(Principal::Anonymous, &Confirm { token: secret(1, 20), proof, undo: None })
-}
-
-pub(super) fn account_of_owner() -> Account {
-    let (subject, email) = ("the owner".into(), Some(email(1)));
-    Account { subject, email, email_verified: true, ..account() }
-}
-
-pub(super) fn provider_login(next: NextStep) -> CompleteProviderLogin {
-    CompleteProviderLogin {
-        account: account_of_owner(),
-        new_user: user(9),
-        may_register: true,
-        needs_verified_email: false,
-        notice: notice(),
-        next,
-    }
 }
 
 pub(super) fn log_in_with_provider() -> Request {

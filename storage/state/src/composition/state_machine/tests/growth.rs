@@ -8,6 +8,7 @@ use crate::frame::administrator::Role;
 use crate::frame::capability::registry;
 use crate::identity::growth::TenantStorage;
 use crate::identity::{growth, sessions, users};
+use crate::testing::fixtures::key_management::key;
 
 impl World {
     fn set_tenant_quota(&mut self, quota: Option<u64>) {
@@ -90,7 +91,7 @@ fn ordinary_writes_cannot_take_the_space_of_revocations() {
 
 #[test]
 fn rotations_beyond_the_quota_have_a_budget_and_revocations_have_none() {
-    let keys = [1, 2, 3].map(|number| key_management::key(number, None));
+    let keys = [1, 2, 3].map(|number| key(number, None));
     let server = Principal::ApiKey { key: keys[0].id, secret: token(1) };
     let administrator = |role| Principal::Administrator {
         id: user(1).into(),

@@ -4,8 +4,7 @@
 use janua_base::ids::MagicLinkId;
 
 use super::fixtures::{
-    account_of_owner, confirm, enable, enroll, link, log_in_with_provider, provider_login,
-    register_passkey, reset, set_password,
+    confirm, enable, enroll, link, log_in_with_provider, register_passkey, reset, set_password,
 };
 use super::*;
 use crate::features::accounts::{EndSessions, Import, ImportedUser};
@@ -22,7 +21,7 @@ use crate::identity::email_verification::{Confirm, RequestChange};
 use crate::identity::linked_accounts::{Identity, IdentityOwner};
 use crate::identity::sessions::Session;
 use crate::identity::users::Passkey;
-use crate::testing::fixtures::accounts::update_account;
+use crate::testing::fixtures::accounts::{account_of_owner, provider_login, update_account};
 use crate::testing::fixtures::email_changes::{confirm_as, limit, mail, outgoing};
 
 /// The temporary token of the owner's login.

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::identity::organizations::{AcceptListedInvitation, Invitee};
+use crate::testing::fixtures::accounts::update_account;
 
 #[test]
 fn an_invitation_is_accepted_once_by_its_address() {
@@ -65,7 +66,7 @@ fn a_revoked_or_expired_invitation_is_invalid() {
 fn invitations_of_a_deleted_account_end() {
     let mut world = World::with_organization(&[]);
     world.register(2).expect("a session");
-    world.must(crate::composition::state_machine::tests::fixtures::update_account(|update| {
+    world.must(update_account(|update| {
         (update.user, update.email_verified) = (user(2), Some(true));
     }));
     world.act(acting(1), invite(2, MEMBER, 50)).expect("an invitation");
@@ -121,7 +122,7 @@ fn no_invitation_outlives_a_membership() {
     assert!(!world.is_pending(2, 50));
 
     world.act(acting(1), invite(9, ADMIN, 51)).expect("an invitation");
-    world.must(crate::composition::state_machine::tests::fixtures::update_account(|update| {
+    world.must(update_account(|update| {
         (update.user, update.email) = (user(2), Some(email(9)));
         update.email_verified = Some(true);
     }));

@@ -9,6 +9,7 @@ use crate::frame::permission::Permissions;
 use crate::identity::organizations::{AddMember, Leave, RemoveMember, SetRole};
 use crate::identity::sessions::{LogOut, SelectOrganization, Session};
 use crate::identity::users::DeleteOwnAccount;
+use crate::testing::fixtures::accounts::provider_login;
 
 /// The guest in the session that the connection has started.
 fn restricted() -> Principal {
@@ -165,7 +166,7 @@ fn wrong_codes_after_the_login_of_a_provider_do_not_lock_the_second_factor_elsew
             .map(drop)
     };
     let next = NextStep::LogIn(new_login(5, temporary(5)));
-    let login = CompleteProviderLogin { account: guest(), ..fixtures::provider_login(next) };
+    let login = CompleteProviderLogin { account: guest(), ..provider_login(next) };
     world.propose(login).expect("a temporary token");
     for _ in 0..POLICY.attempts {
         assert_eq!(answer(&mut world, 5, None), Err(Rejection::InvalidMfaCode));

@@ -9,8 +9,4 @@ use super::*;
 use crate::features::accounts::{Action, Manage};
 use crate::frame::outbox::Message;
 use crate::testing::fixtures::accounts::update_account;
-use crate::testing::fixtures::organizations::{names, verified_owner};
-
-fn has_origin(event: &Event) -> bool {
-    event.ip_address.is_some() || event.user_agent.is_some()
-}
+use crate::testing::fixtures::organizations::{has_origin, names, verified_owner};
