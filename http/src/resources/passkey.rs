@@ -2,7 +2,7 @@
 
 use janua_base::ids::CredentialId;
 use janua_base::timestamp::Timestamp;
-use janua_state::features::passkeys;
+use janua_state::identity::users;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -30,8 +30,8 @@ pub struct Passkey {
     last_used_at: Option<Timestamp>,
 }
 
-impl From<passkeys::Passkey> for Passkey {
-    fn from(passkey: passkeys::Passkey) -> Self {
+impl From<users::Passkey> for Passkey {
+    fn from(passkey: users::Passkey) -> Self {
         Self {
             id: passkey.id,
             name: passkey.name,

@@ -25,8 +25,8 @@ use janua_base::secret::{Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
 use janua_services::hashing;
+use janua_state::features::accounts as storage;
 use janua_state::features::accounts::{Import, ImportOutcome, ImportResult};
-use janua_state::identity::users as storage;
 use janua_state::identity::users::Changes;
 
 use super::Users;
