@@ -18,7 +18,7 @@ use janua_provisioning_state::setup_links::{
     CompleteSetup, CreateSetupLink, RevokeSetupLinks, SetupLink, SetupToken,
 };
 use janua_state::features::upstream::Purpose as FlowPurpose;
-use janua_state::frame::authorization::{Authorization, Principal};
+use janua_state::frame::authorization::Authorization;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::feature_set::{Feature, Features};
 use janua_state::frame::permission::Permission;

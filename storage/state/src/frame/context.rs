@@ -59,6 +59,7 @@ pub struct ApplyContext<'c, 't> {
 }
 
 impl<'c, 't> ApplyContext<'c, 't> {
+    /// Creates the context of a command, or of a dry run whose transaction is not stored.
     pub fn new(
         transaction: &'c mut Transaction<'t>,
         tenant: TenantNumber,
