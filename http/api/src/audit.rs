@@ -20,7 +20,6 @@ use janua_http::query::Query;
 use janua_http::stream::{Body, Broken};
 use janua_http::{output, validation};
 use janua_identity::audit::Audit;
-use janua_state::features::audit::EventFilter;
 use janua_state::frame::pagination::Page;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::audit;
