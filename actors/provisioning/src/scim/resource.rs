@@ -173,11 +173,8 @@ impl Reader<'_> {
     ) -> Result<(), RequestError> {
         let mut result = Ok(());
         self.view.scan((self.scope, group), None, |member: GroupMember| {
-            result = self
-                .budget
-                .count(ENTRY_WEIGHT)
-                .map_err(RequestError::from)
-                .and_then(|()| visit(member));
+            result =
+                self.budget.count(ENTRY_WEIGHT).map_err(request_error).and_then(|()| visit(member));
             if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         })?;
         result

@@ -127,7 +127,7 @@ async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
 async fn show(call: Call, _: Empty) -> Result<Data<ShownInvitation>, Error> {
     let token = Secret::given(&call.parameter::<String>("token")?);
     let tenant = call.tenant_of(&token, Purpose::Invitation).await?;
-    Ok(Data(Invitations::of(tenant).by_token(&token).await?.into()))
+    Ok(Data(Invitations::of(&tenant).by_token(&token).await?.into()))
 }
 
 async fn accept(
@@ -138,14 +138,14 @@ async fn accept(
     let tenant = call.tenant_of(&token, Purpose::Invitation).await?;
     let context = call.context();
     let accepted = match call.optional_session().await? {
-        Some(caller) => Invitations::of(tenant).accept(&context, &caller, &token).await?,
+        Some(caller) => Invitations::of(&tenant).accept(&context, &caller, &token).await?,
         None => {
             let new = NewMember {
                 password: body.password.value()?,
                 first_name: body.first_name.value()?,
                 last_name: body.last_name.value()?,
             };
-            Invitations::of(tenant).register(&context, &token, new).await?
+            Invitations::of(&tenant).register(&context, &token, new).await?
         }
     };
     Ok(Data(accepted.into()))

@@ -174,7 +174,7 @@ async fn addressed(call: &Call) -> Result<(TenantRef, ConnectionId), Error> {
 async fn metadata(call: Call, _: Empty) -> Result<Raw, Error> {
     let (tenant, id) = addressed(&call).await?;
     let mut response =
-        Response::new(Body::from(Saml::of(tenant).service_provider_metadata(id).await?));
+        Response::new(Body::from(Saml::of(&tenant).service_provider_metadata(id).await?));
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(METADATA));
     Ok(Raw(response))
 }
@@ -183,7 +183,7 @@ async fn receive(call: Call, Form(form): Form<SamlResponseForm>) -> Result<Redir
     let (tenant, id) = addressed(&call).await?;
     let relay_state = Secret::given(&form.relay_state);
     let posted = PostedResponse { response: form.response.into(), relay_state };
-    let location = match Saml::of(tenant).receive_response(&call.context(), id, &posted).await? {
+    let location = match Saml::of(&tenant).receive_response(&call.context(), id, &posted).await? {
         NextPage::Url(url) => url.expose().to_owned(),
         NextPage::Rejected(redirect) => redirect_url(*redirect, &id.to_string()),
     };
