@@ -16,14 +16,16 @@ use janua_base::upstream_account::Account;
 
 use super::*;
 use crate::features::password_login::LogIn;
-use crate::features::upstream::{CompleteProviderLogin, FlowOutcome, NextStep, RedeemCode};
+use crate::features::upstream::{
+    CompleteProviderLogin, FlowOutcome, NextStep, RecordTestLogin, RedeemCode,
+};
 use crate::frame::permission::Permission;
 use crate::identity::linked_accounts::Identity;
 use crate::identity::organizations::{Member, SettingsChanges, Update};
 use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::single_sign_on::{
-    AddDomain, Connection, ConnectionChanges, DeleteConnection, RemoveDomain, UpdateConnection,
-    VerifyDomain,
+    AddDomain, Connection, ConnectionChanges, DeleteConnection, RemoveDomain, TestLogin,
+    UpdateConnection, VerifyDomain,
 };
 use crate::identity::{organizations, sessions};
 use crate::testing::fixtures::roles::{ADMIN, MEMBER, VIEWER};
@@ -254,4 +256,14 @@ fn a_removed_domain_can_be_verified_by_another_organization() {
     assert!(world.verify_domain(2, domain).is_err());
     world.set_up(1, RemoveDomain { domain: domain.into() });
     assert!(world.verify_domain(2, domain).is_ok());
+}
+
+#[test]
+fn a_test_login_is_recorded_and_creates_no_account() {
+    let mut world = World::with_connections();
+    let login = Ok(employee(1, "alice"));
+    let test = RecordTestLogin { connection: connection(1), login, attributes: Vec::new() };
+    assert_eq!(world.propose(test), Ok(FlowOutcome::Tested));
+    assert_eq!(world.count::<TestLogin>(), 1);
+    assert!(world.view().user_by_email("alice@acme1.example").expect("no fault").is_none());
 }
