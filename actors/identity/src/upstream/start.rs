@@ -8,7 +8,6 @@ use janua_actors::pkce;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::redirect::{ReturnUrl, not_listed};
 use janua_actors::runtime::SessionCaller;
-use janua_actors::tenant::TenantRef;
 use janua_base::pkce::Challenge;
 use janua_base::secret::{self, Secret};
 use janua_base::timestamp::Timestamp;

@@ -24,7 +24,7 @@ use utoipa::ToSchema;
 
 use super::managed::{READ, SUPPORT};
 use crate::organizations::{OrganizationList, OrganizationSummary};
-use crate::passkeys::Passkeys;
+use crate::passkeys::PasskeyList;
 use crate::upstream::answers::LinkedIdentity;
 use crate::upstream::identities::IdentityList;
 
@@ -80,9 +80,9 @@ async fn second_factors(call: Call, _: Empty) -> Result<Data<SecondFactorStatus>
     Ok(Data(methods.factors.into()))
 }
 
-async fn passkeys(call: Call, _: Empty) -> Result<Data<Passkeys>, Error> {
+async fn passkeys(call: Call, _: Empty) -> Result<Data<PasskeyList>, Error> {
     let methods = Users::of(call.tenant()?).login_methods(call.parameter("userId")?).await?;
-    Ok(Data(Passkeys { passkeys: methods.passkeys.into_iter().map(Into::into).collect() }))
+    Ok(Data(PasskeyList { passkeys: methods.passkeys.into_iter().map(Into::into).collect() }))
 }
 
 async fn identities(call: Call, _: Empty) -> Result<Data<IdentityList>, Error> {
