@@ -24,9 +24,9 @@ use utoipa::ToSchema;
 
 use super::managed::{READ, SUPPORT};
 use crate::organizations::{OrganizationList, OrganizationSummary};
-use crate::passkeys::PasskeyList;
 use crate::upstream::answers::LinkedIdentity;
 use crate::upstream::identities::IdentityList;
+use janua_http::resources::PasskeyList;
 
 /// The endpoints for support staff.
 pub fn endpoints() -> Vec<Endpoint> {
