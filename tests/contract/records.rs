@@ -44,7 +44,7 @@ fn the_bound_of_each_type_of_record_leads_to_a_limit_that_exists() {
 
 #[test]
 fn every_registered_command_takes_effect_in_a_recorded_log() {
-    janua::capabilities::register_extensions();
+    janua::register_extensions();
     let storage = janua_tests::program::workspace().join("storage");
     let mut recorded = replay::effective_commands(&storage.join("state"));
     for extension in crate::crates::EXTENSIONS {
