@@ -113,13 +113,15 @@ fn organization(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
     let Some(id) = event.organization else { return Ok(None) };
     let Some(organization) = view.get::<Organization>(id)? else { return Ok(None) };
     let storage = view.storage_of(id)?.unwrap_or_default();
-    let settings = serde_json::json!({
+    let mut settings = serde_json::json!({
         "allowedDomains": organization.settings.allowed_domains,
         "ssoRequired": organization.settings.sso_required,
         "mfaRequired": organization.settings.mfa_required,
         "sessionTimeout": organization.settings.session_timeout,
         "allowedIpRanges": organization.settings.allowed_ip_ranges,
     });
+    // Invariant: the stored text does not depend on `preserve_order` of `serde_json`, which any other crate can enable.
+    settings.sort_all_objects();
     let snapshot = Snapshot::default()
         .with("name", organization.name)
         .with("slug", organization.slug)
