@@ -35,10 +35,12 @@ async fn each_failed_node_and_the_lost_quorum_are_reported() {
     let first = cluster.node(1);
     let print_status = async || Janua::command(["cluster", "status"]).against(first).run().await;
     let alice = first.register("alice").await;
-    let is_complete =
-        |status: &Value| (0..3).all(|at| status["nodes"][at]["diskFreeBytes"].as_u64() > Some(0));
-    let status = status_when(first, "every node reports", is_complete).await;
-    assert_eq!((&status["health"], &status["toleratedFailures"]), (&json!("healthy"), &json!(1)));
+    let is_complete = |status: &Value| {
+        (0..3).all(|at| status["nodes"][at]["diskFreeBytes"].as_u64() > Some(0))
+            && status["health"] == "healthy"
+    };
+    let status = status_when(first, "every node reports and has caught up", is_complete).await;
+    assert_eq!(status["toleratedFailures"], 1, "{status}");
     assert!(has_election(&status, "transfer", 1), "{status}");
     assert!(
         print_status().await.expect_success().stdout.starts_with("healthy: tolerates 1 failure\n")
@@ -55,11 +57,13 @@ async fn each_failed_node_and_the_lost_quorum_are_reported() {
 
     cluster.node(3).kill_9();
     let killed = Instant::now();
-    let status =
-        status_when(first, "the node is missed", |status| status["health"] == "degraded").await;
+    let status = status_when(first, "the node is missed", |status| {
+        status["health"] == "degraded" && status["nodes"][2]["reachable"] == false
+    })
+    .await;
     assert!(killed.elapsed() < Duration::from_secs(5));
     let lost = &status["nodes"][2];
-    assert_eq!((&lost["reachable"], &lost["diskBytes"]), (&json!(false), &Value::Null));
+    assert_eq!(lost["diskBytes"], Value::Null);
     assert!(
         lost["lastSeenAt"].is_string() && lost["programVersion"] == env!("CARGO_PKG_VERSION"),
         "{lost}"
@@ -183,6 +187,7 @@ async fn a_replica_that_differs_is_reported_until_its_node_is_replaced() {
     let mut cluster = Cluster::of(3).await;
     let (first, third) = (cluster.node(1), cluster.node(3));
     first.register("alice").await;
+    status_when(first, "all have caught up", |status| status["health"] == "healthy").await;
     assert_eq!(third.stop().await, Some(0));
     // The state is built again from the log, so all its checksums are valid.
     std::fs::remove_dir_all(third.data_dir().join("state")).unwrap();
@@ -207,5 +212,8 @@ async fn a_replica_that_differs_is_reported_until_its_node_is_replaced() {
     cluster.replace_node(3).await;
     let first = cluster.node(1);
     status_when(first, "the cluster is healthy", |status| status["health"] == "healthy").await;
-    assert_eq!(first.metric("janua_replicas_differing").await, Some(0.0));
+    wait::until("no replica differs", async || {
+        (first.metric("janua_replicas_differing").await? == 0.0).then_some(())
+    })
+    .await;
 }

@@ -37,6 +37,10 @@ async fn the_backlog_is_counted_once_across_a_change_of_leader_until_its_webhook
     leader.signal("CONT");
     until_backlog(2.0, 0).await;
     let path = format!("/webhooks/{}", created.text_of("id"));
-    answer(first.server(Method::DELETE, &path)).await;
+    // The resumed node may still be changing its leaders.
+    wait::until("the webhook is deleted", async || {
+        (answer(first.server(Method::DELETE, &path)).await.status != 503).then_some(())
+    })
+    .await;
     until_backlog(0.0, 0).await;
 }

@@ -60,7 +60,11 @@ async fn a_zone_is_set_at_a_restart_and_leaders_stay_in_their_zones() {
     assert!(warnings.contains("zone a holds a majority"), "{warnings}");
     assert!(warnings.contains("node-3 has no zone"), "{warnings}");
     assert_eq!(status["toleratedZoneFailures"], 0);
-    assert_eq!(cluster.node(1).metric("janua_cluster_shards_with_zone_majority").await, Some(4.0));
+    wait::until("the gauge counts every shard", async || {
+        (cluster.node(1).metric("janua_cluster_shards_with_zone_majority").await? == 4.0)
+            .then_some(())
+    })
+    .await;
     cluster.change(1, json!({ "leaderZones": ["b"] })).await.expect_error(400, "validation_error");
 
     let command = Janua::command(["cluster", "leader-zones", "a"]).against(cluster.node(3));

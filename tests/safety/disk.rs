@@ -117,13 +117,16 @@ async fn a_node_outlasts_a_file_that_takes_the_last_byte() {
     assert_eq!(node.metric("janua_disk_full").await, Some(1.0));
     expect_service(&alice).await;
 
-    // The file also takes the space of the ballast.
-    disk.fill();
-    wait::until("logins end", async || (alice.guess(PASSWORD).await.status == 507).then_some(()))
-        .await;
+    // The file also takes the space of the ballast, and all that the node reclaims.
+    wait::until("logins end", async || {
+        disk.fill();
+        (alice.guess(PASSWORD).await.status == 507).then_some(())
+    })
+    .await;
     alice.session.me().await.expect_ok(200);
     // An attempt that cannot be counted reveals nothing.
     for guess in [PASSWORD, "Wrong-river-11!"] {
+        disk.fill();
         let change = json!({ "currentPassword": guess, "newPassword": "a" });
         alice
             .session

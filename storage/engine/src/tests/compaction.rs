@@ -49,7 +49,11 @@ async fn check(shards: &Shards, day: u64) {
 fn contains(path: &Path, text: &str) -> bool {
     match fs::read_dir(path) {
         Ok(entries) => entries.flatten().any(|entry| contains(&entry.path(), text)),
-        Err(_) => String::from_utf8_lossy(&fs::read(path).expect("a file")).contains(text),
+        Err(_) => match fs::read(path) {
+            // The running node has removed the file.
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => false,
+            bytes => String::from_utf8_lossy(&bytes.expect("a file")).contains(text),
+        },
     }
 }
 
