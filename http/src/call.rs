@@ -5,6 +5,7 @@ use std::str::FromStr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use http::header::USER_AGENT;
 use http::{HeaderMap, HeaderName, HeaderValue};
 use janua_actors::administrators::AdministratorCaller;
@@ -116,28 +117,37 @@ impl Call {
 
     /// Returns the tenant that issued a secret. A request with a secret need not name its tenant.
     /// If it names one, the secret is valid only in that tenant.
-    pub async fn tenant_of(&self, secret: &Secret, purpose: Purpose) -> Result<TenantRef, Error> {
-        if self.caller.named_tenant {
-            return self.tenant().cloned();
-        }
-        let issuer = self.app.runtime()?.issuer(secret, purpose, self.idempotency.as_ref()).await?;
-        self.named.set(issuer.clone()).ok();
-        issuer.ok_or_else(Error::invalid_token)
+    pub fn tenant_of<'a>(
+        &'a self,
+        secret: &'a Secret,
+        purpose: Purpose,
+    ) -> BoxFuture<'a, Result<TenantRef, Error>> {
+        Box::pin(async move {
+            if self.caller.named_tenant {
+                return self.tenant().cloned();
+            }
+            let issuer =
+                self.app.runtime()?.issuer(secret, purpose, self.idempotency.as_ref()).await?;
+            self.named.set(issuer.clone()).ok();
+            issuer.ok_or_else(Error::invalid_token)
+        })
     }
 
     /// Returns the tenant of a browser navigation, which cannot send headers. The URL contains the
     /// id or slug instead.
-    pub async fn tenant_by(&self, id: Option<&str>) -> Result<TenantRef, Error> {
-        let Some(id) = id else { return self.tenant().cloned() };
-        let id: TenantId = id.parse().map_err(|_| Error::not_found())?;
-        if self.caller.named_tenant {
-            let tenant = self.tenant()?;
-            caller::require_same_tenant(tenant, [Some(&id)]).await?;
-            return Ok(tenant.clone());
-        }
-        let found = self.app.tenant(&id).await?;
-        self.named.set(Some(found.clone())).ok();
-        Ok(found)
+    pub fn tenant_by<'a>(&'a self, id: Option<&'a str>) -> BoxFuture<'a, Result<TenantRef, Error>> {
+        Box::pin(async move {
+            let Some(id) = id else { return self.tenant().cloned() };
+            let id: TenantId = id.parse().map_err(|_| Error::not_found())?;
+            if self.caller.named_tenant {
+                let tenant = self.tenant()?;
+                caller::require_same_tenant(tenant, [Some(&id)]).await?;
+                return Ok(tenant.clone());
+            }
+            let found = self.app.tenant(&id).await?;
+            self.named.set(Some(found.clone())).ok();
+            Ok(found)
+        })
     }
 
     /// Returns the session of the access token in a request to a public endpoint, if the token is
@@ -154,10 +164,12 @@ impl Call {
 
     /// Returns the session of the access token in a request to a public endpoint; `None` if there is
     /// no token.
-    pub async fn authenticate(&self) -> Result<Option<SessionCaller>, RequestError> {
-        let Some(token) = caller::access_token(&self.headers) else { return Ok(None) };
-        let runtime = self.app.runtime().map_err(|_| RequestError::unavailable("starting"))?;
-        runtime.authenticate(token).await.map(Some)
+    pub fn authenticate(&self) -> BoxFuture<'_, Result<Option<SessionCaller>, RequestError>> {
+        Box::pin(async move {
+            let Some(token) = caller::access_token(&self.headers) else { return Ok(None) };
+            let runtime = self.app.runtime().map_err(|_| RequestError::unavailable("starting"))?;
+            runtime.authenticate(token).await.map(Some)
+        })
     }
 
     /// Returns the administrator. There is one on every endpoint with `Access::Administrator`.

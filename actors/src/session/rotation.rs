@@ -1,5 +1,6 @@
 //! Rotation of refresh tokens.
 
+use futures::future::BoxFuture;
 use janua_base::refresh_token::{PresentedToken, RefreshToken};
 use janua_base::secret::{Secret, SecretHash};
 use janua_state::identity::sessions::{Claims, Refresh};
@@ -36,25 +37,35 @@ pub(super) struct LastResponse {
 
 impl TenantRef {
     /// Exchanges a refresh token for the next one (RFC 6749 §6, RFC 9700 §4.14.2).
-    pub async fn refresh(&self, context: &Context, token: &Secret) -> Result<Tokens, RequestError> {
-        let token = self.refresh_token(token)?;
-        // A forged token starts no actor.
-        let presented = token.presented();
-        let current = self.view(&self.0.shard.read().await?).session_of_token(&presented)?.token;
-        let request = || RefreshRequest {
-            context: context.for_step(),
-            token: token.clone(),
-            presented,
-            may_be_repeated: current != presented.hashes,
-            idempotency_key: context.idempotency.as_ref().map(|sent| SecretHash::of(&sent.key).0),
-        };
-        if let Some(actor) = self.session_actor(token.user, token.session, Demand::Refresh)
-            && let Some(result) = actor.refresh(request()).await
-        {
-            return result;
-        }
-        // If a stopped actor has rotated the token, this is a repetition.
-        Box::pin(self.serve_refresh(request(), &mut None)).await
+    pub fn refresh<'a>(
+        &'a self,
+        context: &'a Context,
+        token: &'a Secret,
+    ) -> BoxFuture<'a, Result<Tokens, RequestError>> {
+        Box::pin(async move {
+            let token = self.refresh_token(token)?;
+            // A forged token starts no actor.
+            let presented = token.presented();
+            let current =
+                self.view(&self.0.shard.read().await?).session_of_token(&presented)?.token;
+            let request = || RefreshRequest {
+                context: context.for_step(),
+                token: token.clone(),
+                presented,
+                may_be_repeated: current != presented.hashes,
+                idempotency_key: context
+                    .idempotency
+                    .as_ref()
+                    .map(|sent| SecretHash::of(&sent.key).0),
+            };
+            if let Some(actor) = self.session_actor(token.user, token.session, Demand::Refresh)
+                && let Some(result) = actor.refresh(request()).await
+            {
+                return result;
+            }
+            // If a stopped actor has rotated the token, this is a repetition.
+            Box::pin(self.serve_refresh(request(), &mut None)).await
+        })
     }
 
     pub(super) async fn serve_refresh(

@@ -1,5 +1,6 @@
 //! Tokens of a session, and the response to a login.
 
+use futures::future::BoxFuture;
 use janua_base::encryption;
 use janua_base::ids::{DeviceId, SessionId};
 use janua_base::refresh_token::{RefreshToken, TokenSecrets};
@@ -81,28 +82,39 @@ impl TenantRef {
     }
 
     /// Creates the response to a login. `seed` is that of `new_session`.
-    pub async fn login_response(
-        &self,
-        context: &Context,
+    pub fn login_response<'a>(
+        &'a self,
+        context: &'a Context,
         started: StartedSession,
         seed: Secret,
-    ) -> Result<LoggedIn, RequestError> {
-        let StartedSession { profile, device, has_device_token, claims, password_removed } =
-            started;
-        let Claims { user, session, expires, .. } = claims;
-        let secrets = TokenSecrets::first(&seed);
-        let refresh_token = RefreshToken { tenant: self.number(), user, session, secrets }.text();
-        let access_token = self.access_token(&claims, context.idempotency.is_some()).await?;
-        let tokens = Tokens { access_token, refresh_token, expires };
-        let device_token = has_device_token.then(|| self.device_token(&seed));
-        let cookie = match context.hosted_login {
-            Some(_) => {
-                let cookie = self.session_cookie(user, session, &seed).await?;
-                Some(SessionCookie { device_token: device_token.clone(), ..cookie })
-            }
-            None => None,
-        };
-        Ok(LoggedIn { profile, session, device, device_token, tokens, cookie, password_removed })
+    ) -> BoxFuture<'a, Result<LoggedIn, RequestError>> {
+        Box::pin(async move {
+            let StartedSession { profile, device, has_device_token, claims, password_removed } =
+                started;
+            let Claims { user, session, expires, .. } = claims;
+            let secrets = TokenSecrets::first(&seed);
+            let refresh_token =
+                RefreshToken { tenant: self.number(), user, session, secrets }.text();
+            let access_token = self.access_token(&claims, context.idempotency.is_some()).await?;
+            let tokens = Tokens { access_token, refresh_token, expires };
+            let device_token = has_device_token.then(|| self.device_token(&seed));
+            let cookie = match context.hosted_login {
+                Some(_) => {
+                    let cookie = self.session_cookie(user, session, &seed).await?;
+                    Some(SessionCookie { device_token: device_token.clone(), ..cookie })
+                }
+                None => None,
+            };
+            Ok(LoggedIn {
+                profile,
+                session,
+                device,
+                device_token,
+                tokens,
+                cookie,
+                password_removed,
+            })
+        })
     }
 
     /// Derives the device token from the recorded secret of its login, so that a retried login receives the same one.
