@@ -273,3 +273,12 @@ fn a_deleted_account_leaves_no_factors() {
     assert_eq!((world.count::<Passkey>(), world.count::<CredentialOwner>()), (0, 0));
     assert_eq!(world.answer(temporary(1), 10, totp(101)), Err(Rejection::InvalidToken));
 }
+
+#[test]
+fn a_code_that_has_raised_a_session_cannot_disable_the_app() {
+    let mut world = World::with_app();
+    world.propose_as(acting(1), StepUp { proof: totp(101), policy: POLICY }).expect("a new code");
+    let disable = |step| Disable { verified: Some(1), proof: totp(step), policy: POLICY };
+    assert!(world.propose_as(acting(1), disable(101)).is_err());
+    world.propose_as(acting(1), disable(102)).expect("a new code");
+}
