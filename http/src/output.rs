@@ -195,7 +195,7 @@ struct Envelope<T> {
     data: Option<T>,
 }
 
-fn envelope<T: Serialize>(
+pub(crate) fn envelope<T: Serialize>(
     status: StatusCode,
     message: Option<&'static str>,
     data: Option<T>,

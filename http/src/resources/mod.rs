@@ -1,6 +1,7 @@
 //! JSON representations of a user's account. The API returns them, and the hosted pages offer them
 //! as an export.
 
+mod current_user;
 mod export;
 mod passkey;
 mod second_factors;
@@ -8,6 +9,7 @@ mod session;
 mod user;
 mod user_status;
 
+pub use self::current_user::CurrentUser;
 pub use self::export::Exported;
 pub use self::passkey::{Passkey, PasskeyList};
 pub use self::second_factors::SecondFactorStatus;

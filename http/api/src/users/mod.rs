@@ -6,10 +6,7 @@ mod import;
 mod managed;
 mod support;
 
-use std::sync::Arc;
-
 use garde::Validate;
-use janua_actors::session::ActiveSession;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
@@ -22,15 +19,14 @@ use janua_http::fields::{
 use janua_http::input::{Empty, Json};
 use janua_http::limits::payer::Payer;
 use janua_http::openapi::Tag;
-use janua_http::output::{Data, Done, DoneWith};
-use janua_http::resources::Profile;
+use janua_http::output::{Done, DoneWith};
+use janua_http::resources::CurrentUser;
 use janua_http::{json, serialize};
 use janua_identity::passwords::Passwords;
 use janua_identity::users::{NewEmail, Users};
 use janua_state::identity::users::{self, Changes};
-use serde::{Deserialize, Serialize, Serializer};
-use utoipa::openapi::{RefOr, Schema};
-use utoipa::{PartialSchema, ToSchema};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 /// OpenAPI tag of these endpoints.
 const TAG: Tag = Tag {
@@ -71,9 +67,9 @@ fn endpoints() -> Vec<Endpoint> {
     own.into_iter().chain(managed::admin_endpoints()).chain(support::endpoints()).collect()
 }
 
-async fn me(call: Call, _: Empty) -> Result<Data<CurrentUser>, Error> {
+async fn me(call: Call, _: Empty) -> Result<CurrentUser, Error> {
     let caller = call.session()?;
-    Ok(Data(CurrentUser(caller.active.clone(), caller.tenant.node().clock.now())))
+    Ok(CurrentUser(caller.active.clone(), caller.tenant.node().clock.now()))
 }
 
 async fn update(
@@ -183,28 +179,6 @@ pub struct DeleteRequest {
     #[garde(dive)]
     #[schema(required = true)]
     confirmation: Confirmation,
-}
-
-/// Profile of the current user, serialized directly from the cached record.
-pub struct CurrentUser(Arc<ActiveSession>, Timestamp);
-
-impl Serialize for CurrentUser {
-    fn serialize<S: Serializer>(&self, json: S) -> Result<S::Ok, S::Error> {
-        let user = &self.0.user;
-        Profile::of(&user.profile, user.password.is_some(), self.1).serialize(json)
-    }
-}
-
-impl PartialSchema for CurrentUser {
-    fn schema() -> RefOr<Schema> {
-        Profile::schema()
-    }
-}
-
-impl ToSchema for CurrentUser {
-    fn name() -> std::borrow::Cow<'static, str> {
-        Profile::name()
-    }
 }
 
 /// Profile of the current user after an update.
