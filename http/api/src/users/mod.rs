@@ -19,7 +19,7 @@ use janua_http::fields::{
 use janua_http::input::{Empty, Json};
 use janua_http::limits::payer::Payer;
 use janua_http::openapi::Tag;
-use janua_http::output::{Done, DoneWith};
+use janua_http::output::{Data, Done, DoneWith};
 use janua_http::resources::CurrentUser;
 use janua_http::{json, serialize};
 use janua_identity::passwords::Passwords;
