@@ -1,7 +1,9 @@
 //! The same-origin check for requests with a cookie. The browser reports the origin in `Sec-Fetch-Site`, else in `Origin`.
 
-use http::header::{HOST, ORIGIN};
+use http::header::{CONTENT_TYPE, HOST, ORIGIN};
 use http::{HeaderMap, HeaderName};
+
+use crate::body::has_media_type;
 
 const FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 
@@ -19,4 +21,14 @@ pub fn is_same_origin(headers: &HeaderMap) -> bool {
             authority.is_some_and(|authority| text(&HOST) == Some(authority))
         }
     }
+}
+
+/// True if a page of another origin has sent a request that needs no CORS preflight: a navigation, a form or the like.
+///
+/// Invariant: such a request verifies no password. The API requires JSON, and hosted forms require the same origin.
+pub fn is_foreign_simple_request(headers: &HeaderMap) -> bool {
+    const SAFELISTED: [&str; 3] =
+        ["application/x-www-form-urlencoded", "multipart/form-data", "text/plain"];
+    !is_same_origin(headers)
+        && (!headers.contains_key(CONTENT_TYPE) || has_media_type(headers, &SAFELISTED))
 }

@@ -183,3 +183,18 @@ async fn a_foreign_request_without_cors_counts_in_no_limit() {
     assert_eq!(fetch(Request::get("/notes"), "same-origin", "no-cors").await, 200);
     assert_eq!(fetch(Request::get("/notes"), "cross-site", "cors").await, 200);
 }
+
+#[tokio::test]
+async fn a_foreign_frame_uses_up_no_login_attempt_of_its_visitor() {
+    let app = floor(|settings| settings.rates.authentication = "2/hour".parse().unwrap());
+    let foreign = || Request::get("/notes").header("sec-fetch-site", "cross-site");
+    for status in [200, 200, 429] {
+        let frame = foreign().header("sec-fetch-dest", "iframe");
+        assert_eq!(send(&app, frame, "").await.status, status);
+    }
+    // A request that can carry a password gains nothing by claiming a foreign origin.
+    let json = || foreign().header("content-type", "application/json");
+    assert_eq!(send(&app, Request::get("/notes"), "").await.status, 200);
+    assert_eq!(send(&app, json(), "").await.status, 200);
+    assert_eq!(send(&app, json(), "").await.status, 429);
+}

@@ -9,8 +9,14 @@ use serde::{Deserialize, Serialize};
 pub enum Key {
     /// A client without a credential, by tenant number and network.
     Network(u32, Network),
-    /// A client network, over all tenants.
-    Address(Network),
+    /// The credential checks of a client network.
+    Attempts {
+        /// `None` for all tenants together.
+        tenant: Option<u32>,
+        network: Network,
+        /// Foreign pages have their own counter, so that they cannot block the logins of their visitor.
+        is_foreign: bool,
+    },
     /// A secret key: one limit for all servers that use it.
     SecretKey(ApiKeyId),
     /// A publishable key: one limit for each client network. One visitor therefore cannot exhaust

@@ -48,12 +48,15 @@ pub struct RateLimitSubject {
     pub api_rate: Option<Rate>,
     /// Owner of a second limit, for all sessions of a user.
     pub user: Option<Key>,
+    /// True for a [simple request of a foreign page](crate::same_origin::is_foreign_simple_request).
+    pub is_foreign: bool,
 }
 
 impl RateLimitSubject {
     /// Creates the subject for a client without a credential.
     pub fn anonymous(tenant: u32, network: Network) -> Self {
-        Self { tenant, network, api: Key::Network(tenant, network), api_rate: None, user: None }
+        let api = Key::Network(tenant, network);
+        Self { tenant, network, api, api_rate: None, user: None, is_foreign: false }
     }
 }
 
@@ -185,12 +188,13 @@ impl Limits {
         if let Key::Token(_) = subject.api {
             return self.charge("auth", self.authentication.as_ref(), &subject.api);
         }
-        let key = Key::Network(subject.tenant, subject.network);
+        let RateLimitSubject { tenant, network, is_foreign, .. } = *subject;
+        let key = Key::Attempts { tenant: Some(tenant), network, is_foreign };
         let of_tenant = self.charge("auth", self.authentication.as_ref(), &key);
         if of_tenant.1.is_err() {
             return of_tenant;
         }
-        let key = Key::Address(subject.network);
+        let key = Key::Attempts { tenant: None, network, is_foreign };
         let over_all = self.charge("auth", self.all_tenants.as_ref(), &key);
         if over_all.1.is_err() { over_all } else { of_tenant }
     }

@@ -37,6 +37,7 @@ use crate::observe::{Finished, InFlightGuard};
 use crate::output::Response;
 use crate::request_head::RequestHead;
 use crate::request_span::RequestSpan;
+use crate::same_origin::is_foreign_simple_request;
 use crate::{
     access, client_address, cors, event_stream, fetch_destination, head_checks, idempotency,
     long_redirect, loopback, observe, request_id, response_headers, session_stream,
@@ -186,7 +187,7 @@ async fn handle<'a, B: Stream>(
 
     let (resolved, client) = identify(app, endpoint, request, body, context).await;
     let counter = payer::counter(app, endpoint, request, body, &resolved, context).await;
-    count(app, endpoint, client, &resolved, counter, context)?;
+    count(app, endpoint, request, client, &resolved, counter, context)?;
     let caller = resolved?;
     context.tenant = caller.tenant.clone();
     context.credentials.operator |= matches!(caller.credential, Credential::Operator);
@@ -282,6 +283,7 @@ fn request_timeout(app: &App, endpoint: Option<&Endpoint>) -> Duration {
 fn count(
     app: &App,
     endpoint: &Endpoint,
+    request: &RequestHead,
     client: IpAddr,
     resolved: &Result<Caller, Error>,
     counter: Counter,
@@ -315,7 +317,8 @@ fn count(
         }
         Counter::Nobody => (Limit::Free, subject),
     };
-    let (limit_status, taken) = app.limits.take(limit, &subject);
+    let is_foreign = limit == Limit::Authentication && is_foreign_simple_request(&request.headers);
+    let (limit_status, taken) = app.limits.take(limit, &RateLimitSubject { is_foreign, ..subject });
     context.counted = Some(limit_status);
     if matches!(endpoint.limit, Limit::Revocation | Limit::ClientRevocation(_)) {
         context.exceeded = taken.err();

@@ -8,7 +8,6 @@ use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Endpoint, Limit};
 use janua_http::error::Error;
-use janua_http::limits::key::Network;
 use janua_openid_actors::{
     ASSERTION_TYPE, Credentials, DpopProof, ErrorCode, OAuthError, Provider, claimed_subject,
 };
@@ -116,7 +115,7 @@ pub(crate) async fn authenticate(
         if !matches!(error, OAuthError::Rejected(ErrorCode::InvalidClient, _)) {
             return oauth_error(error);
         }
-        let subject = call.caller.rate_limit_subject(Network::of(call.client));
+        let subject = super::rate_limit_subject(call);
         let (status, counted) = call.app.limits.take(Limit::Authentication, &subject);
         counted.err().unwrap_or_else(|| oauth_error(error)).counted(status)
     })

@@ -19,12 +19,13 @@ use janua_http::call::Call;
 use janua_http::caller::{Caller, Client, ClientRequest};
 use janua_http::endpoint::{Endpoint, Limit};
 use janua_http::error::Error;
-use janua_http::limits::Bucket;
 use janua_http::limits::key::{Key, Network};
 use janua_http::limits::rate::Rate;
+use janua_http::limits::{Bucket, RateLimitSubject};
 use janua_http::output::{self, Raw, Response};
 use janua_http::protocol::Protocol;
 use janua_http::request_head::RequestHead;
+use janua_http::same_origin::is_foreign_simple_request;
 use janua_openid_actors::Provider;
 use janua_openid_state::ClientId;
 use janua_state::frame::authorization::Principal;
@@ -172,9 +173,13 @@ pub(crate) fn provider(call: &Call) -> Result<Provider, Error> {
 
 /// Counts further work of a request in a limit of its sender.
 pub(crate) fn count(call: &Call, limit: Limit) -> Result<(), Error> {
-    let subject = call.caller.rate_limit_subject(Network::of(call.client));
-    let (status, counted) = call.app.limits.take(limit, &subject);
+    let (status, counted) = call.app.limits.take(limit, &rate_limit_subject(call));
     counted.map_err(|error| error.counted(status))
+}
+
+fn rate_limit_subject(call: &Call) -> RateLimitSubject {
+    let is_foreign = is_foreign_simple_request(&call.headers);
+    RateLimitSubject { is_foreign, ..call.caller.rate_limit_subject(Network::of(call.client)) }
 }
 
 /// Creates a JSON response that no cache stores.
