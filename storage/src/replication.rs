@@ -72,6 +72,9 @@ pub async fn write(shard: &Shard, proposal: &Proposal) -> Result<(Outcome, Durat
     }
 }
 
+/// Size of a command that may use the reserve without having an effect. No budget pays for such a command.
+const SMALL_COMMAND_BYTES: usize = 1024;
+
 /// Proposes a command only if the disk has room for it. A dry run decides, so that rejected commands never fill the log.
 async fn write_into_reserve(
     shard: &Shard,
@@ -90,7 +93,8 @@ async fn write_into_reserve(
     {
         outcome = Some(Outcome::new(Err(Rejection::InsufficientStorage)));
     }
-    if outcome.is_none() && level == SpaceLevel::Critical {
+    let is_large = proposal.command.content.len() > SMALL_COMMAND_BYTES;
+    if outcome.is_none() && (is_large || level == SpaceLevel::Critical) {
         outcome =
             state_machine::outcome_without_effect(&records, &proposal).map_err(unavailable)?;
     }

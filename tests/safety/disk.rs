@@ -60,6 +60,12 @@ async fn as_operator(node: &Node, path: &str) -> Response {
         .expect_ok(200)
 }
 
+async fn applied_entries(node: &Node) -> u64 {
+    let status = as_operator(node, "/admin/cluster").await;
+    let shards = status.data()["shards"].as_array().expect("a list");
+    shards.iter().map(|shard| shard["appliedIndex"].as_u64().expect("a position")).sum()
+}
+
 /// Registers users until a registration has this status.
 async fn wait_for_registration(node: &Node, status: u16) {
     static NEXT: AtomicUsize = AtomicUsize::new(0);
@@ -91,6 +97,12 @@ async fn a_disk_that_the_data_fills_stops_growth_and_nothing_else() {
             break;
         }
     }
+    let before = applied_entries(&node).await;
+    for _ in 0..50 {
+        let user = json!({ "email": "0@example.com", "metadata": { "a": "x".repeat(2000) } });
+        assert_eq!(answer(node.server(Method::POST, "/users").json(&user)).await.status, 409);
+    }
+    assert!(applied_entries(&node).await < before + 50, "rejected commands have used the reserve");
     expect_service(&alice).await;
     node.configure(json!({ "auditRetentionDays": 30 })).await;
     Backup::of(&node, node.directory()).await;
