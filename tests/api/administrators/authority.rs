@@ -48,6 +48,29 @@ async fn an_old_login_tightens_the_rules_of_an_organization_and_weakens_none() {
     }
 }
 
+#[tokio::test]
+async fn an_old_login_hands_over_no_account_and_no_organization() {
+    let node = Node::with("console.fresh", "1ms").start().await;
+    let ada = Administrator::with_role(&node, "admin").await;
+    let acme = create_organization(&node).await;
+    let id = node.register("alice").await.id.to_string();
+    let (user, members) = (format!("/users/{id}"), format!("{acme}/members"));
+    ada.send(Method::PATCH, &user, json!({ "firstName": "Alicia" })).await.expect_ok(200);
+    ada.send(Method::POST, &members, json!({ "userId": id })).await.expect_ok(201);
+    for change in
+        [json!({ "password": "tulip-Gravel-91-orbit" }), json!({ "email": "eve@example.com" })]
+    {
+        ada.send(Method::PATCH, &user, change).await.expect_error(403, "reauthentication_required");
+    }
+    for (path, body) in [
+        (format!("{acme}/transfer"), json!({ "userId": id })),
+        (format!("{members}/{id}/role"), json!({ "role": "admin" })),
+        (format!("{acme}/invites"), json!({ "email": "eve@example.com", "role": "admin" })),
+    ] {
+        ada.send(Method::POST, &path, body).await.expect_error(403, "reauthentication_required");
+    }
+}
+
 /// Invites an address, and returns the path of a new setup link.
 async fn issue(administrator: &Administrator, organization: &str, email: &str) -> String {
     let invitation = json!({ "email": email, "role": "admin" });

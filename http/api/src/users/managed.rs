@@ -44,7 +44,7 @@ pub fn admin_endpoints() -> Vec<Endpoint> {
         patch("/users/{userId}", WRITE, Limit::Api, update)
             .describes("Update a user; a new password ends all sessions")
             .errors(NEW_PASSWORD)
-            .errors(&[Code::EmailAlreadyExists]),
+            .errors(&[Code::EmailAlreadyExists, Code::ReauthenticationRequired]),
         delete("/users/{userId}", DELETE, Limit::Api, remove)
             .describes("Delete a user and all personal data")
             .errors(&[Code::LastOwner]),

@@ -27,6 +27,8 @@ pub enum Impact {
     Delete,
     /// Lets a rule accept requests that it has rejected.
     WeakenRule,
+    /// Gives a person an existing account, or more than the role `member`. That person could delete, or weaken a rule.
+    DelegateAuthority,
 }
 
 impl Impact {
@@ -39,7 +41,7 @@ impl Impact {
             Self::AddMembers => &["members:write"],
             Self::DeleteAccount => &["users:delete"],
             Self::ChangeRetention => &["*"],
-            Self::Delete | Self::WeakenRule => &[],
+            Self::Delete | Self::WeakenRule | Self::DelegateAuthority => &[],
         }
     }
 

@@ -8,6 +8,7 @@ use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::priority::Priority;
+use crate::identity::impact::Impact;
 use crate::identity::organizations::suspensions;
 use crate::identity::sessions::EndReason;
 use crate::identity::users::{
@@ -105,6 +106,7 @@ impl Command for UpdateAccount {
             phones::withdraw(context, self.user)?;
         }
         if let Some(email) = self.email.filter(|email| *email != user.profile.email) {
+            context.require(Impact::DelegateAuthority)?;
             users::change_email(context, &mut user, email)?;
             email_verification::end_undo_links(context, self.user)?;
             fields.push("email");
@@ -133,6 +135,7 @@ impl Command for UpdateAccount {
             context.record(updated.with("fields", fields.join(",").as_str()));
         }
         if let Some(phc) = self.password {
+            context.require(Impact::DelegateAuthority)?;
             user.set_password(phc, context.now);
             device_tokens::end_all(context, self.user);
             passwords::unlock(context, &user)?;

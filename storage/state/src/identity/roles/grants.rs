@@ -13,6 +13,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::credential::Mandate;
 use crate::frame::permission::{Permission, Permissions};
 use crate::frame::view::View;
+use crate::identity::impact::Impact;
 use crate::identity::organizations::Member;
 
 /// The permissions that a principal holds in an organization, with their sources.
@@ -166,6 +167,11 @@ pub fn require_grantable(
     roles: impl IntoIterator<Item = RoleId>,
     permissions: &Permissions,
 ) -> Result<(), ApplyError> {
+    let roles: Vec<RoleId> = roles.into_iter().collect();
+    let is_basic = |id: &RoleId| matches!(*id, RoleId::System(role) if role <= SystemRole::Member);
+    if !(permissions.is_empty() && roles.iter().all(is_basic)) {
+        context.require(Impact::DelegateAuthority)?;
+    }
     let held = held(context, organization)?;
     match context.view().missing_permission(&held, organization, roles, permissions)? {
         Some(missing) => Err(Rejection::MissingPermission(missing).into()),
