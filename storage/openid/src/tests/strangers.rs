@@ -104,3 +104,30 @@ fn each_organization_has_only_the_scopes_of_its_own_consent() {
     let covered = [1, 2, 3].map(|number| grant.covers(&access("email"), Some(org(number))));
     assert_eq!(covered, [false, true, false]);
 }
+
+#[test]
+fn a_visitor_does_not_fill_the_reserve_of_the_disk_with_pushed_requests() {
+    let mut world = Scene::new().0;
+    world.is_space_low = true;
+    let push = |number, client| Push { hash: token(number), client, parameters: "a".repeat(4096) };
+    for number in 0..=20_u8 {
+        let pushed = world.propose(push(number, OTHER));
+        assert_eq!(pushed.err(), (number == 20).then_some(Rejection::InsufficientStorage));
+    }
+    world.propose(push(21, APP)).expect("a request of the tenant's confidential client");
+}
+
+#[test]
+fn a_visitor_does_not_fill_the_reserve_of_the_disk_with_spent_ids() {
+    let mut world = Scene::new().0;
+    world.is_space_low = true;
+    world.origin.ip_address = Some("192.0.2.1".into());
+    let spent = SpentId { expires: START.after(HOUR), operation: None };
+    let spend = |number| Spend { digest: token(number), spent: spent.clone() };
+    for number in 0..=100_u8 {
+        let result = world.propose(spend(number));
+        assert_eq!(result.err(), (number == 100).then_some(Rejection::InsufficientStorage));
+    }
+    world.origin.ip_address = None;
+    assert_eq!(world.propose(spend(101)), Ok(true));
+}
