@@ -24,6 +24,7 @@ const TEST_SETTINGS = {
   'passwords.iterations': 1,
   'limits.authentication': 0,
   'limits.api': 0,
+  'limits.webhook_delivery': 0,
   'webhooks.allow_private_addresses': true,
 };
 
