@@ -1,6 +1,7 @@
 //! Shard handles for actors. They convert the errors of a shard: another node leads it, the outcome
 //! of a write is unknown, or the shard has failed.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,6 +12,7 @@ use janua_engine::backup::LocalPart;
 use janua_engine::backup::archive::Position;
 use janua_engine::{Cause, Leadership, Shard, Shards, SpaceLevel, Unavailable, View};
 use janua_state::frame::command::{Outcome, Proposal};
+use janua_state::frame::view;
 use janua_storage::replication;
 use tokio::sync::watch;
 
@@ -120,9 +122,19 @@ impl ShardHandle {
         self.0.follow().map_err(|_| self.not_leader())
     }
 
-    /// True if the disk has no room left for logins and failed attempts.
-    pub fn is_out_of_space(&self, now: Timestamp) -> bool {
-        self.0.space_level(now) > SpaceLevel::Low
+    /// True if the disk has no room left for the logins and failed attempts of a client.
+    pub fn is_out_of_space(
+        &self,
+        tenant: TenantNumber,
+        client: Option<IpAddr>,
+        now: Timestamp,
+    ) -> Result<bool, RequestError> {
+        match (self.0.space_level(now), client) {
+            (SpaceLevel::Low, Some(client)) => {
+                Ok(view::View::new(&self.follow()?, tenant).is_share_used_up(client, now)?)
+            }
+            (level, _) => Ok(level > SpaceLevel::Low),
+        }
     }
 
     /// The current limit of the work in flight.

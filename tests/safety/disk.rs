@@ -112,6 +112,30 @@ async fn a_disk_that_the_data_fills_stops_growth_and_nothing_else() {
     answer(node.server(Method::DELETE, &format!("/users/{}", alice.id))).await.expect_ok(200);
 }
 
+#[tokio::test]
+async fn a_client_beyond_its_share_of_the_reserve_tests_no_password_and_keeps_its_session() {
+    let disk = SmallDisk::of(64);
+    let setup = Node::prepare().with_data_in(disk.path().join("data"));
+    let node = setup.with("limits.account_changes", "2000/day").start().await;
+    let alice = node.register("alice").await;
+    let stranger = node.register("stranger").await;
+    let large = json!({ "metadata": { "a": "x".repeat(16_000) } });
+    let path = format!("/users/{}", stranger.id);
+    answer(node.server(Method::PATCH, &path).json(&large)).await.expect_ok(200);
+    fs::write(disk.path().join("filler"), vec![0; 41 << 20]).expect("a filler");
+    wait_for_registration(&node, 507).await;
+    let credentials = json!({ "email": stranger.email, "password": PASSWORD });
+    for number in 0.. {
+        let login = node.api.request(Method::POST, "/auth/login").json(&credentials);
+        if answer(login.header("Idempotency-Key", format!("login-{number}"))).await.status == 507 {
+            break;
+        }
+        assert!(number < 132, "more than 2 MiB");
+    }
+    alice.guess("Wrong-river-11!").await.expect_error(507, "insufficient_storage");
+    alice.session.refresh_tokens().await.log_out().await.expect_ok(200);
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_outlasts_a_file_that_takes_the_last_byte() {
     let disk = SmallDisk::of(64);

@@ -74,16 +74,6 @@ impl Provider {
         digest: SecretHash,
         expires: Timestamp,
     ) -> Result<bool, RequestError> {
-        self.spend_as_visitor(&Context { ip: None, ..context.clone() }, digest, expires).await
-    }
-
-    /// Spends an id that counts for the sender's IP address while the disk is full.
-    pub(crate) async fn spend_as_visitor(
-        &self,
-        context: &Context,
-        digest: SecretHash,
-        expires: Timestamp,
-    ) -> Result<bool, RequestError> {
         let operation = context.operation.map(|it| [it.node, it.incarnation, it.number]);
         let spend = Spend { digest, spent: SpentId { expires, operation } };
         self.tenant.propose(&context.for_step(), spend).await

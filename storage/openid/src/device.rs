@@ -9,7 +9,6 @@ use janua_state::frame::command::{ApplyError, Charge, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
-use janua_state::identity::budget;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -124,7 +123,6 @@ impl Command for StartDevice {
         if context.contains::<UserCode>(&request.user_code)? {
             return Err(Rejection::Stale.into());
         }
-        budget::take_visitor_share(context)?;
         let expires = context.now.after(DEVICE_TTL);
         context.put::<UserCode>(&request.user_code, &UserCode { device_code, expires })?;
         let device = DeviceAuthorization { request, decision: Decision::Pending, expires };

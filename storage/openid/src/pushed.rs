@@ -9,19 +9,15 @@ use janua_state::frame::command::{ApplyError, Charge, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
-use janua_state::identity::budget;
 use serde::{Deserialize, Serialize};
 
-use crate::{Client, ClientId};
+use crate::ClientId;
 
 /// Time within which a browser must open a pushed request.
 pub const PUSHED_TTL: Duration = Duration::from_secs(60);
 
 /// Further time that the user has for the pages of an opened request.
 const OPENED_TTL: Duration = Duration::from_secs(3600);
-
-/// Size of the parameters for which a stranger's request counts once more on a full disk.
-const BYTES_PER_COUNT: usize = 1024;
 
 /// A pushed request that has yielded no code yet, under the hash of its reference.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -82,12 +78,6 @@ impl Command for Push {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let Self { hash, client, parameters } = self;
-        let stored = context.get::<Client>(client)?;
-        if stored.is_none_or(|client| client.is_public() || client.is_self_registered()) {
-            for _ in 0..=parameters.len() / BYTES_PER_COUNT {
-                budget::take_visitor_share(context)?;
-            }
-        }
         let expires = context.now.after(PUSHED_TTL);
         let request = PushedRequest { client, parameters, is_opened: false, expires };
         Ok(context.put::<PushedRequest>(hash, &request)?)

@@ -6,6 +6,7 @@ use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Command};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::PendingEvent;
+use janua_state::frame::size::Growth;
 use janua_state::frame::view::View;
 use janua_state::identity::sessions::{EndReason, PREDECESSOR_GRACE, REUSE_DETECTED};
 use serde::{Deserialize, Serialize};
@@ -47,6 +48,7 @@ impl Command for Refresh {
     type Reply = Verdict<Box<Issuance>>;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Self::Reply, ApplyError> {
+        context.growth = Growth::Never;
         Ok(Verdict::of(self.rotate(context))?)
     }
 }

@@ -5,7 +5,6 @@ use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Command};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::record::{Bound, Record};
-use janua_state::identity::budget;
 use serde::{Deserialize, Serialize};
 
 /// A spent `jti`, under a digest that also covers the kind of token and its sender.
@@ -28,8 +27,6 @@ impl Record for SpentId {
 }
 
 /// Spends an id. Replies with false if another request has spent it, or if its token has expired.
-///
-/// On a full disk, the id counts for the IP address of the proposal, if it has one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Spend {
     pub digest: SecretHash,
@@ -47,9 +44,6 @@ impl Command for Spend {
         }
         if let Some(earlier) = context.get::<SpentId>(self.digest)? {
             return Ok(earlier.operation.is_some() && earlier.operation == self.spent.operation);
-        }
-        if context.address.is_some() {
-            budget::take_visitor_share(context)?;
         }
         context.put::<SpentId>(self.digest, &self.spent)?;
         Ok(true)

@@ -75,19 +75,25 @@ fn the_client_of_a_document_is_notified_from_the_queue_of_self_registered_client
 }
 
 #[test]
-fn a_visitor_does_not_fill_the_reserve_of_the_disk_with_device_codes() {
+fn a_visitor_does_not_fill_the_reserve_of_the_disk_with_temporary_records() {
     let mut world = Scene::new().0;
+    world.account_changes = "2000/day".parse().expect("a rate");
     world.is_space_low = true;
-    for number in 0..=100_u8 {
-        let request = DeviceRequest {
-            client_id: APP.to_string(),
-            access: access("openid"),
-            user_code: number.to_string(),
-            organization: None,
-        };
-        let started = world.propose(StartDevice { device_code: token(number), request });
-        assert_eq!(started.err(), (number == 100).then_some(Rejection::InsufficientStorage));
+    world.move_to("192.0.2.1");
+    let full = Some(Rejection::InsufficientStorage);
+    for number in 0..=32_u8 {
+        let push = Push { hash: token(number), client: OTHER, parameters: "a".repeat(64 << 10) };
+        assert_eq!(world.propose(push).err(), full.clone().filter(|_| number == 32));
     }
+    let request = DeviceRequest {
+        client_id: APP.to_string(),
+        access: access("openid"),
+        user_code: "1".into(),
+        organization: None,
+    };
+    assert_eq!(world.propose(StartDevice { device_code: token(1), request }).err(), full);
+    let spent = SpentId { expires: START.after(HOUR), operation: None };
+    assert_eq!(world.propose(Spend { digest: token(1), spent }).err(), full);
 }
 
 #[test]
@@ -103,31 +109,4 @@ fn each_organization_has_only_the_scopes_of_its_own_consent() {
     let grant = scene.get::<Grant>((user(1), APP)).unwrap();
     let covered = [1, 2, 3].map(|number| grant.covers(&access("email"), Some(org(number))));
     assert_eq!(covered, [false, true, false]);
-}
-
-#[test]
-fn a_visitor_does_not_fill_the_reserve_of_the_disk_with_pushed_requests() {
-    let mut world = Scene::new().0;
-    world.is_space_low = true;
-    let push = |number, client| Push { hash: token(number), client, parameters: "a".repeat(4096) };
-    for number in 0..=20_u8 {
-        let pushed = world.propose(push(number, OTHER));
-        assert_eq!(pushed.err(), (number == 20).then_some(Rejection::InsufficientStorage));
-    }
-    world.propose(push(21, APP)).expect("a request of the tenant's confidential client");
-}
-
-#[test]
-fn a_visitor_does_not_fill_the_reserve_of_the_disk_with_spent_ids() {
-    let mut world = Scene::new().0;
-    world.is_space_low = true;
-    world.origin.ip_address = Some("192.0.2.1".into());
-    let spent = SpentId { expires: START.after(HOUR), operation: None };
-    let spend = |number| Spend { digest: token(number), spent: spent.clone() };
-    for number in 0..=100_u8 {
-        let result = world.propose(spend(number));
-        assert_eq!(result.err(), (number == 100).then_some(Rejection::InsufficientStorage));
-    }
-    world.origin.ip_address = None;
-    assert_eq!(world.propose(spend(101)), Ok(true));
 }

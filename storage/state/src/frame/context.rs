@@ -39,7 +39,7 @@ pub struct ApplyContext<'c, 't> {
     /// The setting `limits.account_changes`.
     pub(crate) account_changes: Rate,
     /// IP address of the client.
-    pub address: Option<IpAddr>,
+    pub(crate) address: Option<IpAddr>,
     /// The way of the mails that the command writes itself.
     pub(crate) mail_channel: Channel,
     /// The features of all organizations, unless the tenant has its own setting.

@@ -30,9 +30,6 @@ pub const CAPABILITY: Capability = Capability {
 /// The number of outcomes that one command erases, so that others do not wait long.
 const ERASED_AT_ONCE: usize = 100;
 
-/// Maximum size of a stranger's reply that a full disk keeps for a day. The reply of a login contains the user's metadata.
-const MAX_REPLY_BYTES_IN_RESERVE: usize = 1024;
-
 /// The party that may repeat a request, and therefore the time for which its outcome is recorded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Retention {
@@ -174,11 +171,7 @@ pub(crate) fn record(
     if let Some(user) = user {
         context.put::<OutcomeOfUser>((user, idempotency_key.digest), &OutcomeOfUser)?;
     }
-    let lacks_room = context.is_space_low
-        && !context.principal.is_server()
-        && answer.size() > MAX_REPLY_BYTES_IN_RESERVE;
-    let retention = if lacks_room { Retention::Node } else { idempotency_key.retention };
-    let expires = context.now.after(retention.duration());
+    let expires = context.now.after(idempotency_key.retention.duration());
     let record = RecordedOutcome { request: idempotency_key.request, outcome, user, expires };
     context.put::<RecordedOutcome>(idempotency_key.digest, &record)
 }

@@ -130,6 +130,15 @@ impl SizeChanges {
     }
 }
 
+/// The bytes by which a command has enlarged all records, also the temporary ones.
+pub(crate) fn added_bytes(context: &ApplyContext<'_, '_>) -> Result<u64, StorageError> {
+    let mut change = 0;
+    for (key, value) in context.transaction.writes() {
+        change += size(key, value) - size(key, context.transaction.previous(key)?.as_deref());
+    }
+    Ok(u64::try_from(change).unwrap_or(0))
+}
+
 fn size(key: &[u8], value: Option<&[u8]>) -> i64 {
     value.map_or(0, |value| (key.len() + value.len()) as i64)
 }

@@ -92,10 +92,12 @@ pub fn apply(
     }
     sizes.save(&mut context)?;
     context.tenant = tenant;
-    let has_client_key = idempotency_keys.iter().any(|key| key.retention == Retention::Client);
+    let mut has_client_key = idempotency_keys.iter().any(|key| key.retention == Retention::Client);
     if has_client_key && !is_change && !budget::take_outcome(&mut context, result.size())? {
         idempotency_keys.retain(|key| key.retention == Retention::Node);
+        has_client_key = false;
     }
+    budget::sender::charge(&mut context, if has_client_key { result.size() } else { 0 })?;
     idempotency::record(&mut context, &idempotency_keys, secrets, &result)?;
     if is_change {
         budget::charge(&mut context, &command)?;

@@ -7,6 +7,7 @@
 //! leave a debt.
 
 mod reserve;
+pub(crate) mod sender;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,7 +20,6 @@ use janua_base::rate::Rate;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-pub use self::reserve::take_visitor_share;
 use crate::frame::administrator::Role;
 use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, RecordType};
@@ -82,6 +82,8 @@ pub enum Payer {
     Keys,
     /// The administrators of such a tenant, except operators. A stolen key cannot use up their budget.
     Administrators,
+    /// All strangers at one IP address, while the disk is full.
+    Sender(Network),
 }
 
 impl Payer {
@@ -92,6 +94,7 @@ impl Payer {
             | Self::Creator(_)
             | Self::Successor(_)
             | Self::Keys
+            | Self::Sender(_)
             | Self::Administrators => Bucket::OrganizationChanges,
         }
     }
@@ -108,6 +111,7 @@ impl KeyPart for Payer {
             Self::Successor(user) => (5_u8, user).append(key),
             Self::Keys => 6_u8.append(key),
             Self::Administrators => 7_u8.append(key),
+            Self::Sender(network) => (8_u8, network).append(key),
         }
     }
 }
@@ -117,6 +121,13 @@ impl KeyPart for Payer {
 pub struct Debt {
     /// Time at which the whole budget is available again, in Unix microseconds.
     ends: u64,
+}
+
+impl Debt {
+    /// Time until the end, in microseconds.
+    fn remaining(&self, now: Timestamp) -> u64 {
+        self.ends.saturating_sub(now.0.saturating_mul(1000))
+    }
 }
 
 impl Record for Debt {
@@ -222,8 +233,7 @@ impl<'p> Budget<'p> {
 
     /// Time until the whole budget is available, in microseconds.
     fn debt(&self, context: &ApplyContext<'_, '_>) -> Result<u64, StorageError> {
-        let ends = context.get::<Debt>(self.key())?.map_or(0, |debt| debt.ends);
-        let debt = ends.saturating_sub(context.now.0.saturating_mul(1000));
+        let debt = context.get::<Debt>(self.key())?.map_or(0, |debt| debt.remaining(context.now));
         Ok(if debt > MAX_DEBT * self.window() { 0 } else { debt })
     }
 
@@ -283,6 +293,7 @@ fn shared_payer(
 
 /// Rejects a command whose budget is used up.
 pub(crate) fn require(context: &ApplyContext<'_, '_>, command: &str) -> Result<(), ApplyError> {
+    sender::require(context)?;
     let purpose = match context.charge {
         Charge::Shared => SHARED,
         Charge::Separate => command,
@@ -366,6 +377,9 @@ pub(crate) fn take_outcome(
     context: &mut ApplyContext<'_, '_>,
     reply_bytes: usize,
 ) -> Result<bool, StorageError> {
+    if sender::is_used_up(context)? {
+        return Ok(false);
+    }
     let bytes = CHANGE_BYTES.max(reply_bytes as u64);
     Budget::of_principal(context, OUTCOMES)?.map_or(Ok(true), |budget| budget.take(context, bytes))
 }

@@ -15,6 +15,7 @@ use super::{AccessGrant, Claims, REUSE_DETECTED, Session};
 use crate::frame::command::{ApplyError, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
+use crate::frame::size::Growth;
 use crate::frame::view::View;
 use crate::identity::organizations::access::{Authentication, SessionRequest};
 use crate::identity::organizations::{Timeouts, access};
@@ -70,6 +71,7 @@ impl Command for Refresh {
     type Reply = RefreshedSession;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<RefreshedSession, ApplyError> {
+        context.growth = Growth::Never;
         let mut session = live_session(context, &self.presented)?;
         let (view, now) = (context.view(), context.now);
         if let Some(repeated) = self.repeat(&view, &session, context.address, now)? {

@@ -26,6 +26,7 @@ mod read_bytes;
 mod refresh;
 mod remaining_commands;
 mod repetitions;
+mod sender_share;
 mod single_sign_on;
 mod statistics;
 mod support;

@@ -136,20 +136,3 @@ fn the_outcome_of_another_request_with_the_same_key_remains() {
     assert_eq!(world.send(delete(1)), Ok(()));
     assert_eq!(world.with_key(key(1), register(2)).result, second.result);
 }
-
-#[test]
-fn a_full_disk_keeps_a_large_outcome_only_for_a_minute() {
-    let mut world = World::new();
-    world.register(1).expect("a session");
-    for number in [1, 2] {
-        world.is_space_low = number == 2;
-        let metadata = Some(format!(r#"{{"a":"{}"}}"#, "x".repeat(4000 / usize::from(number))));
-        let update = Update { changes: Changes { metadata, ..Changes::default() } };
-        assert!(world.with_key(key(number), request(acting(1), &update)).result.is_ok());
-        assert!(world.get::<RecordedOutcome>([number; 32]).is_some());
-    }
-    world.pass(Duration::from_secs(600));
-    world.remove_expired();
-    assert!(world.get::<RecordedOutcome>([1; 32]).is_some());
-    assert!(world.get::<RecordedOutcome>([2; 32]).is_none());
-}

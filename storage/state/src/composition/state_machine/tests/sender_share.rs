@@ -1,0 +1,35 @@
+//! The share of one IP address in the reserve of a full disk.
+
+use super::*;
+use crate::features::accounts::Update;
+use crate::frame::idempotency::Retention;
+use crate::identity::sessions::Revoke;
+use crate::identity::users::Changes;
+
+#[test]
+fn the_stored_replies_of_one_address_do_not_fill_the_reserve() {
+    let mut world = World::new();
+    world.account_changes = "2000/day".parse().expect("a rate");
+    world.register(1).expect("a user");
+    let metadata = Some(format!(r#"{{"a":"{}"}}"#, "x".repeat(16_000)));
+    let update = Update { changes: Changes { metadata, ..Changes::default() } };
+    world.propose_as(acting(1), update).expect("large metadata");
+    world.is_space_low = true;
+    world.move_to("192.0.2.1");
+    let logins = (2..200).take_while(|number| {
+        let (digest, request) = ([*number; 32], [0; 32]);
+        world.idempotency_keys =
+            vec![IdempotencyKey { digest, request, retention: Retention::Client }];
+        world.log_in(1, *number, 200).is_ok()
+    });
+    assert!((100..132).contains(&logins.count()));
+    world.idempotency_keys.clear();
+    assert_eq!(world.log_in(1, 200, 200).err(), Some(Rejection::InsufficientStorage));
+    world.propose_as(acting(1), Revoke { session: session(2) }).expect("a revocation");
+
+    world.move_to("192.0.2.2");
+    world.log_in(1, 201, 200).expect("the login of another client");
+    world.move_to("192.0.2.1");
+    world.pass(Duration::from_secs(3600));
+    world.log_in(1, 202, 200).expect("a part of the share has returned");
+}
