@@ -1,5 +1,6 @@
 //! Limits of the harm that a client can do to a user's sessions and to other clients.
 
+use janua_state::frame::authorization::Principal;
 use janua_state::identity::sessions::LogOut;
 use janua_state::testing::{HOUR, org};
 
@@ -83,7 +84,10 @@ fn a_visitor_does_not_fill_the_reserve_of_the_disk_with_temporary_records() {
     let full = Some(Rejection::InsufficientStorage);
     for number in 0..=32_u8 {
         let push = Push { hash: token(number), client: OTHER, parameters: "a".repeat(64 << 10) };
-        assert_eq!(world.propose(push).err(), full.clone().filter(|_| number == 32));
+        assert_eq!(
+            world.propose_as(Principal::Anonymous, push).err(),
+            full.clone().filter(|_| number == 32)
+        );
     }
     let request = DeviceRequest {
         client_id: APP.to_string(),
@@ -91,9 +95,17 @@ fn a_visitor_does_not_fill_the_reserve_of_the_disk_with_temporary_records() {
         user_code: "1".into(),
         organization: None,
     };
-    assert_eq!(world.propose(StartDevice { device_code: token(1), request }).err(), full);
+    assert_eq!(
+        world
+            .propose_as(Principal::Anonymous, StartDevice { device_code: token(1), request })
+            .err(),
+        full
+    );
     let spent = SpentId { expires: START.after(HOUR), operation: None };
-    assert_eq!(world.propose(Spend { digest: token(1), spent }).err(), full);
+    assert_eq!(
+        world.propose_as(Principal::Anonymous, Spend { digest: token(1), spent }).err(),
+        full
+    );
 }
 
 #[test]

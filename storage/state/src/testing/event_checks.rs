@@ -35,6 +35,7 @@ const BOOKKEEPING: &[(u16, &str)] = &[
 const SILENT: &[(&str, &str)] = &[
     ("expiry.remove_expired", "the end was known at the beginning"),
     ("mfa.enroll", "the second factor is not in use yet"),
+    ("mfa.step_up", "the session continues, and the API defines no event"),
     ("organizations.resend_invitation", "the invitation stays the same"),
     ("scim.continue_remapping", "the change of the connection has the event"),
     ("sessions.expire", "the end was known at the beginning"),

@@ -2,9 +2,17 @@
 
 use super::*;
 use crate::features::accounts::Update;
+use crate::features::password_login::LogIn;
 use crate::frame::idempotency::Retention;
 use crate::identity::sessions::Revoke;
 use crate::identity::users::Changes;
+
+fn log_in(world: &mut World, session: u8) -> Result<LoginOutcome, Rejection> {
+    let mut new = new_login(session, temporary(session));
+    new.session.max = 200;
+    world
+        .propose_as(Principal::Anonymous, LogIn { user: user(1), verified: 1, rehashed: None, new })
+}
 
 #[test]
 fn the_stored_replies_of_one_address_do_not_fill_the_reserve() {
@@ -20,16 +28,16 @@ fn the_stored_replies_of_one_address_do_not_fill_the_reserve() {
         let (digest, request) = ([*number; 32], [0; 32]);
         world.idempotency_keys =
             vec![IdempotencyKey { digest, request, retention: Retention::Client }];
-        world.log_in(1, *number, 200).is_ok()
+        log_in(&mut world, *number).is_ok()
     });
     assert!((100..132).contains(&logins.count()));
     world.idempotency_keys.clear();
-    assert_eq!(world.log_in(1, 200, 200).err(), Some(Rejection::InsufficientStorage));
+    assert_eq!(log_in(&mut world, 200).err(), Some(Rejection::InsufficientStorage));
     world.propose_as(acting(1), Revoke { session: session(2) }).expect("a revocation");
 
     world.move_to("192.0.2.2");
-    world.log_in(1, 201, 200).expect("the login of another client");
+    log_in(&mut world, 201).expect("the login of another client");
     world.move_to("192.0.2.1");
     world.pass(Duration::from_secs(3600));
-    world.log_in(1, 202, 200).expect("a part of the share has returned");
+    log_in(&mut world, 202).expect("a part of the share has returned");
 }
