@@ -9,6 +9,7 @@ use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Charge, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::size::Growth;
 use janua_state::identity::sessions::EndReason;
 use serde::{Deserialize, Serialize};
 
@@ -110,7 +111,9 @@ impl RedeemCode {
             |code: &Code| code.authorization.client == self.client && code.expires > context.now;
         let mut code = found.filter(is_valid).ok_or(Denial::Unknown)?;
         let Code { authorization, binding, .. } = &code;
+        context.charge_to_browser(authorization.address);
         if let Some(first) = code.family {
+            context.growth = Growth::Never;
             if let Some(family) =
                 context.get::<Family>((authorization.user, (self.client, first)))?
             {

@@ -109,6 +109,24 @@ fn a_visitor_does_not_fill_the_reserve_of_the_disk_with_temporary_records() {
 }
 
 #[test]
+fn the_exchange_of_a_code_needs_no_share_of_the_server_in_the_reserve() {
+    let mut scene = Scene::new();
+    let approval = Approval { address: "192.0.2.2".parse().ok(), ..approval(1, "openid") };
+    scene.propose_as(acting(1), issue_code(2, approval)).expect("a code");
+    scene.account_changes = "2000/day".parse().expect("a rate");
+    scene.is_space_low = true;
+    scene.move_to("192.0.2.1");
+    for number in 0..=32_u8 {
+        let push = Push { hash: token(number), client: OTHER, parameters: "a".repeat(64 << 10) };
+        assert_eq!(scene.propose_as(Principal::Anonymous, push).is_ok(), number < 32);
+    }
+    for is_first_use in [true, false] {
+        assert!(scene.propose_as(Principal::Anonymous, redeem(2)).is_ok());
+        assert_eq!(scene.is_alive(2), is_first_use);
+    }
+}
+
+#[test]
 fn each_organization_has_only_the_scopes_of_its_own_consent() {
     let mut scene = Scene::new();
     let client = scene.get::<Client>(APP).unwrap();

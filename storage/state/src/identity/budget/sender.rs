@@ -34,6 +34,15 @@ impl View<'_> {
     }
 }
 
+impl ApplyContext<'_, '_> {
+    /// Makes a browser pay for the exchange of its code. All users of an application share the address of its server.
+    pub fn charge_to_browser(&mut self, browser: Option<IpAddr>) {
+        if payer(self).is_some() {
+            self.address = browser.or(self.address);
+        }
+    }
+}
+
 /// The IP address that pays for a command, if any does.
 fn payer(context: &ApplyContext<'_, '_>) -> Option<IpAddr> {
     let is_stranger = !context.principal.is_server() && context.principal != Principal::System;
