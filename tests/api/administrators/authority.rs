@@ -71,6 +71,20 @@ async fn an_old_login_hands_over_no_account_and_no_organization() {
     }
 }
 
+#[tokio::test]
+async fn an_old_login_adds_no_login_method_by_an_import() {
+    let node = Node::with("console.fresh", "1ms").start().await;
+    let ada = Administrator::with_role(&node, "admin").await;
+    let import = |line: &Value| {
+        let request = ada.request(Method::POST, "/users/import").body(line.to_string());
+        answer(request.header("Content-Type", "application/x-ndjson"))
+    };
+    let mut line = json!({ "email": "alice@example.com", "externalId": "1" });
+    import(&line).await.expect_ok(200);
+    line["identities"] = json!([{ "provider": "github", "subject": "2" }]);
+    import(&line).await.expect_error(403, "reauthentication_required");
+}
+
 /// Invites an address, and returns the path of a new setup link.
 async fn issue(administrator: &Administrator, organization: &str, email: &str) -> String {
     let invitation = json!({ "email": email, "role": "admin" });

@@ -39,7 +39,8 @@ pub fn admin_endpoints() -> Vec<Endpoint> {
             .errors(NEW_PASSWORD)
             .errors(&[Code::EmailAlreadyExists]),
         post("/users/import", WRITE, Limit::Api, import::import)
-            .describes("Import or update users of another system, one JSON object per line"),
+            .describes("Import or update users of another system, one JSON object per line")
+            .errors(&[Code::ReauthenticationRequired]),
         get("/users/{userId}", READ, Limit::Api, show).describes("Get a user"),
         patch("/users/{userId}", WRITE, Limit::Api, update)
             .describes("Update a user; a new password ends all sessions")

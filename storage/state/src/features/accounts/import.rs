@@ -297,6 +297,7 @@ impl ImportedUser {
         }
         fields.dedup();
         if result == ImportResult::Updated && !fields.is_empty() {
+            context.require(Impact::DelegateAuthority)?;
             context
                 .record(PendingEvent::new(UPDATED, id).with("fields", fields.join(",").as_str()));
         }
