@@ -191,7 +191,9 @@ impl Provider {
                 return Err(invalid_token("Send this token with the scheme DPoP and a proof"));
             }
             (Some(bound), Some(proof)) => {
-                let accepted = Box::pin(self.accept_proof(context, proof, Some(presented.token)));
+                let client = ClientId::of(&token.client_id);
+                let accepted =
+                    Box::pin(self.accept_proof(context, client, proof, Some(presented.token)));
                 if accepted.await? != bound.jkt {
                     return Err(invalid_token("The token is bound to another DPoP key"));
                 }

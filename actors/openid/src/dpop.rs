@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use janua_actors::context::Context;
+use janua_openid_state::ClientId;
 use janua_services::upstream::jws::ProviderKeys;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -65,6 +66,7 @@ impl Provider {
     pub async fn accept_proof(
         &self,
         context: &Context,
+        client: ClientId,
         proof: DpopProof<'_>,
         access_token: Option<&str>,
     ) -> Result<String, OAuthError> {
@@ -94,7 +96,7 @@ impl Provider {
         let verified = ProviderKeys::of(&json!({ "keys": [jwk] })).verify(proof.token);
         verified.map_err(|_| invalid("jwk of the proof does not verify its signature"))?;
         let digest = jwt::id_digest("proof", &key, &claims.jti);
-        if !self.spend(context, digest, issued.after(WINDOW)).await? {
+        if !self.spend(context, client, digest, issued.after(WINDOW)).await? {
             return Err(invalid("The proof was used before; send a new jti"));
         }
         Ok(key)

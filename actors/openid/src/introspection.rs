@@ -66,7 +66,7 @@ impl Provider {
                 self.tenant.propose_with(context, prepare).await.map(drop)
             }
             Some(Revocation::Token(id, expires)) => {
-                self.spend(context, id, expires).await.map(drop)
+                self.spend(context, client.id, id, expires).await.map(drop)
             }
             None => Ok(()),
         }

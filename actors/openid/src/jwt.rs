@@ -6,7 +6,7 @@ use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use janua_openid_state::{Spend, SpentId};
+use janua_openid_state::{ClientId, Spend, SpentId};
 use janua_services::jwt::Jwt;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -71,11 +71,12 @@ impl Provider {
     pub(crate) async fn spend(
         &self,
         context: &Context,
+        client: ClientId,
         digest: SecretHash,
         expires: Timestamp,
     ) -> Result<bool, RequestError> {
         let operation = context.operation.map(|it| [it.node, it.incarnation, it.number]);
-        let spend = Spend { digest, spent: SpentId { expires, operation } };
+        let spend = Spend { client, digest, spent: SpentId { expires, operation } };
         self.tenant.propose(&context.for_step(), spend).await
     }
 }

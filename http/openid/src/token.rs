@@ -81,7 +81,7 @@ async fn token(call: Call, form: Parameters) -> Result<Raw, Error> {
         grant: read_grant(&client, &form).map_err(oauth_error)?,
         scope: form.get("scope"),
         resource: form.get("resource"),
-        dpop_key: dpop_key(&call, &provider, "token").await?,
+        dpop_key: dpop_key(&call, &provider, &client, "token").await?,
     };
     let tokens = provider.token(&call.context(), &request).await.map_err(oauth_error)?;
     let response = TokenResponse {

@@ -288,6 +288,11 @@ impl Client {
         self.source != Source::Api
     }
 
+    /// True if only the tenant's own servers can authenticate as the client.
+    pub fn is_trusted(&self) -> bool {
+        !self.is_public() && !self.is_self_registered()
+    }
+
     /// True if each authorization request needs a challenge.
     pub fn needs_pkce(&self) -> bool {
         self.is_public() || self.settings.requires_pkce

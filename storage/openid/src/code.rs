@@ -111,7 +111,7 @@ impl RedeemCode {
             |code: &Code| code.authorization.client == self.client && code.expires > context.now;
         let mut code = found.filter(is_valid).ok_or(Denial::Unknown)?;
         let Code { authorization, binding, .. } = &code;
-        context.charge_to_browser(authorization.address);
+        context.paying_address = authorization.address;
         if let Some(first) = code.family {
             context.growth = Growth::Never;
             if let Some(family) =

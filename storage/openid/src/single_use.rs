@@ -1,11 +1,14 @@
 //! Spent ids of signed tokens: client assertions, DPoP proofs, and revoked tokens of client credentials.
 
+use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Command};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::record::{Bound, Record};
 use serde::{Deserialize, Serialize};
+
+use crate::{Client, ClientId};
 
 /// A spent `jti`, under a digest that also covers the kind of token and its sender.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,6 +32,8 @@ impl Record for SpentId {
 /// Spends an id. Replies with false if another request has spent it, or if its token has expired.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Spend {
+    /// The authenticated sender.
+    pub client: ClientId,
     pub digest: SecretHash,
     pub spent: SpentId,
 }
@@ -38,6 +43,7 @@ impl Command for Spend {
     type Reply = bool;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
+        waive_share_if_trusted(context, self.client)?;
         // The record of an expired token may be gone.
         if self.spent.expires <= context.now {
             return Ok(false);
@@ -48,4 +54,16 @@ impl Command for Spend {
         context.put::<SpentId>(self.digest, &self.spent)?;
         Ok(true)
     }
+}
+
+/// Exempts a trusted client's short-lived record from its share of a full disk. One visitor of the application could
+/// otherwise use up that share for all its users.
+pub(crate) fn waive_share_if_trusted(
+    context: &mut ApplyContext<'_, '_>,
+    client: ClientId,
+) -> Result<(), StorageError> {
+    if context.get::<Client>(client)?.is_some_and(|client| client.is_trusted()) {
+        context.paying_address = None;
+    }
+    Ok(())
 }

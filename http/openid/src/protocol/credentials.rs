@@ -139,10 +139,15 @@ pub(crate) fn dpop_proof<'a>(
 pub(crate) async fn dpop_key(
     call: &Call,
     provider: &Provider,
+    client: &Client,
     endpoint: &str,
 ) -> Result<Option<String>, Error> {
     let Some(proof) = dpop_proof(call, "POST", endpoint).map_err(oauth_error)? else {
         return Ok(None);
     };
-    provider.accept_proof(&call.context(), proof, None).await.map(Some).map_err(oauth_error)
+    provider
+        .accept_proof(&call.context(), client.id, proof, None)
+        .await
+        .map(Some)
+        .map_err(oauth_error)
 }

@@ -238,7 +238,11 @@ fn a_device_receives_tokens_once_after_the_approval() {
 fn an_id_is_spent_by_one_request_and_its_retries() {
     let mut scene = Scene::new();
     let expires = START.after(Duration::from_secs(60));
-    let spend = |id, operation| Spend { digest: token(id), spent: SpentId { expires, operation } };
+    let spend = |id, operation| Spend {
+        client: APP,
+        digest: token(id),
+        spent: SpentId { expires, operation },
+    };
     let attempts = [(1, None), (1, None), (2, Some([1; 3])), (2, Some([1; 3])), (2, Some([2; 3]))];
     let results = attempts.map(|(id, operation)| scene.propose(spend(id, operation)).unwrap());
     assert_eq!(results, [true, false, true, true, false]);

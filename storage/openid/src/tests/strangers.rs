@@ -101,11 +101,13 @@ fn a_visitor_does_not_fill_the_reserve_of_the_disk_with_temporary_records() {
             .err(),
         full
     );
-    let spent = SpentId { expires: START.after(HOUR), operation: None };
-    assert_eq!(
-        world.propose_as(Principal::Anonymous, Spend { digest: token(1), spent }).err(),
-        full
-    );
+    for (client, rejection) in [(OTHER, full), (APP, None)] {
+        let spent = SpentId { expires: START.after(HOUR), operation: None };
+        let spend = Spend { client, digest: token(1), spent };
+        assert_eq!(world.propose_as(Principal::Anonymous, spend).err(), rejection);
+        let push = Push { hash: token(99), client, parameters: String::new() };
+        assert_eq!(world.propose_as(Principal::Anonymous, push).err(), rejection);
+    }
 }
 
 #[test]

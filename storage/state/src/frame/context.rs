@@ -40,6 +40,9 @@ pub struct ApplyContext<'c, 't> {
     pub(crate) account_changes: Rate,
     /// IP address of the client.
     pub(crate) address: Option<IpAddr>,
+    /// IP address whose share of a full disk the command uses. An application's server acts for all its visitors, so its
+    /// commands name the visitor's address, or none.
+    pub paying_address: Option<IpAddr>,
     /// The way of the mails that the command writes itself.
     pub(crate) mail_channel: Channel,
     /// The features of all organizations, unless the tenant has its own setting.
@@ -77,6 +80,7 @@ impl<'c, 't> ApplyContext<'c, 't> {
             is_space_low: false,
             account_changes: Rate::OFF,
             address: None,
+            paying_address: None,
             mail_channel: Channel::Mail,
             default_self_service: Features::default(),
             seed: [0; 32],

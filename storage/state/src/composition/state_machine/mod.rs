@@ -148,6 +148,7 @@ fn run(
     command: &EncodedCommand,
 ) -> Result<(capability::EncodedReply, SizeChanges), ApplyError> {
     context.address = origin.ip_address.as_deref().and_then(|address| address.parse().ok());
+    context.paying_address = context.address;
     authorization.verify(context)?;
     let command_type = capability::registry().command(&command.name)?;
     if !command_type.allows_restricted_session {

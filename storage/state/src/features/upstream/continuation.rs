@@ -1,6 +1,8 @@
 //! Continuation of a login that a redirect has completed: with a session, or with a one-time code for the page to
 //! which the browser returns. Tokens never travel in a URL.
 
+use std::net::IpAddr;
+
 use janua_base::ids::UserId;
 use janua_base::pkce::{Challenge, Proof};
 use janua_base::secret::SecretHash;
@@ -81,6 +83,8 @@ pub struct LoginCode {
     pub login: CompletedLogin,
     /// Generation of the user's password. The code ends with another password.
     pub password: Option<u32>,
+    /// IP address of the browser.
+    pub address: Option<IpAddr>,
 }
 
 impl TokenPayload for LoginCode {
@@ -107,7 +111,8 @@ impl NextStep {
             Self::LogIn(new) => log_in(context, user, login, new),
             Self::IssueCode { code, challenge } => {
                 let password = user.password_generation();
-                let payload = LoginCode { user: user.profile.id, login, password };
+                let payload =
+                    LoginCode { user: user.profile.id, login, password, address: context.address };
                 OneTimeToken::issue_with_challenge(
                     context,
                     code,
@@ -172,6 +177,10 @@ impl Command for RedeemCode {
         let found = context.get::<OneTimeToken>(self.code)?.ok_or(Rejection::InvalidToken)?;
         let found = found.unused(context.now)?;
         let code = Code::of(&found)?;
+        context.paying_address = match &code {
+            Code::Login(code) => code.address,
+            Code::Transfer(transfer) => transfer.address,
+        };
         let is_verified = self.proof.answers(found.challenge.as_ref());
         match code {
             Code::Login(code) if is_verified => {

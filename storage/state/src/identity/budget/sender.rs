@@ -34,20 +34,11 @@ impl View<'_> {
     }
 }
 
-impl ApplyContext<'_, '_> {
-    /// Makes a browser pay for the exchange of its code. All users of an application share the address of its server.
-    pub fn charge_to_browser(&mut self, browser: Option<IpAddr>) {
-        if payer(self).is_some() {
-            self.address = browser.or(self.address);
-        }
-    }
-}
-
 /// The IP address that pays for a command, if any does.
 fn payer(context: &ApplyContext<'_, '_>) -> Option<IpAddr> {
     let is_stranger = !context.principal.is_server() && context.principal != Principal::System;
     let pays = context.is_space_low && context.account_changes.count() > 0 && is_stranger;
-    context.address.filter(|_| pays)
+    context.paying_address.filter(|_| pays)
 }
 
 pub(super) fn is_used_up(context: &ApplyContext<'_, '_>) -> Result<bool, StorageError> {

@@ -1,5 +1,7 @@
 //! Transfer of a browser's login to an application, by a one-time code. Tokens never travel in a URL.
 
+use std::net::IpAddr;
+
 use janua_base::ids::{ConnectionId, OrganizationId, SessionId, UserId};
 use janua_base::pkce::Challenge;
 use janua_base::secret::SecretHash;
@@ -28,6 +30,8 @@ pub struct Transfer {
 pub struct SessionTransfer {
     pub user: UserId,
     pub session: SessionId,
+    /// IP address of the browser.
+    pub address: Option<IpAddr>,
     methods: Vec<Method>,
     connection: Option<(OrganizationId, ConnectionId)>,
     authenticated: Timestamp,
@@ -35,11 +39,20 @@ pub struct SessionTransfer {
     timed_out: Vec<OrganizationId>,
 }
 
-impl From<Session> for SessionTransfer {
-    fn from(session: Session) -> Self {
+impl SessionTransfer {
+    pub(crate) fn new(session: Session, address: Option<IpAddr>) -> Self {
         let Session { id, user, methods, connection, authenticated, auth_time, timed_out, .. } =
             session;
-        Self { user, session: id, methods, connection, authenticated, auth_time, timed_out }
+        Self {
+            user,
+            session: id,
+            address,
+            methods,
+            connection,
+            authenticated,
+            auth_time,
+            timed_out,
+        }
     }
 }
 
@@ -66,7 +79,7 @@ impl Command for Transfer {
         let session = context.session()?;
         session.as_browser().ok_or(Rejection::InvalidToken)?;
         session.require_renewable(&context.view(), context.now)?;
-        let payload = SessionTransfer::from(session);
+        let payload = SessionTransfer::new(session, context.address);
         let (code, challenge) = (self.code, self.challenge);
         OneTimeToken::issue_with_challenge(context, code, &payload, CODE_TTL_MS, challenge)?;
         Ok(())

@@ -1,10 +1,13 @@
 //! The share of one IP address in the reserve of a full disk.
 
+use janua_base::pkce::Proof;
+
 use super::*;
 use crate::features::accounts::Update;
 use crate::features::password_login::LogIn;
+use crate::features::upstream::RedeemCode;
 use crate::frame::idempotency::Retention;
-use crate::identity::sessions::Revoke;
+use crate::identity::sessions::{Revoke, Transfer};
 use crate::identity::users::Changes;
 
 fn log_in(world: &mut World, session: u8) -> Result<LoginOutcome, Rejection> {
@@ -37,7 +40,12 @@ fn the_stored_replies_of_one_address_do_not_fill_the_reserve() {
 
     world.move_to("192.0.2.2");
     log_in(&mut world, 201).expect("the login of another client");
+    world.keep_in_browser(1);
+    let (code, new) = (secret(1, 9), new_login(203, temporary(203)));
+    world.must(request(acting(1), &Transfer { code, challenge: None }));
     world.move_to("192.0.2.1");
+    let exchange = RedeemCode { code, proof: Proof::None, new };
+    world.propose_as(Principal::Anonymous, exchange).expect("the browser pays for its code");
     world.pass(Duration::from_secs(3600));
     log_in(&mut world, 202).expect("a part of the share has returned");
 }

@@ -173,8 +173,10 @@ fn an_application_obtains_a_session_only_within_the_rules() {
         let mut world = World::with_organization(&[MEMBER]);
         verify_domain(&mut world);
         world.keep_in_browser(2);
-        let transfer =
-            SessionTransfer::from(world.get::<Session>((user(2), session(2))).expect("a session"));
+        let transfer = SessionTransfer::new(
+            world.get::<Session>((user(2), session(2))).expect("a session"),
+            None,
+        );
         world.issue(secret(2, 1), &transfer);
         configure(&mut world, rule);
         world.pass(Duration::from_secs(900));
