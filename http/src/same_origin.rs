@@ -29,6 +29,7 @@ pub fn is_same_origin(headers: &HeaderMap) -> bool {
 pub fn is_foreign_simple_request(headers: &HeaderMap) -> bool {
     const SAFELISTED: [&str; 3] =
         ["application/x-www-form-urlencoded", "multipart/form-data", "text/plain"];
-    !is_same_origin(headers)
-        && (!headers.contains_key(CONTENT_TYPE) || has_media_type(headers, &SAFELISTED))
+    // Browsers allow non-ASCII bytes in a parameter. No endpoint accepts such a type.
+    let has_type = headers.get(CONTENT_TYPE).is_some_and(|value| value.to_str().is_ok());
+    !is_same_origin(headers) && (!has_type || has_media_type(headers, &SAFELISTED))
 }

@@ -192,6 +192,8 @@ async fn a_foreign_frame_uses_up_no_login_attempt_of_its_visitor() {
         let frame = foreign().header("sec-fetch-dest", "iframe");
         assert_eq!(send(&app, frame, "").await.status, status);
     }
+    let non_ascii = foreign().header("content-type", b"text/plain;a=\xe9".as_slice());
+    assert_eq!(send(&app, non_ascii, "").await.status, 429);
     // A request that can carry a password gains nothing by claiming a foreign origin.
     let json = || foreign().header("content-type", "application/json");
     assert_eq!(send(&app, Request::get("/notes"), "").await.status, 200);
