@@ -12,6 +12,7 @@ use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 use janua_engine::{Change, Logic, Payload, ReadRecord, Shard, SpaceLevel, Timeline, Unavailable};
 use janua_state::composition::state_machine;
+use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{Outcome, Proposal, Rejection};
 use janua_state::frame::effect::Effect;
 use janua_state::frame::view::View;
@@ -72,9 +73,6 @@ pub async fn write(shard: &Shard, proposal: &Proposal) -> Result<(Outcome, Durat
     }
 }
 
-/// Size of a command that may use the reserve without having an effect. No budget pays for such a command.
-const SMALL_COMMAND_BYTES: usize = 1024;
-
 /// Proposes a command only if the disk has room for it. A dry run decides, so that rejected commands never fill the log.
 async fn write_into_reserve(
     shard: &Shard,
@@ -93,8 +91,12 @@ async fn write_into_reserve(
     {
         outcome = Some(Outcome::new(Err(Rejection::InsufficientStorage)));
     }
-    let is_large = proposal.command.content.len() > SMALL_COMMAND_BYTES;
-    if outcome.is_none() && (is_large || level == SpaceLevel::Critical) {
+    // No budget pays for a command without effect. Only the cluster needs such entries, for example to set its time.
+    let operates_cluster = matches!(
+        proposal.authorization.principal,
+        Principal::Operator | Principal::System | Principal::Administrator { .. }
+    );
+    if outcome.is_none() && (!operates_cluster || level == SpaceLevel::Critical) {
         outcome =
             state_machine::outcome_without_effect(&records, &proposal).map_err(unavailable)?;
     }

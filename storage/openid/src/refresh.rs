@@ -8,6 +8,7 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::PendingEvent;
 use janua_state::frame::size::Growth;
 use janua_state::frame::view::View;
+use janua_state::identity::budget;
 use janua_state::identity::sessions::{EndReason, PREDECESSOR_GRACE, REUSE_DETECTED};
 use serde::{Deserialize, Serialize};
 
@@ -49,7 +50,12 @@ impl Command for Refresh {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Self::Reply, ApplyError> {
         context.growth = Growth::Never;
-        Ok(Verdict::of(self.rotate(context))?)
+        let user = self.presented.user;
+        let rotated = self.rotate(context);
+        if rotated.is_ok() {
+            budget::take_renewal(context, user)?;
+        }
+        Ok(Verdict::of(rotated)?)
     }
 }
 

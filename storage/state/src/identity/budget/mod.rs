@@ -20,6 +20,7 @@ use janua_base::rate::Rate;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
+pub use self::reserve::take_renewal;
 use crate::frame::administrator::Role;
 use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, RecordType};

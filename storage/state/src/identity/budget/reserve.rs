@@ -1,6 +1,8 @@
 //! Shares of the reserve of a full disk. An ordinary budget is larger than the reserve, which all tenants need for logins.
 
-use super::{Budget, KEYS_WITHOUT_ROOM};
+use janua_base::ids::UserId;
+
+use super::{Budget, KEYS_WITHOUT_ROOM, Payer};
 use crate::frame::command::{ApplyError, Charge, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::identity::growth;
@@ -24,6 +26,18 @@ pub(super) fn require(
         && share.rejection(context, 1)?.is_some()
         && !growth::is_essential(context)
     {
+        return Err(Rejection::InsufficientStorage.into());
+    }
+    Ok(())
+}
+
+/// Counts a renewal of a user's tokens while the disk is full. It adds no record, but a log that may not be purged.
+///
+/// Decision: no IP address pays for it, because one server refreshes for all users of its application.
+pub fn take_renewal(context: &mut ApplyContext<'_, '_>, user: UserId) -> Result<(), ApplyError> {
+    let rate = context.account_changes;
+    let share = Budget { payer: Payer::OrdinaryUse(user, None), purpose: "renewals", rate };
+    if context.is_space_low && rate.count() > 0 && !share.take(context, 1)? {
         return Err(Rejection::InsufficientStorage.into());
     }
     Ok(())

@@ -17,6 +17,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::size::Growth;
 use crate::frame::view::View;
+use crate::identity::budget;
 use crate::identity::organizations::access::{Authentication, SessionRequest};
 use crate::identity::organizations::{Timeouts, access};
 use crate::identity::users::User;
@@ -84,6 +85,7 @@ impl Command for Refresh {
         if session.rotation.as_ref().is_some_and(|rotation| self.has_key_of(rotation)) {
             return Err(Rejection::IdempotencyConflict.into());
         }
+        budget::take_renewal(context, session.user)?;
         let Self { salt, idempotency_key, .. } = self;
         let predecessor = std::mem::replace(&mut session.token.secret, self.successor);
         session.rotation = Some(Rotation { predecessor, at: now, salt, idempotency_key });

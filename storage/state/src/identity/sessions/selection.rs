@@ -6,7 +6,7 @@ use super::{AccessGrant, Claims};
 use crate::frame::command::{ApplyError, Charge, Command};
 use crate::frame::context::ApplyContext;
 use crate::frame::priority::Priority;
-use crate::identity::organizations;
+use crate::identity::{budget, organizations};
 
 /// Selects the organization of the request for the current session, and issues an access token for it. A hidden
 /// membership becomes visible.
@@ -27,6 +27,7 @@ impl Command for SelectOrganization {
         let mut session = context.session()?;
         organizations::reveal_membership(context, organization, session.user)?;
         if session.organization != Some(organization) {
+            budget::take_renewal(context, session.user)?;
             session.organization = Some(organization);
             session.save(context)?;
         }

@@ -85,3 +85,14 @@ fn the_last_refresh_can_be_repeated_with_its_idempotency_key_at_any_time() {
         assert_eq!(refresh(&mut world, 1, 4, key), expected.map_err(|()| Rejection::TokenUsed));
     }
 }
+
+#[test]
+fn a_full_disk_limits_the_refreshes_of_a_user_and_still_detects_reuse() {
+    let mut world = World::new();
+    world.register(1).expect("a session");
+    world.account_changes = "2/hour".parse().expect("a rate");
+    world.is_space_low = true;
+    assert!(world.refresh(1, 2).is_ok() && world.refresh(2, 3).is_ok());
+    assert_eq!(world.refresh(3, 4), Err(Rejection::InsufficientStorage));
+    assert_eq!(world.refresh(1, 9), Err(Rejection::TokenUsed));
+}
