@@ -82,6 +82,6 @@ pub enum Growth {
     Strict,
     /// It counts with its own size, whatever it writes.
     Always,
-    /// No limit rejects it.
+    /// It never counts as growth.
     Never,
 }

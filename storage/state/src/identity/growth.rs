@@ -145,7 +145,7 @@ fn size(key: &[u8], value: Option<&[u8]>) -> i64 {
 
 /// The bytes by which a command may grow the data beyond all limits.
 ///
-/// Invariant: no limit stops the operation of the cluster, a login to an existing account, or the protection of one.
+/// Invariant: growth never stops the operation of the cluster, a login to an existing account, or the protection of one.
 fn allowance(context: &ApplyContext<'_, '_>, is_protected: bool) -> u64 {
     let events = || context.events.iter().map(|(_, event)| event.event_type);
     if context.tenant == TenantNumber::CLUSTER {

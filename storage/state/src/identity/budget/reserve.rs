@@ -31,7 +31,7 @@ pub(super) fn require(
     Ok(())
 }
 
-/// Counts a renewal of a user's tokens while the disk is full. It adds no record, but a log that may not be purged.
+/// Counts a renewal of a user's tokens while the disk is full. Each adds a log entry, and a purge may have no room.
 ///
 /// Decision: no IP address pays for it, because one server refreshes for all users of its application.
 pub fn take_renewal(context: &mut ApplyContext<'_, '_>, user: UserId) -> Result<(), ApplyError> {
