@@ -361,6 +361,15 @@ async fn the_command_line_creates_a_tenant_and_its_keys() {
         key.and("--scope").and("users:read").against(&node).run().await.expect_success().json();
     assert_eq!(key["scopes"], json!(["users:read"]));
     register_at(&node, key["key"].as_str().unwrap(), "alice@example.com").await.expect_ok(201);
+    let key_id = key["id"].as_str().unwrap();
+    for (rate, stored) in [("600/hour", json!("600/hour")), ("default", json!(null))] {
+        let set = Janua::command(["key", "update", key_id, "--tenant", id, "--rate-limit", rate]);
+        set.against(&node).run().await.expect_success();
+        let list = Janua::command(["key", "list", "--tenant", id, "--json"]);
+        let list = list.against(&node).run().await.expect_success().json();
+        let listed = list["apiKeys"].as_array().unwrap().iter().find(|one| one["id"] == key_id);
+        assert_eq!(listed.unwrap()["rateLimit"], stored);
+    }
     let again = Janua::command(["tenant", "create", "acme"]).against(&node).run().await;
     again.expect_failure(1, "slug_taken");
     let untold = Janua::command(["tenant", "create", "other"]).with("JANUA_URL", node.api.base());

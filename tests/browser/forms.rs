@@ -275,6 +275,7 @@ async fn a_forgotten_password_is_reset() {
     let link = link_to(&node, "/ui/reset", &alice.email).await;
     visitor.go_to(&link).await;
     visitor.expect_heading("Choose a new password");
+    let mut other_tab = Visitor::open(&node, &link).await;
     visitor.post_form("/ui/reset", &[("password", "password1")]).await;
     visitor.expect_text("This password is too easy to guess.");
     visitor.submit("/ui/reset", &[("password", "Eight-loud-rivers-93!")]).await;
@@ -282,8 +283,10 @@ async fn a_forgotten_password_is_reset() {
     alice.session.me().await.expect_error(401, "session_revoked");
     node.api.login(&alice.email, "Eight-loud-rivers-93!").await.expect_ok(200);
     visitor.go_to(&link).await;
-    visitor.post_form("/ui/reset", &[("password", "Nine-loud-rivers-94!")]).await;
     visitor.expect_text("The link was used before.");
+    assert!(!visitor.page.text.contains(r#"type="password""#));
+    other_tab.post_form("/ui/reset", &[("password", "Nine-loud-rivers-94!")]).await;
+    other_tab.expect_text("The link was used before.");
     visitor.go_to("/ui/reset").await;
     visitor.expect_heading("The link is not complete");
 }

@@ -56,7 +56,7 @@ async fn one_login_and_one_logout_serve_two_applications_and_the_account_page() 
     browser.open("/ui/account").await;
     browser.expect_heading("Your account").await;
     let text = browser.text().await;
-    assert_eq!(text.split_whitespace().filter(|word| *word == "Application").count(), 2, "{text}");
+    assert_eq!(text.matches("Last active").count(), 2, "the registration and the browser: {text}");
 
     in_shop.log_out().await.expect_ok(200);
     in_forum.expect_revoked().await;

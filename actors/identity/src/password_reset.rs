@@ -78,6 +78,11 @@ impl<'a> PasswordReset<'a> {
         Ok(ended.await?.reply)
     }
 
+    /// Rejects a token that cannot reset a password. The token remains unused.
+    pub async fn check(self, token: &Secret) -> Result<(), RequestError> {
+        self.owner_of(token).await.map(drop)
+    }
+
     /// Finds the user whose password a token resets. This serves only to check and hash the new
     /// password: `apply` checks again.
     async fn owner_of(self, token: &Secret) -> Result<User, RequestError> {

@@ -7,6 +7,7 @@ use janua_actors::error::RequestError;
 use janua_actors::proposal::{AcceptedCommand, PreparedCommand};
 use janua_base::codec;
 use janua_base::error::StorageError;
+use janua_base::search::searchable;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_openid_state::{
     Client, ClientId, ClientResource, ClientSettings, CreateClient, DeleteClient, GrantType,
@@ -93,9 +94,17 @@ impl Provider {
     }
 
     /// Lists the stored clients, oldest first.
-    pub async fn clients(&self, request: &PageRequest) -> Result<Page<Client>, RequestError> {
+    pub async fn clients(
+        &self,
+        search: &str,
+        request: &PageRequest,
+    ) -> Result<Page<Client>, RequestError> {
+        let text = searchable(search.trim());
+        let matches = |client: &Client| {
+            searchable(&client.settings.name).contains(&text) || client.client_id() == search.trim()
+        };
         self.read(|view| {
-            let page = view.page((), request, |_: &Client| ControlFlow::Continue(true))?;
+            let page = view.page((), request, |client| ControlFlow::Continue(matches(client)))?;
             page.try_filter_map(|client| shown(view, client).map(Some))
         })
         .await

@@ -152,7 +152,7 @@ fn policy(index: &str) -> String {
     let import_map = start.split_once("</script>").unwrap_or_default().0;
     format!(
         "default-src 'none'; script-src 'self' 'sha256-{}'; style-src 'self'; \
-         img-src 'self' data: https:; connect-src 'self'; frame-src 'self'; form-action 'self'; \
+         img-src 'self' data:; connect-src 'self'; frame-src 'self'; form-action 'self'; \
          base-uri 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; \
          trusted-types 'none'",
         STANDARD.encode(Sha256::digest(import_map))

@@ -43,7 +43,8 @@ pub fn endpoints() -> Vec<Endpoint> {
 #[template(path = "reset.html")]
 struct Reset<'a> {
     page: &'a Frame,
-    token: &'a str,
+    /// `None` if the link was used or has expired.
+    token: Option<&'a str>,
 }
 
 /// Fields of the form for the new password.
@@ -82,7 +83,14 @@ async fn send(page: &Page, call: &Call, email: &Email) -> Result<(), Error> {
 
 async fn show_reset(call: Call, _: Empty) -> Result<Raw, Error> {
     let token = parameter(&call.query, "token").unwrap_or_default();
-    let page = Page::of_token(&call, &Secret::given(&token), Purpose::ResetToken).await?;
+    let secret = Secret::given(&token);
+    let mut page = Page::of_token(&call, &secret, Purpose::ResetToken).await?;
+    if !token.is_empty()
+        && let Err(error) = PasswordReset::of(&page.owner).check(&secret).await
+    {
+        page.add_error(error.into())?;
+        return page.show(StatusCode::OK, &Reset { page: &page.frame, token: None });
+    }
     render(&page, StatusCode::OK, &token)
 }
 
@@ -121,5 +129,5 @@ fn render(page: &Page, status: StatusCode, token: &str) -> Result<Raw, Error> {
     if token.is_empty() {
         return incomplete(page, FORGOT);
     }
-    page.show(status, &Reset { page: &page.frame, token })
+    page.show(status, &Reset { page: &page.frame, token: Some(token) })
 }

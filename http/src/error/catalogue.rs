@@ -286,7 +286,7 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
             "The tenant has used its storage quota; delete data, lower auditRetentionDays, or have the operator raise storageQuota"
         }
         Rejection::TooMany => "The maximum number is reached; remove another one first",
-        Rejection::PredefinedPermission => "Every tenant has this permission; it cannot be changed",
+        Rejection::PredefinedPermission => "This permission is built in; it cannot be changed",
         Rejection::RoleNotFound => "The organization has no such role; see GET /roles",
         Rejection::AddressNotManaged => {
             "The identity provider must send a verified address of the organization's domains; verify the domain first"

@@ -15,6 +15,7 @@ pub mod pkce;
 pub mod rate;
 pub mod records;
 pub mod refresh_token;
+pub mod search;
 pub mod secret;
 pub mod timestamp;
 pub mod transaction;

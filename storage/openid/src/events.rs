@@ -1,7 +1,11 @@
 //! Types of the events of the OpenID provider.
 
+use janua_base::error::StorageError;
 use janua_state::frame::event_type::details::SESSION_ID;
 use janua_state::frame::event_type::{DetailType, EventType};
+use janua_state::frame::view::View;
+
+use crate::{Client, ClientId, ResourceServer, ResourceServerId};
 
 const CLIENT_ID: DetailType =
     DetailType::text("clientId", "The `client_id` of the client", "cli_01jhmvcca0000000000000000c");
@@ -60,3 +64,11 @@ pub(crate) const ALL: &[EventType] = &[
     GRANT_REVOKED,
     TOKENS_REVOKED,
 ];
+
+/// Returns the name of a resource server or of a stored client.
+pub(crate) fn object_name(view: &View<'_>, id: &str) -> Result<Option<String>, StorageError> {
+    if let Ok(server) = id.parse::<ResourceServerId>() {
+        return Ok(view.get::<ResourceServer>(server)?.map(|server| server.name));
+    }
+    Ok(view.get::<Client>(ClientId::of(id))?.map(|client| client.settings.name))
+}

@@ -17,7 +17,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::claims::ProfileUpdate;
 use crate::events::{GRANT_CREATED, GRANT_REVOKED, GRANT_UPDATED};
-use crate::{Access, Client, ClientId, Family, GrantId, ResourceServerId, Source, scopes};
+use crate::{
+    Access, Client, ClientId, Family, GrantId, ResourceServer, ResourceServerId, Source, scopes,
+};
 
 /// The number of families that the erasure of a user reads at a time.
 const FAMILIES_AT_ONCE: usize = 1000;
@@ -75,6 +77,8 @@ pub struct GrantInfo {
     pub client: Client,
     /// The address of the user, in the list of a client's grants.
     pub email: Option<String>,
+    /// The description of each scope, else its name, in the list of a user's grants.
+    pub descriptions: Vec<String>,
 }
 
 /// The scopes of a request, each with the resource server that defines it.
@@ -117,6 +121,18 @@ impl Grant {
         names
     }
 
+    fn descriptions(&self, view: &View<'_>) -> Result<Vec<String>, StorageError> {
+        let mut servers = Vec::new();
+        for id in &self.resources {
+            servers.extend(view.get::<ResourceServer>(*id)?);
+        }
+        let describe = |(id, name): &(Option<ResourceServerId>, String)| {
+            let server = servers.iter().find(|server| Some(server.id) == *id);
+            server.and_then(|server| server.description_of(name)).unwrap_or(name).to_owned()
+        };
+        Ok(self.scopes.iter().map(describe).collect())
+    }
+
     /// Reads the client, which may be disabled. Returns `None` if it was deleted.
     pub(crate) fn read_client(&self, view: &View<'_>) -> Result<Option<Client>, StorageError> {
         match &self.document {
@@ -135,7 +151,8 @@ impl Grant {
         all.sort_by_key(|grant| grant.id);
         Page::of(all, request, |grant| grant.id).try_filter_map(|grant| {
             let client = grant.read_client(view)?;
-            Ok(client.map(|client| GrantInfo { grant, client, email: None }))
+            let descriptions = grant.descriptions(view)?;
+            Ok(client.map(|client| GrantInfo { grant, client, email: None, descriptions }))
         })
     }
 
@@ -149,7 +166,12 @@ impl Grant {
         users.try_filter_map(|ClientUser(user)| {
             let grant = view.get::<Self>((user, client.id))?;
             let email = view.get::<User>(user)?.map(|user| user.profile.email);
-            Ok(grant.map(|grant| GrantInfo { grant, client: client.clone(), email }))
+            Ok(grant.map(|grant| GrantInfo {
+                grant,
+                client: client.clone(),
+                email,
+                descriptions: Vec::new(),
+            }))
         })
     }
 

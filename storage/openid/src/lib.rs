@@ -117,6 +117,7 @@ pub static CAPABILITY: Capability = Capability {
     hooks: Hooks {
         erase_user: Some(grant::erase_user),
         revoke_access: Some(grant::revoke_access),
+        object_name: Some(events::object_name),
         update_user: Some(claims::update_user),
         end_session: Some(logout::end_session),
         end_membership: Some(family::end_membership),

@@ -70,6 +70,12 @@ pub fn same_identifier(one: &str, other: &str) -> bool {
 }
 
 impl ResourceServer {
+    /// The description of one of its scopes, unless that is empty.
+    pub fn description_of(&self, name: &str) -> Option<&str> {
+        let scope = self.scopes.iter().find(|scope| scope.name == name)?;
+        Some(scope.description.as_str()).filter(|text| !text.is_empty())
+    }
+
     /// Finds a resource server by its identifier.
     pub fn find(view: &View<'_>, identifier: &str) -> Result<Option<Self>, StorageError> {
         match view.get::<IdentifierOwner>(without_final_slash(identifier))? {

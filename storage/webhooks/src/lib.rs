@@ -22,9 +22,11 @@ pub use endpoint::{Changes, Create, Delete, PreviousSecret, RotateSecret, Update
 pub use health::Health;
 pub use history::may_read_history;
 use janua_base::encryption::Encrypted;
+use janua_base::error::StorageError;
 use janua_state::frame::capability::{Capability, CommandType, RecordType};
 use janua_state::frame::event_type::{DetailType, EventType};
 use janua_state::frame::permission::entry;
+use janua_state::frame::view::View;
 use janua_state::identity::hooks::Hooks;
 pub use report::{DeliveryReport, ReportDeliveries};
 use serde::{Deserialize, Serialize};
@@ -60,10 +62,18 @@ pub static CAPABILITY: Capability = Capability {
     hooks: Hooks {
         disable_authored: Some(authors::disable_authored),
         list_authored: Some(authors::list_authored),
+        object_name: Some(object_name),
         ..Hooks::NONE
     },
     ..Capability::EMPTY
 };
+
+/// Returns the host of a webhook. The rest of its URL may contain a secret.
+fn object_name(view: &View<'_>, id: &str) -> Result<Option<String>, StorageError> {
+    let Ok(id) = id.parse::<WebhookId>() else { return Ok(None) };
+    let host = |url: &str| url.split(['/', '?']).nth(2)?.rsplit('@').next().map(str::to_owned);
+    Ok(view.get::<Webhook>(id)?.and_then(|webhook| host(&webhook.url)))
+}
 
 const WEBHOOK_ID: DetailType =
     DetailType::text("webhookId", "Id of the webhook", "wh_01jhmvcca0000000000000000w");

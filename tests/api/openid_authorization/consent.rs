@@ -96,6 +96,7 @@ async fn a_user_revokes_an_application_on_the_account_page() {
     tab.open("/ui/account").await;
     tab.follow_link("/ui/applications").await;
     tab.0.expect_text("Notes");
+    tab.0.expect_text("Confirm your identity");
     tab.submit("/ui/applications", &[]).await;
     tab.0.expect_text("You have not authorized any applications.");
     assert!(!notes.is_active(&tokens).await);

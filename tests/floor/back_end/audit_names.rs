@@ -35,6 +35,24 @@ async fn events_are_found_by_their_actor_and_name_what_still_exists() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_objects_of_events_have_names() {
+    let product = Product::new().await;
+    let role = json!({ "name": "Payer", "permissions": ["billing:read"] });
+    let role = data(product.send(&product.alice.token, "POST /roles", role).await);
+    let client = json!({ "name": "Café", "redirectUris": ["https://a.example/"] });
+    let client = product.must("POST /clients", client).await;
+    let api = json!({ "name": "Orders", "identifier": "https://api.example" });
+    let api = product.must("POST /resource-servers", api).await;
+    let events = product.must("POST /audit/events", json!({})).await;
+    for object in [role, client, api] {
+        assert_eq!(events["names"][text(&object["id"])], object["name"]);
+    }
+    for (search, count) in [("AFE", 1), ("tea", 0)] {
+        assert_eq!(product.get(&format!("/clients?search={search}")).await["totalCount"], count);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_organization_learns_no_name_or_actor_beyond_its_members() {
     let product = Product::new().await;
     let (alice, bob) = (&product.alice, &product.bob);

@@ -81,6 +81,29 @@ async fn a_scoped_key_adds_members_whose_role_has_a_permission_of_the_product() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_product_removes_the_permissions_that_it_lacks() {
+    let product = Product::new().await;
+    let (alice, bob) = (&product.alice, &product.bob);
+    let granted = json!({ "name": "Payer", "permissions": ["billing:read"] });
+    product.must(&format!("PUT ~/members/{}/resources/1", bob.id), granted.clone()).await;
+    for id in ["analytics:read", "billing:read", "campaigns:write", "content:read"] {
+        product.must(&format!("DELETE /permissions/{id}"), Value::Null).await;
+        assert!(!lists(&product.column("/permissions", "permissions", "id").await, id));
+        assert!(!product.get("~/members").await.to_string().contains(id));
+        assert_eq!(product.check(alice, id, None).await, "unknown_permission");
+    }
+    product.send(&alice.token, "POST /roles", granted).await.expect_error(400, "validation_error");
+    // A new definition restores neither grants nor the former roles.
+    for id in ["billing:read", "content:read"] {
+        product.must("POST /permissions", json!({ "id": id, "name": "Read" })).await;
+        assert_eq!(product.check(bob, id, Some("1")).await, DENIED);
+        assert_eq!(product.check(alice, id, None).await, "role_owner");
+        product.must(&format!("DELETE /permissions/{id}"), Value::Null).await;
+        assert_eq!(product.check(alice, id, None).await, "unknown_permission");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_deleted_permission_leaves_every_list() {
     let product = Product::new().await;
     let (alice, bob) = (&product.alice.token, &product.bob);

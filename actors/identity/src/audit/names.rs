@@ -1,4 +1,4 @@
-//! Names of the users, actors and organizations of events.
+//! Names of the users, actors, organizations and objects of events.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -10,7 +10,9 @@ use janua_base::ids::{ApiKeyId, OrganizationId, TenantNumber, UserId};
 use janua_state::frame::administrator::AdministratorId;
 use janua_state::frame::event::{ACTOR, Event};
 use janua_state::frame::view::View;
+use janua_state::identity::groups::{GroupId, ScimGroup, Scope};
 use janua_state::identity::organizations::{Member, Organization};
+use janua_state::identity::roles::{CustomRoleId, Role};
 use janua_state::identity::users::{Profile, User};
 use tokio::time::timeout;
 
@@ -18,6 +20,18 @@ use super::Audit;
 
 /// Maximum time to read the names of administrators from shard 0.
 const ADMINISTRATORS_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The details whose values are ids of objects with a name.
+const OBJECTS: [&str; 8] = [
+    "apiKeyId",
+    "clientId",
+    "groupId",
+    "previousRole",
+    "resourceServerId",
+    "role",
+    "roleId",
+    "webhookId",
+];
 
 impl Audit<'_> {
     /// Returns the present names for the ids in some events. Deleted users, keys and organizations have none.
@@ -41,6 +55,15 @@ impl Audit<'_> {
             names.extend(name_of(&view, id, reader)?.map(|name| (id.clone(), name)));
         }
         if reader.is_none() {
+            for (event, _) in events {
+                for id in OBJECTS.iter().filter_map(|detail| event.text(detail)) {
+                    if !names.contains_key(id)
+                        && let Some(name) = object_name(&view, id, event.organization)?
+                    {
+                        names.insert(id.to_owned(), name);
+                    }
+                }
+            }
             // The log of a tenant stays readable while shard 0 is unavailable.
             let within = self.tenant.node().extend_limit(ADMINISTRATORS_TIMEOUT);
             let found = timeout(within, self.administrator_names(ids)).await;
@@ -84,6 +107,24 @@ fn name_of(
         Ok(key) if reader.is_none() => Ok(view.api_key_by_id(key)?.map(|found| found.name)),
         _ => Ok(None),
     }
+}
+
+fn object_name(
+    view: &View<'_>,
+    id: &str,
+    organization: Option<OrganizationId>,
+) -> Result<Option<String>, StorageError> {
+    if let Ok(key) = id.parse::<ApiKeyId>() {
+        return Ok(view.api_key_by_id(key)?.map(|key| key.name));
+    }
+    if let Ok(group) = id.parse::<GroupId>() {
+        let scope = organization.map_or(Scope::Tenant, Scope::Organization);
+        return Ok(view.get::<ScimGroup>((scope, group))?.map(|group| group.name));
+    }
+    if let (Ok(role), Some(organization)) = (id.parse::<CustomRoleId>(), organization) {
+        return Ok(view.get::<Role>((organization, role))?.map(|role| role.name));
+    }
+    view.object_name(id)
 }
 
 fn account(

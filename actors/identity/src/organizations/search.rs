@@ -18,7 +18,7 @@ pub struct OrganizationFilter {
     pub user: Option<UserId>,
     /// Id in the tenant's application.
     pub external_id: Option<String>,
-    /// The role of the member, and the beginning of the name or slug, or the id.
+    /// The role of the member, and a part of the name or slug, or the id.
     pub list: ListFilter,
 }
 

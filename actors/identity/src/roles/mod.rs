@@ -34,6 +34,15 @@ pub struct RoleInfo {
     pub member_count: u32,
 }
 
+/// The permissions of a tenant.
+#[derive(Debug, Clone)]
+pub struct KnownPermissions {
+    /// The permissions of the catalogue that the tenant has kept.
+    pub predefined: Vec<PermissionDefinition>,
+    /// The permissions that the tenant defines.
+    pub defined: Vec<PermissionDefinition>,
+}
+
 /// A new custom role.
 #[derive(Debug, Clone)]
 pub struct NewRole {
@@ -197,10 +206,11 @@ impl<'a> Roles<'a> {
         Members::of(self.tenant).describe(member).await
     }
 
-    /// Lists the permissions of the catalogue, then those that the tenant defines.
-    pub async fn permissions(self) -> Result<Vec<PermissionDefinition>, RequestError> {
+    /// Lists the permissions that roles can grant.
+    pub async fn permissions(self) -> Result<KnownPermissions, RequestError> {
         let records = self.tenant.shard().read().await?;
-        let defined = self.tenant.view(&records).list::<PermissionDefinition>(())?;
+        let view = self.tenant.view(&records);
+        let definitions = view.definitions()?;
         let known = permission::catalogue().iter().map(|entry| PermissionDefinition {
             permission: Permission::new(entry.id),
             name: entry.name.into(),
@@ -208,7 +218,8 @@ impl<'a> Roles<'a> {
             category: entry.category.into(),
             roles: Vec::new(),
         });
-        Ok(known.chain(defined).collect())
+        let predefined = known.filter(|one| definitions.is_predefined(&one.permission)).collect();
+        Ok(KnownPermissions { predefined, defined: view.list::<PermissionDefinition>(())? })
     }
 
     /// Defines a permission of the tenant's application.

@@ -9,6 +9,7 @@ use janua_actors::error::RequestError;
 use janua_actors::settings::Settings;
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
+use janua_base::search::searchable;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::view::View;
 use janua_state::identity::growth::TenantStorage;
@@ -35,11 +36,11 @@ impl TenantFilter {
         registry: &View<'_>,
         request: &PageRequest,
     ) -> Result<Page<TenantRegistryEntry>, StorageError> {
-        let text = self.search.unwrap_or_default().trim().to_lowercase();
+        let text = searchable(self.search.unwrap_or_default().trim());
         let matches = |entry: &TenantRegistryEntry| {
             entry.slug.contains(&text)
                 || entry.id.as_str().contains(&text)
-                || entry.name.to_lowercase().contains(&text)
+                || searchable(&entry.name).contains(&text)
         };
         match self.only {
             Some(mut ids) => {

@@ -8,6 +8,7 @@ use janua_actors::error::RequestError;
 use janua_base::email::EmailAddress;
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
+use janua_base::search::searchable;
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::pagination::{Cursor, MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
 use janua_state::frame::view::View;
@@ -28,7 +29,7 @@ const ENTRIES_PER_ACCOUNT: usize = 8;
 /// Filters and order of a user search.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Search {
-    /// Part of the address, name or phone number in any case, or the user's id.
+    /// Part of the address, name or phone number in any case and without accents, or the user's id.
     pub text: Option<String>,
     /// Beginning of the address, the given name or the family name in any case, or the user's id.
     pub prefix: Option<String>,
@@ -60,11 +61,14 @@ impl Users<'_> {
         if search.text.is_none() {
             search.text = search.prefix.take_if(|prefix| prefix.parse::<UserId>().is_ok());
         }
+        // Addresses that differ in an accent belong to different users.
+        let key = search.text.clone().unwrap_or_default();
+        search.text = search.text.as_deref().map(searchable);
         let records = self.tenant.shard().read().await?;
         let (tenant, now) = (self.tenant.clone(), self.tenant.node().clock.now());
         {
             let view = tenant.view(&records);
-            if let Some(page) = search.by_key(&view, &request)? {
+            if let Some(page) = search.by_key(&view, &key, &request)? {
                 return page.try_filter_map(|user| Ok(Some(ManagedUser::new(&view, user, now)?)));
             }
         }
@@ -83,9 +87,9 @@ impl Search {
     fn by_key(
         &self,
         view: &View<'_>,
+        text: &str,
         request: &PageRequest,
     ) -> Result<Option<Page<User>>, StorageError> {
-        let text = self.text.as_deref().unwrap_or_default();
         let found = if let Ok(id) = text.parse::<UserId>() {
             view.get::<User>(id)?
         } else if let Ok(email) = text.parse::<EmailAddress>()
@@ -191,11 +195,11 @@ impl Search {
     }
 }
 
-/// True if the address, name or phone number contains a text in the form of `plain`.
+/// True if the address, name or phone number contains a text in the form of `searchable`.
 fn matches_text(user: &User, text: &str) -> bool {
     let profile = &user.profile;
-    profile.email.contains(text)
-        || plain(&profile.full_name()).contains(text)
+    searchable(&profile.email).contains(text)
+        || searchable(&profile.full_name()).contains(text)
         || profile.phone_number.as_deref().is_some_and(|number| number.contains(text))
 }
 
@@ -242,10 +246,14 @@ mod tests {
 
     #[test]
     fn names_match_regardless_of_case_and_unicode_form() {
-        for (text, found) in
-            [("M\u{dc}LLER", true), ("jo\u{308}rg m", true), ("g m", true), ("muller", false)]
-        {
-            let search = Search { text: Some(plain(text)), ..Search::default() };
+        for (text, found) in [
+            ("M\u{dc}LLER", true),
+            ("jo\u{308}rg m", true),
+            ("g m", true),
+            ("muller", true),
+            ("miller", false),
+        ] {
+            let search = Search { text: Some(searchable(text)), ..Search::default() };
             assert_eq!(search.matches(&user(1)), found, "{text}");
         }
     }

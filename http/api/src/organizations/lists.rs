@@ -15,7 +15,7 @@ pub struct ListQuery {
     /// Role of the member or of the invited person: `owner`, `admin`, `member`, `viewer` or the id of a custom role.
     #[garde(dive)]
     role: Option<Role>,
-    /// The beginning of a name or email address, regardless of case, or the id of a member.
+    /// Part of a name or email address, regardless of case, or the id of a member.
     #[garde(length(chars, max = 200))]
     #[schema(max_length = 200, example = "alice")]
     search: Option<String>,
@@ -44,7 +44,7 @@ pub struct OrganizationQuery {
     /// Role of the current user or of `userId`: `owner`, `admin`, `member`, `viewer` or the id of a custom role.
     #[garde(dive)]
     role: Option<Role>,
-    /// The beginning of a name or slug, regardless of case, or the id of an organization.
+    /// Part of a name or slug, regardless of case, or the id of an organization.
     #[garde(length(chars, max = 200))]
     #[schema(max_length = 200, example = "acme")]
     search: Option<String>,

@@ -47,8 +47,12 @@ async fn permissions(call: Call, _: Empty) -> Result<Data<PermissionList>, Error
             Err(_) => tenant.organization_for_server(Some(organization)).await?,
         };
     }
-    let permissions = Roles::of(tenant).permissions().await?;
-    let permissions = permissions.into_iter().map(DefinedPermission::from).collect();
+    let known = Roles::of(tenant).permissions().await?;
+    let predefined = known
+        .predefined
+        .into_iter()
+        .map(|one| DefinedPermission { roles: None, ..DefinedPermission::from(one) });
+    let permissions = predefined.chain(known.defined.into_iter().map(Into::into)).collect();
     Ok(Data(PermissionList { permissions }))
 }
 
@@ -167,8 +171,7 @@ pub struct DefinedPermission {
 impl From<PermissionDefinition> for DefinedPermission {
     fn from(definition: PermissionDefinition) -> Self {
         let PermissionDefinition { permission, name, description, category, roles } = definition;
-        let is_own = !Permission::predefined().any(|known| known == permission);
-        let roles = is_own.then(|| roles.into_iter().map(|role| role.name()).collect());
+        let roles = Some(roles.into_iter().map(|role| role.name()).collect());
         Self { id: permission, name, description, category, roles }
     }
 }

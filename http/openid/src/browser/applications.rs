@@ -90,15 +90,19 @@ async fn revoke(call: Call, Form(form): Form<RevocationForm>) -> Result<Raw, Err
 }
 
 impl Application {
-    fn of(GrantInfo { grant, client, .. }: GrantInfo) -> Self {
+    fn of(GrantInfo { grant, client, descriptions, .. }: GrantInfo) -> Self {
         Self {
             grant: grant.id.to_string(),
             is_unverified: client.is_self_registered(),
             publisher: publisher(&client),
             name: client.settings.name,
-            scopes: grant.scopes(),
+            scopes: descriptions,
             last_used: Time(grant.last_used),
         }
+    }
+
+    fn scopes_in_words<'a>(&'a self, t: &'a Texts) -> Vec<&'a str> {
+        self.scopes.iter().map(|scope| t.scope(scope).unwrap_or(scope.as_str())).collect()
     }
 
     fn initial(&self) -> String {

@@ -191,9 +191,8 @@ pub(super) fn publisher(client: &Client) -> Option<String> {
 
 /// Returns the description of a scope, else its name.
 fn describe<'a>(t: &Texts, resource: Option<&'a ResourceServer>, name: &'a str) -> &'a str {
-    let mut defined = resource.into_iter().flat_map(|resource| &resource.scopes);
-    let defined = defined.find(|scope| scope.name == name && !scope.description.is_empty());
-    t.scope(name).or(defined.map(|scope| scope.description.as_str())).unwrap_or(name)
+    let defined = resource.and_then(|resource| resource.description_of(name));
+    t.scope(name).or(defined).unwrap_or(name)
 }
 
 impl Visitor {

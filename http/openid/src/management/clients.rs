@@ -1,16 +1,16 @@
 //! Endpoints for clients.
 
+use garde::Validate;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Json};
 use janua_http::output::{Created, Data, Done};
-use janua_http::pagination::{ListId, PageInfo, PageQuery};
-use janua_http::query::Query;
+use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::serialize;
 use janua_openid_state::ClientSettings;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::client_types::{Client, ClientRequest};
@@ -68,9 +68,26 @@ struct ClientSecret {
     secret: Secret,
 }
 
-async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Clients>, Error> {
-    let list = ListId::new(&call, "clients", &());
-    let (clients, page) = list.split(provider(&call)?.clients(&list.request(page)?).await?);
+/// Filter of the list of clients.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(default)]
+struct ClientQuery {
+    /// Part of the name, or the `clientId`.
+    #[garde(length(chars, max = 200))]
+    #[schema(max_length = 200, example = "wiki")]
+    search: Option<String>,
+}
+
+async fn list(
+    call: Call,
+    Filtered(query, page): Filtered<ClientQuery>,
+) -> Result<Data<Clients>, Error> {
+    let list = ListId::new(&call, "clients", &query.search);
+    let (clients, page) = list.split(
+        provider(&call)?
+            .clients(query.search.as_deref().unwrap_or_default(), &list.request(page)?)
+            .await?,
+    );
     Ok(Data(Clients { clients, page }))
 }
 

@@ -80,7 +80,7 @@ struct Grants {
 }
 
 impl From<GrantInfo> for Grant {
-    fn from(GrantInfo { grant, client, email }: GrantInfo) -> Self {
+    fn from(GrantInfo { grant, client, email, .. }: GrantInfo) -> Self {
         Self {
             id: grant.id.to_string(),
             user_id: Some(grant.user.to_string()),

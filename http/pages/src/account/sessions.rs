@@ -26,12 +26,17 @@ pub(super) struct SessionRow {
     pub(super) is_current: bool,
 }
 
-/// Reads the sessions: the current one, then the most recently active.
+/// Reads the logins: the current one, then the most recently active. The sessions of applications end with that of
+/// their browser, and share its row.
 pub(super) async fn list(caller: &SessionCaller, t: &Texts) -> Result<Vec<SessionRow>, Error> {
     let sessions =
         Sessions::of(&caller.tenant).list(caller.user(), &PageRequest::all()).await?.items;
-    let row = |session: &Session| SessionRow::of(session, session.id == caller.session(), t);
-    let mut rows: Vec<_> = sessions.iter().map(row).collect();
+    let mut rows = Vec::new();
+    for login in sessions.iter().filter(|session| session.browser_session().is_none()) {
+        let derived = sessions.iter().filter(|other| other.browser_session() == Some(login.id));
+        let is_current = derived.chain([login]).any(|session| session.id == caller.session());
+        rows.push(SessionRow::of(login, is_current, t));
+    }
     rows.sort_by_key(|row| (!row.is_current, Reverse(row.last_active)));
     Ok(rows)
 }

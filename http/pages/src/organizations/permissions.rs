@@ -76,8 +76,8 @@ pub(super) async fn checkboxes(selected: &Selected, chosen: &str) -> Result<Vec<
     let chosen = entries(chosen);
     let chosen = chosen.iter().filter_map(|one| Permission::parse_any(one).ok());
     let chosen: Vec<_> = chosen.take(MAX_CHOSEN).collect();
-    let known =
-        Roles::of(&selected.page.owner).permissions().await?.into_iter().map(|one| one.permission);
+    let known = Roles::of(&selected.page.owner).permissions().await?;
+    let known = known.predefined.into_iter().chain(known.defined).map(|one| one.permission);
     let mut offered: Vec<_> = known.filter(|one| selected.allows(one)).collect();
     for permission in &chosen {
         if !offered.contains(permission) {

@@ -14,10 +14,11 @@ use crate::client::ClientCommand;
 use crate::cluster::ClusterCommand;
 use crate::demo::Demo;
 use crate::failure::Failure;
+use crate::key::KeyCommand;
 use crate::operator_token::OperatorTokenCommand;
 use crate::remote::Remote;
 use crate::restore::Restore;
-use crate::tenant::{KeyCommand, TenantCommand};
+use crate::tenant::TenantCommand;
 use crate::users::UsersCommand;
 use crate::webhook::WebhookCommand;
 
@@ -58,7 +59,7 @@ pub enum Command {
     /// Create, list and configure tenants
     #[command(subcommand)]
     Tenant(TenantCommand),
-    /// Create API keys
+    /// Create and list API keys, and set their rate limits
     #[command(subcommand)]
     Key(KeyCommand),
     /// Manage the OAuth clients of a tenant

@@ -16,6 +16,7 @@ mod first_link;
 mod founding;
 mod health;
 mod import;
+mod key;
 mod log_limit;
 mod manual;
 mod offline;
@@ -63,7 +64,7 @@ fn main() -> ExitCode {
         Command::Restore(restore) => restore::run(&restore),
         Command::Admin(admin) => administrators::run(&admin),
         Command::Tenant(tenant) => tenant::run(&tenant),
-        Command::Key(key) => tenant::run_key(&key),
+        Command::Key(key) => key::run(&key),
         Command::Client(client) => client::run(&client),
         Command::Users(users) => users::run(&users),
         Command::Webhook(webhook) => webhook::run(&webhook),

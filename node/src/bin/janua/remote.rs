@@ -194,7 +194,7 @@ impl OperatorClient {
         self.data(request()).await
     }
 
-    /// Reads a list page by page, up to `limit` items. The last segment of the path names its field in the response.
+    /// Reads a list page by page, up to `limit` items. The items are the only array of the response.
     /// Cursors neither skip nor repeat an item while the list changes.
     pub async fn list(
         &self,
@@ -202,7 +202,6 @@ impl OperatorClient {
         filters: &[(&str, Option<&str>)],
         limit: Option<NonZeroUsize>,
     ) -> Result<List, Failure> {
-        let field = path.rsplit('/').next().unwrap_or(path);
         let limit = limit.map_or(usize::MAX, NonZeroUsize::get);
         let (mut items, mut cursor) = (Vec::new(), None::<String>);
         loop {
@@ -213,7 +212,8 @@ impl OperatorClient {
             let url =
                 format!("{path}?{}", Serializer::new(String::new()).extend_pairs(pairs).finish());
             let page = self.data_with_retries(|| self.request(Method::GET, &url)).await?;
-            items.extend(page[field].as_array().into_iter().flatten().cloned());
+            let listed = page.as_object().and_then(|page| page.values().find_map(Value::as_array));
+            items.extend(listed.into_iter().flatten().cloned());
             cursor = page["nextCursor"].as_str().map(str::to_owned);
             if cursor.is_none() || items.len() >= limit {
                 return Ok(List { items, has_more: cursor.is_some() });

@@ -1,8 +1,8 @@
-//! `janua tenant …` and `janua key create`: the tenants of a running cluster.
+//! `janua tenant …`: the tenants of a running cluster.
 
 use std::num::NonZeroUsize;
 
-use clap::{ArgGroup, Args, Subcommand, ValueEnum};
+use clap::{ArgGroup, Args, Subcommand};
 use janua_base::ids::TenantId;
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -113,39 +113,6 @@ pub struct Change {
     value: Value,
 }
 
-/// `janua key …`
-#[derive(Debug, Subcommand)]
-pub enum KeyCommand {
-    /// Create an API key of a tenant and print it; it is shown only once
-    Create(CreateKey),
-}
-
-/// `janua key create`
-#[derive(Debug, Args)]
-pub struct CreateKey {
-    /// The tenant's slug or id
-    #[arg(long, value_parser = tenant_name)]
-    tenant: TenantId,
-    /// Type of the key; publishable keys are safe in a browser
-    #[arg(long = "type", value_name = "TYPE")]
-    kind: KeyType,
-    /// A permission of a secret key, such as users:read or *; can be repeated
-    #[arg(long = "scope", value_name = "SCOPE")]
-    scopes: Vec<String>,
-    /// Display name
-    #[arg(long, default_value = "Created by the operator")]
-    name: String,
-    #[command(flatten)]
-    options: Options,
-}
-
-/// Type of an API key.
-#[derive(Debug, Clone, Copy, ValueEnum)]
-enum KeyType {
-    Publishable,
-    Secret,
-}
-
 /// `janua tenant …`
 pub fn run(command: &TenantCommand) -> Result<(), Failure> {
     let (TenantCommand::Create { options, .. }
@@ -249,28 +216,4 @@ fn merge_patch(changes: &[Change]) -> Result<Value, Failure> {
             change.value.clone();
     }
     Ok(patch)
-}
-
-/// `janua key …`
-pub fn run_key(command: &KeyCommand) -> Result<(), Failure> {
-    let KeyCommand::Create(command) = command;
-    let node = command.options.remote.node()?.for_tenant(&command.tenant);
-    let kind = match command.kind {
-        KeyType::Publishable => "publishable",
-        KeyType::Secret => "secret",
-    };
-    let body = json!({ "name": command.name, "type": kind, "scopes": command.scopes });
-    let request = node.request(Method::POST, "/api-keys");
-    let made = block_on(node.data(request.json(&body)))?;
-    let advice = if kind == "secret" && command.scopes.is_empty() {
-        "The key has no permissions. For one that has, add --scope, such as --scope users:read.\n"
-    } else {
-        ""
-    };
-    let key = format!(
-        "Created a key of the tenant {}. Store it; it is shown only once:\n\n  {}\n\n{advice}",
-        command.tenant,
-        text(&made["key"])
-    );
-    print_result(command.options.json, &made, &key)
 }

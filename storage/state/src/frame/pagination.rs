@@ -251,13 +251,26 @@ impl View<'_> {
     pub(crate) fn page_of_range<T>(
         &self,
         range: &[u8],
-        mut page: PageBuilder<'_, T>,
+        page: PageBuilder<'_, T>,
         mut select: impl FnMut(&[u8]) -> Result<ControlFlow<(), Option<T>>, StorageError>,
+    ) -> Result<Page<T>, StorageError> {
+        self.page_of_entries(range, page, |_, value| select(value))
+    }
+
+    /// Reads one page of a range. `select` receives the key without `range`, and the value.
+    pub(crate) fn page_of_entries<T>(
+        &self,
+        range: &[u8],
+        mut page: PageBuilder<'_, T>,
+        mut select: impl FnMut(&[u8], &[u8]) -> Result<ControlFlow<(), Option<T>>, StorageError>,
     ) -> Result<Page<T>, StorageError> {
         let cursor = page.request.cursor.as_ref();
         let after = cursor.map(|cursor| [range, &cursor.position].concat());
         let mut error = None;
-        self.records.scan(range, after.as_deref(), &mut |key, value| match select(value) {
+        self.records.scan(range, after.as_deref(), &mut |key, value| match select(
+            &key[range.len()..],
+            value,
+        ) {
             Ok(selected) => page.add(&key[range.len()..], selected?),
             Err(failed) => {
                 error = Some(failed);

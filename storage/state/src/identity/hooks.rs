@@ -38,6 +38,8 @@ pub struct Hooks {
     pub disable_authored: Option<DisableAuthored>,
     /// Lists the things that a member has set up and that outlast the membership, for a mail to the owners.
     pub list_authored: Option<ListAuthored>,
+    /// Returns the name of the object with an id, for readers of the audit log.
+    pub object_name: Option<ObjectName>,
     /// Withdraws the credentials that have lost the authority of their author. It reports like `disable_authored`.
     pub withdraw_credentials: Option<DisableAuthored>,
     /// Returns true if the directory of an organization has provisioned a user.
@@ -58,6 +60,7 @@ type MappingChanged =
     fn(&mut ApplyContext<'_, '_>, OrganizationId, &[ScimGroup]) -> Result<(), StorageError>;
 type EraseOrganization = fn(&mut ApplyContext<'_, '_>, OrganizationId) -> Result<(), StorageError>;
 type ListAuthored = fn(&View<'_>, &Member) -> Result<Vec<Item>, StorageError>;
+type ObjectName = fn(&View<'_>, &str) -> Result<Option<String>, StorageError>;
 type DisableAuthored =
     fn(&mut ApplyContext<'_, '_>, &Withdrawal, &mut Vec<Item>) -> Result<bool, StorageError>;
 
@@ -71,6 +74,7 @@ impl Hooks {
         end_membership: None,
         disable_authored: None,
         list_authored: None,
+        object_name: None,
         withdraw_credentials: None,
         is_provisioned: None,
         mapping_changed: None,
@@ -163,6 +167,11 @@ impl ApplyContext<'_, '_> {
 }
 
 impl View<'_> {
+    /// The name of an object of an extension, such as a client.
+    pub fn object_name(&self, id: &str) -> Result<Option<String>, StorageError> {
+        declared(|hooks| hooks.object_name).find_map(|hook| hook(self, id).transpose()).transpose()
+    }
+
     pub(crate) fn is_provisioned(
         &self,
         organization: OrganizationId,

@@ -1,9 +1,10 @@
-//! Lists of members: by id, by role, or by the beginning of a name or address.
+//! Lists of members: by id, by role, or by a part of a name or address.
 
 use std::ops::ControlFlow;
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
+use janua_base::search::searchable;
 use serde::{Deserialize, Serialize};
 
 use super::counts::RoleHolder;
@@ -19,13 +20,15 @@ use crate::identity::users::{Profile, User};
 /// Maximum number of entries of an index that one request reads.
 const MAX_RECORDS_READ: usize = 2_000;
 
+/// Maximum number of entries of one member: address, full name and family name.
+const MAX_NAMES: usize = 3;
+
 /// Entry of the search index of an organization. Its key contains a name or address in lower case, and the user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SearchEntry {
     user: UserId,
-    /// The previous name of the same user in the order of the index. If it begins with the text of a search, the
-    /// search has already found the user.
-    previous: Option<String>,
+    /// The earlier names of the same user in the order of the index. If one matches, a search has already found the user.
+    earlier: Vec<String>,
 }
 
 impl Record for SearchEntry {
@@ -41,16 +44,17 @@ impl Record for SearchEntry {
 pub struct ListFilter {
     /// The role of the member, of the caller or of the invited person.
     pub role: Option<RoleId>,
-    /// The beginning of a name or address, in any case.
+    /// A part of a name or address, in any case and without accents.
     pub search: Option<String>,
 }
 
 impl ListFilter {
-    /// True if one of the names begins with the text of the search, and one of the roles is the requested one.
+    /// True if one of the names contains the text of the search, and one of the roles is the requested one.
     pub fn matches(&self, names: &[&str], mut roles: impl Iterator<Item = RoleId>) -> bool {
         let search = self.search.as_deref().map(fold);
-        let is_found = search
-            .is_none_or(|search| names.iter().any(|name| fold(name).starts_with(search.as_str())));
+        let is_found = search.is_none_or(|search| {
+            names.iter().any(|name| searchable(name).contains(search.as_str()))
+        });
         is_found && self.role.is_none_or(|role| roles.any(|held| held == role))
     }
 }
@@ -74,11 +78,10 @@ pub(super) fn add(
     organization: OrganizationId,
     profile: &Profile,
 ) -> Result<(), StorageError> {
-    let mut previous = None;
+    let mut entry = SearchEntry { user: profile.id, earlier: Vec::new() };
     for name in names(profile) {
-        let entry = SearchEntry { user: profile.id, previous: previous.take() };
         context.put::<SearchEntry>((organization, (&key(&name), profile.id)), &entry)?;
-        previous = Some(name);
+        entry.earlier.push(name);
     }
     Ok(())
 }
@@ -133,22 +136,7 @@ impl View<'_> {
                 };
                 Page::of(member.filter(has_role).map(|_| user), request, |user| *user)
             }
-            (Some(text), role) => {
-                let parts = (organization, text.as_bytes());
-                let range = record::range::<SearchEntry>(self.tenant, parts);
-                self.page_of_range(&range, page, |value| {
-                    let SearchEntry { user, previous } = record::decode(value)?;
-                    let is_repeated =
-                        previous.is_some_and(|previous| previous.starts_with(text.as_str()));
-                    let has_role = match role {
-                        Some(role) if !is_repeated => {
-                            self.get::<RoleHolder>((organization, (role, user)))?.is_some()
-                        }
-                        _ => true,
-                    };
-                    Ok(ControlFlow::Continue((!is_repeated && has_role).then_some(user)))
-                })?
-            }
+            (Some(text), role) => self.search_members(organization, &text, role, page)?,
             (None, Some(role)) => {
                 let page = page.with_total(self.member_counts(organization)?.with_role(role));
                 let range = record::range::<RoleHolder>(self.tenant, (organization, role));
@@ -168,6 +156,35 @@ impl View<'_> {
         users.try_filter_map(|user| {
             let Some(member) = self.get::<Member>((organization, user))? else { return Ok(None) };
             Ok(self.account_of(&member)?.map(|account| (member, account)))
+        })
+    }
+
+    /// Decision: one request cannot read the whole index of a large organization. If names begin with the text, it
+    /// reads only those.
+    fn search_members(
+        &self,
+        organization: OrganizationId,
+        text: &str,
+        role: Option<RoleId>,
+        page: PageBuilder<'_, UserId>,
+    ) -> Result<Page<UserId>, StorageError> {
+        let entries = self.member_counts(organization)?.total as usize * MAX_NAMES;
+        let by_prefix = entries > MAX_RECORDS_READ
+            && !self.first::<SearchEntry>((organization, text.as_bytes()), 1)?.is_empty();
+        let prefix = if by_prefix { text } else { "" };
+        let matches = |name: &str| name.starts_with(prefix) && name.contains(text);
+        let range = record::range::<SearchEntry>(self.tenant, (organization, prefix.as_bytes()));
+        self.page_of_entries(&range, page, |rest, value| {
+            let name = rest.split(|byte| *byte == 0).next().unwrap_or_default();
+            if !by_prefix && !std::str::from_utf8(name).is_ok_and(matches) {
+                return Ok(ControlFlow::Continue(None));
+            }
+            let SearchEntry { user, earlier } = record::decode(value)?;
+            let mut is_listed = !earlier.iter().any(|name| matches(name));
+            if is_listed && let Some(role) = role {
+                is_listed = self.get::<RoleHolder>((organization, (role, user)))?.is_some();
+            }
+            Ok(ControlFlow::Continue(is_listed.then_some(user)))
         })
     }
 }

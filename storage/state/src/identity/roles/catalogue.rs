@@ -1,6 +1,14 @@
 //! The permissions of the core. Extensions add their own.
 
-use crate::frame::permission::{CatalogueEntry, entry};
+use crate::frame::permission::{CatalogueEntry, Permission, entry};
+
+/// Resources of the tenant's product. No endpoint requires their permissions.
+const OPTIONAL: [&str; 4] = ["analytics:", "billing:", "campaigns:", "content:"];
+
+/// True if a tenant may delete a permission of the catalogue.
+pub(super) fn is_optional(permission: &Permission) -> bool {
+    OPTIONAL.iter().any(|resource| permission.as_str().starts_with(resource))
+}
 
 pub(super) const PERMISSIONS: &[CatalogueEntry] = &[
     entry("users:read", "User Management", "View Users", "View user profiles and information"),

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Definitions, PERMISSION_CREATED, PERMISSION_DELETED, PERMISSION_UPDATED, Role, SystemRole,
-    UPDATED, custom,
+    UPDATED, catalogue, custom,
 };
 use crate::frame::command::{ApplyError, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
@@ -60,7 +60,7 @@ pub struct UpdatePermission {
     pub roles: Option<Vec<SystemRole>>,
 }
 
-/// Deletes a permission that the tenant defines. All its grants end at once.
+/// Deletes a permission that the tenant defines, or an optional one of the catalogue. All its grants end at once.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeletePermission {
     pub permission: Permission,
@@ -103,8 +103,12 @@ impl Command for DeletePermission {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        find(context, &self.permission)?;
         let (id, mut definitions) = (self.permission.as_str(), context.view().definitions()?);
+        if !(catalogue::is_optional(&self.permission)
+            && definitions.is_predefined(&self.permission))
+        {
+            find(context, &self.permission)?;
+        }
         definitions.delete(&self.permission);
         context.put::<Definitions>((), &definitions)?;
         context.delete::<PermissionDefinition>(id);
@@ -131,7 +135,7 @@ fn find(
     context: &ApplyContext<'_, '_>,
     permission: &Permission,
 ) -> Result<PermissionDefinition, ApplyError> {
-    if Permission::scopes().any(|known| known == *permission) {
+    if permission.is_of_servers() || context.view().definitions()?.is_predefined(permission) {
         return Err(Rejection::PredefinedPermission.into());
     }
     Ok(context.get::<PermissionDefinition>(permission.as_str())?.ok_or(Rejection::NotFound)?)

@@ -143,7 +143,7 @@ impl View<'_> {
         for role in roles {
             let missing = match role {
                 RoleId::System(role) => {
-                    let all = Permission::predefined().chain([Permission::ALL]);
+                    let all = definitions.predefined().chain([Permission::ALL]);
                     let defined = definitions.of_role(role).filter(|_| !has_scopes).cloned();
                     all.filter(|one| role.includes(one)).chain(defined).find(is_missing)
                 }

@@ -26,6 +26,8 @@ pub struct Definitions {
     /// The number of deletions so far.
     revision: u32,
     entries: BTreeMap<Permission, Entry>,
+    /// The permissions of the catalogue that the tenant has deleted. It may define them again as its own.
+    removed: BTreeSet<Permission>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -52,14 +54,26 @@ impl Definitions {
     }
 
     pub(super) fn delete(&mut self, permission: &Permission) {
-        self.entries.remove(permission);
+        if self.entries.remove(permission).is_none() {
+            self.removed.insert(permission.clone());
+        }
         self.revision += 1;
+    }
+
+    /// The permissions of the catalogue that the tenant has kept.
+    pub(super) fn predefined(&self) -> impl Iterator<Item = Permission> {
+        Permission::predefined().filter(|one| !self.removed.contains(one))
+    }
+
+    /// True if a permission is in the catalogue, and the tenant has kept it.
+    pub fn is_predefined(&self, permission: &Permission) -> bool {
+        self.predefined().any(|known| known == *permission)
     }
 
     /// True if a permission is in the catalogue or defined by the tenant, or is a wildcard over such permissions.
     pub fn is_known(&self, permission: &Permission) -> bool {
         self.entries.contains_key(permission)
-            || Permission::predefined().any(|known| permission.covers(&known))
+            || self.predefined().any(|known| permission.covers(&known))
             || (permission.is_wildcard() && self.entries.keys().any(|one| permission.covers(one)))
     }
 
@@ -70,7 +84,7 @@ impl Definitions {
         if revision < self.revision {
             granted.retain(|one| match self.entries.get(one) {
                 Some(entry) => entry.since <= revision,
-                None => one.is_wildcard() || Permission::predefined().any(|known| known == *one),
+                None => one.is_wildcard() || self.is_predefined(one),
             });
         }
         granted.iter().len() < before
@@ -103,7 +117,10 @@ impl View<'_> {
 
     /// The permissions of the catalogue, and those that the tenant defines.
     pub fn known_permissions(&self) -> Result<Vec<Permission>, StorageError> {
-        Ok(Permission::predefined().chain(self.definitions()?.entries.into_keys()).collect())
+        let definitions = self.definitions()?;
+        let mut known: Vec<_> = definitions.predefined().collect();
+        known.extend(definitions.entries.into_keys());
+        Ok(known)
     }
 }
 

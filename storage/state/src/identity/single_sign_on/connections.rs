@@ -25,7 +25,7 @@ use crate::frame::view::View;
 use crate::identity::authorship::Ending;
 use crate::identity::groups::Remapping;
 use crate::identity::organizations::{Member, Withdrawal};
-use crate::identity::roles::{RoleId, SystemRole};
+use crate::identity::roles::{Grants, RoleId, SystemRole};
 use crate::identity::{organizations, roles};
 
 /// Maximum number of connections of an organization.
@@ -169,10 +169,11 @@ impl Connection {
         context: &ApplyContext<'_, '_>,
     ) -> Result<(), StorageError> {
         self.role_mapping.clear();
+        let of_members = Grants::of_role(SystemRole::Member, &context.view().definitions()?);
         let is_basic = match self.default_role {
             RoleId::System(role) => role <= SystemRole::Member,
             custom => context.view().role(self.organization, custom)?.is_some_and(|role| {
-                role.permissions.iter().all(|permission| SystemRole::Member.includes(permission))
+                role.permissions.iter().all(|permission| of_members.include(permission))
             }),
         };
         if !is_basic {

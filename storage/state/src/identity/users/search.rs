@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
+use janua_base::search::searchable;
 use serde::{Deserialize, Serialize};
 
 use super::{EmailOwner, Profile, User};
@@ -58,7 +59,7 @@ impl Order {
 
 /// Converts a text to the form in which the indexes of names contain it.
 pub(crate) fn fold(text: &str) -> String {
-    let text = text.trim().to_lowercase().replace('\0', "");
+    let text = searchable(text.trim()).replace('\0', "");
     text[..text.floor_char_boundary(MAX_BYTES)].to_owned()
 }
 

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn members_are_found_by_the_beginnings_of_their_names() {
+fn members_are_found_by_parts_of_their_names() {
     let mut world = World::with_organization(&[MEMBER]);
     let rename = |first: &str, last: &str| {
         let changes = ProfileChanges {
@@ -21,9 +21,11 @@ fn members_are_found_by_the_beginnings_of_their_names() {
     assert_eq!(world.search("ursula u"), [user(2)]);
     world.propose_as(acting(2), rename("Jörg", "Meier")).expect("a profile");
     assert_eq!(world.search("ursula"), []);
-    for text in ["jör", "MEIER", "jörg meier", " user2@example.com"] {
+    for text in ["jör", "jorg", "eier", "2@example", "MEIER", "jörg meier", " user2@example.com"]
+    {
         assert_eq!(world.search(text), [user(2)], "{text}");
     }
+    assert_eq!(world.search("e"), [user(2), user(1)]);
     let entries = world.count::<SearchEntry>();
     world.act(acting(1), RemoveMember { user: user(2) }).expect("a removal");
     assert_eq!(world.search("meier"), []);
@@ -66,12 +68,12 @@ fn pages_of_members_contain_each_member_once() {
 }
 
 #[test]
-fn a_filter_matches_beginnings_of_names_in_any_case() {
+fn a_filter_matches_parts_of_names_in_any_case() {
     let matches = |search: &str, names: &[&str]| {
         ListFilter { search: Some(search.into()), role: None }.matches(names, [].into_iter())
     };
     assert!(matches("aC", &["Acme"]) && matches("acme-", &["Acme", "acme-corp"]));
-    assert!(!matches("corp", &["Acme Corp"]));
+    assert!(matches("cafe", &["Acme Café"]) && !matches("corp", &["Acme"]));
     let viewers = ListFilter { role: Some(VIEWER), search: None };
     assert!(viewers.matches(&["Acme"], [MEMBER, VIEWER].into_iter()));
     assert!(!viewers.matches(&["Acme"], [MEMBER].into_iter()));

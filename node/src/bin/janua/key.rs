@@ -1,0 +1,122 @@
+//! `janua key …`: the API keys of a tenant.
+
+use clap::{Subcommand, ValueEnum};
+use janua_base::ids::ApiKeyId;
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use crate::failure::Failure;
+use crate::offline::block_on;
+use crate::output::print_result;
+use crate::remote::Target;
+use crate::table::{self, Column, text};
+
+const PATH: &str = "/api-keys";
+
+const COLUMNS: &[Column] = &[
+    ("ID", |key| text(&key["id"])),
+    ("TYPE", |key| text(&key["type"])),
+    ("RATE LIMIT", |key| rate_limit_of(key).into()),
+    ("LAST USE", |key| text(&key["lastUsedAt"])),
+    ("NAME", |key| text(&key["name"])),
+];
+
+/// The value of `--rate-limit` for a key without a limit of its own.
+const DEFAULT: &str = "default";
+
+/// `janua key …`
+#[derive(Debug, Subcommand)]
+pub enum KeyCommand {
+    /// Create an API key of a tenant and print it; it is shown only once
+    Create {
+        /// Type of the key; publishable keys are safe in a browser
+        #[arg(long = "type", value_name = "TYPE")]
+        kind: KeyType,
+        /// A permission of a secret key, such as users:read or *; can be repeated
+        #[arg(long = "scope", value_name = "SCOPE")]
+        scopes: Vec<String>,
+        /// Display name
+        #[arg(long, default_value = "Created by the operator")]
+        name: String,
+        /// Maximum number of requests, such as 600/min; `default` follows limits.api
+        #[arg(long, value_name = "RATE", default_value = DEFAULT)]
+        rate_limit: String,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// List the API keys of a tenant
+    #[command(after_help = "Example:\n  janua key list --tenant acme")]
+    List {
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Change the rate limit of an API key
+    #[command(after_help = "Example:\n  janua key update key_… --tenant acme --rate-limit 600/min")]
+    Update {
+        /// The key's id, as in `janua key list`
+        id: ApiKeyId,
+        /// Maximum number of requests, such as 600/min; `default` follows limits.api
+        #[arg(long, value_name = "RATE")]
+        rate_limit: String,
+        #[command(flatten)]
+        target: Target,
+    },
+}
+
+/// Type of an API key.
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub enum KeyType {
+    Publishable,
+    Secret,
+}
+
+/// `janua key …`
+pub fn run(command: &KeyCommand) -> Result<(), Failure> {
+    let (KeyCommand::Create { target, .. }
+    | KeyCommand::List { target }
+    | KeyCommand::Update { target, .. }) = command;
+    let node = target.node()?;
+    let own = |rate: &str| json!((rate != DEFAULT).then_some(rate));
+    let (object, text) = block_on(async {
+        Ok(match command {
+            KeyCommand::Create { kind, scopes, name, rate_limit, .. } => {
+                let kind = match kind {
+                    KeyType::Publishable => "publishable",
+                    KeyType::Secret => "secret",
+                };
+                let body = json!({ "name": name, "type": kind, "scopes": scopes, "rateLimit": own(rate_limit) });
+                let created = node.data(node.request(Method::POST, PATH).json(&body)).await?;
+                let text = describe_created(&created, target);
+                (created, text)
+            }
+            KeyCommand::List { .. } => {
+                let keys = node.list(PATH, &[], None).await?;
+                table::of_list("apiKeys", &keys, COLUMNS, "The tenant has no keys.")
+            }
+            KeyCommand::Update { id, rate_limit, .. } => {
+                let request = node.request(Method::PATCH, &format!("{PATH}/{id}"));
+                let key = node.data(request.json(&json!({ "rateLimit": own(rate_limit) }))).await?;
+                let text = format!("Set the rate limit of {id}: {}\n", rate_limit_of(&key));
+                (key, text)
+            }
+        })
+    })?;
+    print_result(target.json, &object, &text)
+}
+
+fn rate_limit_of(key: &Value) -> &str {
+    key["rateLimit"].as_str().unwrap_or(DEFAULT)
+}
+
+fn describe_created(key: &Value, target: &Target) -> String {
+    let advice = if key["type"] == "secret" && key["scopes"] == json!([]) {
+        "The key has no permissions. For one that has, add --scope, such as --scope users:read.\n"
+    } else {
+        ""
+    };
+    format!(
+        "Created a key of the tenant {}. Store it; it is shown only once:\n\n  {}\n\n{advice}",
+        target.tenant,
+        text(&key["key"])
+    )
+}
