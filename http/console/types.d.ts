@@ -82,6 +82,10 @@ declare global {
     type?: keyof typeof import('./assets/lib/values.js').FIELD_TYPES;
     hint?: Markup;
     placeholder?: string;
+    /** Regular expression that the whole input must match. */
+    pattern?: string;
+    /** Text behind a number. */
+    unit?: string;
     choices?: Choice[];
     isRequired?: boolean;
     /** The field takes half of the form's width. */
@@ -121,10 +125,14 @@ declare global {
     /** Values of an existing resource. The form then submits only the changed ones. */
     current?: Values;
     body?: (values: Values) => BodyOf<O>;
+    /** A second request. Its response becomes the result. */
+    followUp?: (values: Values) => ApiRequest;
+    /** Groups of actions. The dialog first offers them, and then shows the form of the chosen one. */
+    variants?: { label: string; actions: Action[] }[];
     /** Message after a success. */
     success?: string | ((result: Output<O>) => string);
     /** Content that replaces the form after a success, such as a secret. */
-    result?: (result: Output<O>) => Markup;
+    result?: (result: Output<O>, values: Values) => Markup;
     /** Address of the page that follows a success. */
     next?: (result: Output<O>) => string;
     /** Name of the file in which the browser saves the response. */

@@ -58,7 +58,7 @@ async function download(label) {
 test('user', async () => {
   const current = () => api(`GET /users/${user.id}`);
   await open(`users/${user.id}`);
-  await visitor.see('Wrong passwords have locked the account.');
+  await visitor.see('The lock ends');
   await visitor.see('Last failed login');
   await act('Unlock');
   await visitor.see('Nothing keeps this user from signing in.');
@@ -101,6 +101,8 @@ test('SAML connection', async () => {
   const metadataUrl = await serve((_, response) => response.end(IDP_METADATA));
   const redirect = 'https://app.acme.example/callback';
   await edit({ 'Metadata URL': metadataUrl, 'Attribute: Groups': 'teams', 'IdP-initiated': { option: redirect } });
+  await edit({ 'Trust its MFA': true });
+  assert.equal((await saved()).trustMfa, true);
   await act('Enable', {}, visitor.row('https://idp.example/saml'));
   const { attributeMapping, idpInitiatedRedirectUri } = await saved();
   assert.deepEqual([attributeMapping, idpInitiatedRedirectUri], [{ email: 'upn', groups: 'teams' }, redirect]);
@@ -166,12 +168,17 @@ test('application', async () => {
   ]) {
     await open('applications');
     const addresses = hasSecret ? {} : { 'Redirect URIs': 'http://localhost:5173/callback' };
-    assert.equal(
-      /jcs_/.test(await act('Create application', { Name: 'New', [preset]: true, ...addresses })),
-      hasSecret,
-    );
+    await visitor.button('Connect application').click();
+    assert.equal(/jcs_/.test(await act(preset, { Name: 'New', ...addresses })), hasSecret);
     await page.locator('.heading', { hasText: preset }).waitFor();
   }
+  await open('applications');
+  await act('Remove', {}, visitor.row('app.acme.example'));
+  assert.deepEqual((await api('GET /tenant')).settings.allowedOrigins, []);
+  await visitor.button('Connect application').click();
+  assert.match(await act('Grafana', { 'Application URL': 'https://acme.example/grafana/' }), /client_secret = jcs_/);
+  const [grafana] = (await api('GET /clients?search=grafana')).clients;
+  assert.deepEqual(grafana.redirectUris, ['https://acme.example/grafana/login/generic_oauth']);
   await open('applications?view=apis');
   await act('Create API', {
     Name: 'Files',
@@ -214,6 +221,8 @@ test('API key and webhook', async () => {
   await open('api-keys');
   const [key] = (await act('Create API key', { Name: 'Reports', 'tenant:read': true })).match(/jsk_\S+/);
   assert.equal((await tenant.send('GET /tenant', undefined, { 'X-API-Key': key })).status, 200);
+  await act('Edit', { 'Rate limit': '600', Period: { option: 'per minute' } }, visitor.row('Reports'));
+  assert.equal((await api('GET /api-keys')).apiKeys.find(({ name }) => name === 'Reports').rateLimit, '600/min');
   assert.match(await act('Rotate', {}, visitor.row('Reports')), /jsk_/);
   await act('Revoke', {}, visitor.row('Reports'));
   assert.equal((await tenant.send('GET /tenant', undefined, { 'X-API-Key': key })).status, 401);
@@ -229,6 +238,15 @@ test('API key and webhook', async () => {
   await act('Enable');
   await act('Delete webhook');
   assert.match(await act('Create webhook', { 'Endpoint URL': webhook.url, 'All events': true }), /whsec_/);
+});
+
+test('permissions', async () => {
+  await open('permissions');
+  await act('Delete', {}, visitor.row('campaigns:read'));
+  await act('Create permission', { Identifier: 'projects:read', Name: 'Read projects' });
+  await act('Edit', { Viewer: true }, visitor.row('projects:read'));
+  const { permissions } = await api('GET /permissions');
+  assert.deepEqual([permissions.at(-1).roles, permissions.some(({ id }) => id === 'campaigns:read')], [['viewer'], false]);
 });
 
 test('audit log and administrators', async () => {

@@ -77,7 +77,8 @@ test('a setting shows default and source, and overwrites no change of a colleagu
   await visitor.open(`${id}/sign-in/tokens`);
   const field = page.locator('.field', { hasText: 'Lifetime of access tokens' });
   assert.match(await field.innerText(), /Default: 1 hour · From the cluster configuration/);
-  await field.locator('input').fill('600');
+  await field.locator('input').fill('10');
+  await field.getByLabel('Unit').selectOption('minutes');
   await api('PATCH /tenant', { settings: { tokens: { audience: 'colleague' } } });
   await visitor.button('Save').click();
   await visitor.see('Somebody else has changed these settings.');
@@ -125,6 +126,8 @@ test('the address keeps search, page and selected row for reload and Back', asyn
   await visitor.open(`${id}/audit`);
   await visitor.button('Details').click();
   await visitor.reload();
+  await page.locator('.details dt', { hasText: 'Actor' }).waitFor();
+  await page.getByText('JSON', { exact: true }).click();
   await visitor.see('"hashChain"');
 });
 
@@ -148,6 +151,25 @@ test('the keyboard opens the search, selects a tenant and shows an exact time', 
   const time = page.locator('.facts time').first();
   await time.focus();
   assert.match(await time.evaluate((element) => getComputedStyle(element, '::after').content), /\d{4}.*\d:\d\d/);
+});
+
+test('the search finds parts of names, applications and settings, and no foreign picture loads', async () => {
+  const avatar = 'https://tracker.example/me.png';
+  const user = await api('POST /users', { email: 'j@acme.example', firstName: 'José', lastName: 'Núñez' });
+  await api(`PATCH /users/${user.id}`, { avatar });
+  await api('POST /clients', { name: 'Team wiki', redirectUris: ['https://wiki.example/'] });
+  await visitor.open(`${id}/users?search=@acme.example`);
+  await visitor.see('1 result');
+  assert.equal(await page.locator('main img').count(), 0);
+  for (const [typed, name] of Object.entries({ unez: 'José Núñez', wiki: 'Team wiki', 'lock duration': 'Duration of the lock' })) {
+    await page.keyboard.press('Control+k');
+    await dialog.getByRole('textbox').fill(typed);
+    await dialog.getByRole('button', { name }).click();
+    await page.locator('main').getByText(name).first().waitFor();
+  }
+  await page.locator('[name="settings.lockout.duration"]:focus').waitFor();
+  await visitor.open(`${id}/audit`);
+  await visitor.see('An application was registered: Team wiki');
 });
 
 test('the audit log follows live, and filters by user', async () => {

@@ -34,11 +34,14 @@ test('a newcomer reaches a working login in at most 12 forms or clicks', async (
   await page.locator('#email').fill('olivia@example.com');
   await click(page.getByRole('button', { name: 'passkey' }));
 
+  await click(visitor.button('Connect application'));
+  await click(visitor.button('HTML'));
   await page.getByLabel('Application URL').fill(`${application}/`);
-  await click(visitor.button('Save address'));
+  await click(visitor.button('Connect'));
   await click(visitor.button('Copy code'));
   await visitor.see('Copied');
   pasted = await page.evaluate(() => navigator.clipboard.readText());
+  await click(visitor.button('Done'));
 
   const user = await browser.newPage();
   await user.goto(application);
@@ -46,15 +49,14 @@ test('a newcomer reaches a working login in at most 12 forms or clicks', async (
   await signUp(user, 'ada@example.com');
   await user.getByText('Signed in as ada@example.com').waitFor();
 
-  await click(page.getByRole('link', { name: 'Users', exact: true }));
-  await visitor.see('ada@example.com');
-
   // The same user signs in to an application with OpenID Connect.
   await click(page.getByRole('link', { name: 'Applications', exact: true }));
-  await click(visitor.button('Create application'));
+  await visitor.see(application);
+  await click(visitor.button('Connect application'));
+  await click(visitor.button('Web application'));
   await dialog.getByLabel('Name', { exact: true }).fill('Wiki');
   await dialog.getByLabel('Redirect URIs').fill(`${application}/callback`);
-  await click(visitor.button('Create application', dialog));
+  await click(visitor.button('Connect'));
   await visitor.see('It is shown only once.');
   const [issuer, clientId, secret] = await dialog.locator('.copy code').allTextContents();
   await click(visitor.button('Done'));
@@ -82,6 +84,8 @@ test('a newcomer reaches a working login in at most 12 forms or clicks', async (
   assert.ok(tokens.id_token, JSON.stringify(tokens));
   assert.ok(steps <= MAX_STEPS, `${steps} steps`);
 
+  await page.getByRole('link', { name: 'Users', exact: true }).click();
+  await visitor.see('ada@example.com');
   await visitor.open(`default/applications/${clientId}/grants`);
   await visitor.see('ada@example.com');
   await visitor.check('grants');

@@ -138,6 +138,7 @@ export const LISTS = [
   'audit',
   'applications',
   'applications?view=apis',
+  'permissions',
   'api-keys',
   'webhooks',
 ];
@@ -160,7 +161,7 @@ export function tenantPages({ user, organization, connection, client, webhook, d
     ),
     ...tabs(`applications/${client.id}`, 'credentials', 'settings', 'grants'),
     ...tabs(`webhooks/${webhook.id}`, `deliveries?row=${delivery.id}`, 'settings'),
-    ...tabs('sign-in', 'methods', 'providers', 'addresses', 'tokens'),
+    ...tabs('sign-in', 'methods', 'providers', 'registration', 'security', 'addresses', 'tokens'),
     ...tabs('administrators', 'team', 'account'),
     'applications?view=settings',
     'branding',

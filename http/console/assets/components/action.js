@@ -40,6 +40,12 @@ export function actionButton(action, kind) {
   return html`<${ActionButton} key=${actionId(action)} action=${action} kind=${kind} />`;
 }
 
+/** @type {(action: Action) => Action[]} */
+const formsOf = (action) => action.variants?.flatMap(({ actions }) => actions) ?? [action];
+
+/** @type {(action: Action) => Action | undefined} */
+const interrupted = (action) => formsOf(action).find((form) => findDraft(actionId(form), session.administrator?.id));
+
 /** @param {{ action: Action, kind?: ButtonKind }} props */
 function ActionButton({ action, kind }) {
   // An open dialog receives choices that arrive later.
@@ -47,7 +53,7 @@ function ActionButton({ action, kind }) {
   useEffect(() => latest.set(action));
   const open = () => showDialog(html`<${ActionDialog} latest=${latest} />`);
   // A dialog that a new login has interrupted opens again.
-  useEffect(() => void (findDraft(actionId(action), session.administrator?.id) && open()), []);
+  useEffect(() => void (interrupted(action) && open()), []);
   return html`<${GuardedButton} action=${action} kind=${kind} onClick=${open} />`;
 }
 
@@ -86,6 +92,23 @@ export function actionCard(title, actions) {
 /** @param {{ latest: Store<Action> }} props */
 function ActionDialog({ latest }) {
   const action = useStore(latest);
+  const [label, choose] = useState(() => interrupted(action)?.label);
+  const chosen = action.variants ? formsOf(action).find((form) => form.label === label) : action;
+  if (chosen) return html`<${FormDialog} action=${chosen} onCancel=${action.variants && (() => choose(undefined))} />`;
+
+  /** @param {Action} variant */
+  const offer = ({ label, icon }) =>
+    html`<button class="plain" onClick=${() => choose(label)}><${Icon} name=${icon} />${label}</button>`;
+  return html`
+    <${Dialog} title=${action.label} description=${action.description}>
+      <div class="stack">
+        ${action.variants?.map(({ label, actions }) => html`<div class="variants"><h3>${label}</h3>${actions.map(offer)}</div>`)}
+      </div>
+    <//>`;
+}
+
+/** @param {{ action: Action, onCancel?: () => void }} props */
+function FormDialog({ action, onCancel = closeDialog }) {
   const [outcome, setOutcome] = useState(/** @type {{ result: any, content: Markup } | undefined} */ (undefined));
 
   /** @param {any} result */
@@ -94,9 +117,9 @@ function ActionDialog({ latest }) {
     if (action.next) navigate(action.next(result));
   }
 
-  /** @param {any} result */
-  function onDone(result) {
-    const content = action.result?.(result);
+  /** @type {(result: any, values: Values) => void} */
+  function onDone(result, values) {
+    const content = action.result?.(result, values);
     if (content) setOutcome({ result, content });
     else finish(result);
   }
@@ -109,12 +132,12 @@ function ActionDialog({ latest }) {
           ? html`
             <div class="stack" role="status">${outcome.content}</div>
             <footer><button ref=${focus} onClick=${close}>${t('Done')}</button></footer>`
-          : html`<${Form} action=${action} onDone=${onDone} onCancel=${close} />`
+          : html`<${Form} action=${action} onDone=${onDone} onCancel=${onCancel} />`
       }
     <//>`;
 }
 
 /** @param {HTMLElement | null} element */
 function focus(element) {
-  element?.focus();
+  element?.focus({ preventScroll: true });
 }

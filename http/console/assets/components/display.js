@@ -69,29 +69,23 @@ export function Notice({ tone, action, children }) {
     <div class="notice ${TONES[tone].notice}"><${Icon} name=${icon} /><div class="grow">${children}</div>${action}</div>`;
 }
 
-/** @param {{ name: string, picture?: string | null, kind?: string }} props */
-export function Avatar({ name, picture, kind = '' }) {
-  const [isBroken, setBroken] = useState(false);
-  if (picture?.startsWith('https://') && !isBroken) {
-    return html`
-      <img class="avatar ${kind}" src=${picture} alt="" referrerpolicy="no-referrer" onError=${() => setBroken(true)} />`;
-  }
+/**
+ * Decision: initials only. A picture would show the administrator's IP address to a host that a user has chosen.
+ * @param {{ name: string, kind?: string }} props
+ */
+export function Avatar({ name, kind = '' }) {
   const initials = name.split(/\s+/, 2).map((word) => word.match(/[\p{L}\p{N}]/u)?.[0] ?? '');
   return html`<span class="avatar ${kind}" aria-hidden="true">${initials.join('').toUpperCase()}</span>`;
 }
 
 /**
- * The first cell of a row: a picture or an icon, a name and a second line.
- * @param {{ name: string, detail?: Markup, href?: string, icon?: IconName, picture?: string | null }} subject
+ * The first cell of a row: initials or an icon, a name and a second line.
+ * @param {{ name: string, detail?: Markup, href?: string, icon?: IconName }} subject
  */
-export function subject({ name, detail, href, icon, picture }) {
+export function subject({ name, detail, href, icon }) {
   return html`
     <div class="person">
-      ${
-        icon
-          ? html`<span class="tile"><${Icon} name=${icon} /></span>`
-          : html`<${Avatar} name=${name} picture=${picture} />`
-      }
+      ${icon ? html`<span class="tile"><${Icon} name=${icon} /></span>` : html`<${Avatar} name=${name} />`}
       <div>
         ${href ? html`<a class="name" href=${href}>${name}</a>` : html`<span class="name">${name}</span>`}
         ${detail && html`<div class="hint">${detail}</div>`}
@@ -100,12 +94,12 @@ export function subject({ name, detail, href, icon, picture }) {
 }
 
 /**
- * @param {Pick<Api.ManagedUser, 'email' | 'firstName' | 'lastName' | 'avatar'>} user
+ * @param {Pick<Api.ManagedUser, 'email' | 'firstName' | 'lastName'>} user
  * @param {string} href
  */
 export function person(user, href) {
   const name = fullName(user);
-  return subject({ name: name || user.email, detail: name && user.email, picture: user.avatar, href });
+  return subject({ name: name || user.email, detail: name && user.email, href });
 }
 
 /**

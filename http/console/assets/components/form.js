@@ -19,6 +19,7 @@ import {
   refresh,
   registerForm,
   requestOf,
+  route,
   session,
   t,
   toCurl,
@@ -26,6 +27,7 @@ import {
   useStore,
 } from '../lib/index.js';
 import { CopyButton } from './display.js';
+import { Duration } from './duration.js';
 import { Icon } from './icon.js';
 import { Card } from './layout.js';
 import { showToast } from './overlays.js';
@@ -34,7 +36,7 @@ import { Failure } from './states.js';
 /**
  * Keeps the input of a form and submits it.
  * @param {Action} action
- * @param {(result: any) => void} [onDone]
+ * @param {(result: any, values: Values) => void} [onDone]
  */
 function useForm(action, onDone) {
   const id = actionId(action);
@@ -66,7 +68,7 @@ function useForm(action, onDone) {
       if (!action.next) await refresh();
       if (action.success) showToast(typeof action.success === 'string' ? action.success : action.success(result));
       setEdits({});
-      onDone?.(result);
+      onDone?.(result, form.values);
     } catch (failure) {
       if (!(failure instanceof ApiError)) throw failure;
       if (failure.code === 'precondition_failed') {
@@ -97,7 +99,7 @@ function isAbout(detail, { name }) {
 /**
  * @param {object} props
  * @param {Action} props.action
- * @param {(result: any) => void} [props.onDone]
+ * @param {(result: any, values: Values) => void} [props.onDone]
  * @param {() => void} [props.onCancel] adds the button "Cancel"
  * @param {(values: Values) => void} [props.onChange]
  * @param {Markup} [props.children] content above the fields
@@ -132,6 +134,7 @@ export function Form({ action, onDone, onCancel, onChange, children }) {
     const onInput = (/** @type {unknown} */ input) => edit(field.name, input);
     return html`<${FormField} key=${field.name} field=${field} input=${input} fault=${fault} onInput=${onInput} />`;
   });
+  const requests = [requestOf(action, submitted), action.followUp?.(submitted) ?? []].flat();
   const kind = action.isDestructive ? 'danger' : isUnchanged ? 'plain' : '';
   return html`
     <form ref=${element} onSubmit=${onSubmit} aria-busy=${isBusy}>
@@ -140,7 +143,7 @@ export function Form({ action, onDone, onCancel, onChange, children }) {
       ${action.confirmation && html`<${Confirmation} name=${action.confirmation} typed=${typed} onInput=${setTyped} />`}
       ${error && html`<${Failure} error=${error} details=${unplaced} onRetry=${onSubmit} />`}
       <footer>
-        <${CopyButton} text=${toCurl(requestOf(action, submitted))} label=${t('Copy as curl')} icon="terminal" hasText />
+        <${CopyButton} text=${requests.map(toCurl).join('\n')} label=${t('Copy as curl')} icon="terminal" hasText />
         <span class="grow hint">${obstacle}</span>
         ${onCancel && html`<button type="button" class="plain cancel" onClick=${onCancel}>${t('Cancel')}</button>`}
         <button class="${kind} ${isBusy ? 'busy' : ''}" aria-disabled=${isBlocked}>${action.submitLabel ?? action.label}</button>
@@ -187,7 +190,13 @@ function FormField(props) {
       ${field.hint && html`<p class="hint">${field.hint}</p>`}
       ${field.fallback && html`<${Source} ...${props} />`}
     </div>`;
-  const kind = `field ${field.isHalf ? 'half' : ''}`;
+  // The search links to single fields.
+  const isFound = useStore(route).params.field === field.name;
+  useEffect(() => {
+    const control = isFound && document.querySelector('.found :is(input, select, textarea)');
+    if (control instanceof HTMLElement) control.focus();
+  }, [isFound]);
+  const kind = `field ${field.isHalf ? 'half' : ''} ${isFound ? 'found' : ''}`;
 
   if (field.type === 'checkbox') {
     const toggle = (/** @type {FieldEvent} */ event) => props.onInput(event.currentTarget.checked);
@@ -211,13 +220,19 @@ function FormField(props) {
 }
 
 /** @param {ControlProps} props */
-function Control({ field: { type = 'text', label, choices = [], placeholder }, input, onInput, attributes }) {
+function Control({
+  field: { type = 'text', label, choices = [], placeholder, pattern, unit },
+  input,
+  onInput,
+  attributes,
+}) {
   const shared = {
     ...attributes,
     value: input,
     onInput: (/** @type {FieldEvent} */ event) => onInput(event.currentTarget.value),
   };
-  const typed = { ...shared, placeholder, autocomplete: 'off', spellcheck: false };
+  const typed = { ...shared, placeholder, pattern, autocomplete: 'off', spellcheck: false };
+  if (unit) return html`<div class="with-unit"><input ...${typed} type="number" min="0" /><span>${unit}</span></div>`;
   switch (type) {
     case 'select':
       return html`
@@ -229,11 +244,7 @@ function Control({ field: { type = 'text', label, choices = [], placeholder }, i
       return html`<textarea ...${typed} class=${type === 'textarea' ? '' : 'mono'} rows=${rows} />`;
     }
     case 'seconds':
-      return html`
-        <div class="with-unit">
-          <input ...${typed} type="number" min="0" />
-          <span>${t('seconds')}${Number(input) >= 60 && input % 60 === 0 && ` = ${formatDuration(Number(input))}`}</span>
-        </div>`;
+      return html`<${Duration} input=${input} onInput=${onInput} attributes=${typed} />`;
     case 'color': {
       const color = /^#[\da-f]{6}$/i.test(input) ? input : placeholder;
       return html`
@@ -254,12 +265,20 @@ function Control({ field: { type = 'text', label, choices = [], placeholder }, i
 
 /** @param {FieldProps} props */
 function Radios({ field, input, onInput }) {
+  return options(field, 'radio', [input], onInput);
+}
+
+/**
+ * Choices as cards with their explanations.
+ * @type {(field: Field, type: string, selected: string[], onPick: (value: string) => void) => Markup}
+ */
+function options({ name, choices }, type, selected, onPick) {
   return html`
     <div class="options">
-      ${field.choices?.map(
+      ${choices?.map(
         ({ value, label, hint, icon }) => html`
           <label class="check option">
-            <input type="radio" name=${field.name} checked=${input === value} onChange=${() => onInput(value)} />
+            <input type=${type} name=${name} checked=${selected.includes(value)} onChange=${() => onPick(value)} />
             <span class="grow"><span class="name">${label}</span><span class="hint">${hint}</span></span>
             ${icon && html`<${Icon} name=${icon} />`}
           </label>`,
@@ -277,13 +296,15 @@ function Checks({ field, input, onInput }) {
   const choices = [...others.map((value) => ({ value, label: value })), ...(field.choices ?? [])];
   /** @param {string} value */
   const toggle = (value) =>
-    onInput(selected.includes(value) ? selected.filter((other) => other !== value) : [...selected, value]);
+    onInput(choices.map((choice) => choice.value).filter((one) => selected.includes(one) !== (one === value)));
+  if (choices[0]?.icon) return options(field, 'checkbox', selected, toggle);
   return html`
     <div class="choices" tabindex=${choices.length > 12 ? 0 : null}>
       ${choices.map(
         ({ value, label, hint }) => html`
-          <label class="check" key=${value} title=${hint}>
-            <input type="checkbox" checked=${selected.includes(value)} onChange=${() => toggle(value)} />${label}
+          <label class="check" key=${value}>
+            <input type="checkbox" checked=${selected.includes(value)} onChange=${() => toggle(value)} />
+            <span>${label}${hint && html`<span class="hint"> ${hint}</span>`}</span>
           </label>`,
       )}
     </div>`;

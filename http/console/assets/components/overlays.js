@@ -3,6 +3,7 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import {
+  containsWords,
   fullName,
   html,
   link,
@@ -96,7 +97,7 @@ export function ToastHost() {
 const LIMIT = 6;
 
 /**
- * @typedef {{ id: string, name: string, detail?: string, href?: string }} Match
+ * @typedef {{ id: string, name: string, detail?: string, keywords?: string, href?: string }} Match
  * @typedef {{ label: string, icon: IconName, matches?: Match[], query?: Query<unknown> }} MatchGroup
  * @typedef {{ title: string, useGroups: (text: string) => MatchGroup[], onPick?: (match: Match) => void }} FinderProps
  */
@@ -114,7 +115,7 @@ export function showFinder(props) {
  * @returns {MatchGroup}
  */
 export function useUserMatches(text) {
-  const search = { prefix: text, limit: LIMIT };
+  const search = { search: text, limit: LIMIT };
   const query = useQuery(text === undefined ? undefined : request('GET /users', { query: search }));
   const matches = query.data?.users.map((user) => {
     const name = fullName(user);
@@ -134,6 +135,14 @@ export function useOrganizationMatches(text) {
 }
 
 /** @type {typeof useUserMatches} */
+export function useApplicationMatches(text) {
+  const search = { search: text, limit: LIMIT };
+  const query = useQuery(text === undefined ? undefined : request('GET /clients', { query: search }));
+  const matches = query.data?.clients.map(({ id, name }) => ({ id, name, href: link(`applications/${id}`) }));
+  return { label: t('Applications'), icon: 'apps', query, matches };
+}
+
+/** @type {typeof useUserMatches} */
 export function useTenantMatches(text) {
   const search = { search: text, limit: LIMIT };
   const query = useQuery(text === undefined ? undefined : request('GET /admin/tenants', { query: search }));
@@ -146,7 +155,7 @@ export function useTenantMatches(text) {
  * @param {string} text
  */
 export function filterMatches(matches, text) {
-  return matches?.filter(({ name, detail }) => `${name} ${detail ?? ''}`.toLowerCase().includes(text.toLowerCase()));
+  return matches?.filter(({ name, detail, keywords }) => containsWords([name, detail, keywords].join(' '), text));
 }
 
 /** @param {FinderProps} props */

@@ -26,6 +26,7 @@ import {
   filterMatches,
   showFinder,
   showToast,
+  useApplicationMatches,
   useOrganizationMatches,
   useTenantMatches,
   useUserMatches,
@@ -33,6 +34,7 @@ import {
 
 /** @import { PageGroup } from '../pages/index.js' */
 
+const MAX_SETTINGS = 8;
 const LOGO = new URL('../icon.svg', import.meta.url).href;
 
 /** @param {{ navigation: PageGroup[], tenant?: Tenant, children: Markup }} props */
@@ -44,7 +46,7 @@ export function Shell({ navigation, tenant, children }) {
   const groups = navigation
     .map(({ label, pages }) => ({ label, pages: pages.filter(({ role }) => allows(role)) }))
     .filter(({ pages }) => pages.length > 0);
-  const search = () => showSearch(groups);
+  const search = () => showSearch(groups, tenant);
   useShortcut(search);
 
   // A new page starts at its top, also for keyboards and screen readers.
@@ -114,19 +116,41 @@ function Sidebar({ groups, current, onClick }) {
     </aside>`;
 }
 
-/** @param {PageGroup[]} groups */
-function showSearch(groups) {
-  const pages = groups
-    .flatMap(({ pages }) => pages)
-    .map(({ name, label }) => ({ id: name, name: label, href: link(name) }));
+/** @type {(groups: PageGroup[], tenant?: Tenant) => void} */
+function showSearch(groups, tenant) {
+  const entries = groups.flatMap(({ pages }) => pages);
+  const pages = entries.map(({ name, label }) => ({ id: name, name: label, href: link(name) }));
+  const settings = entries.flatMap(({ name, label, places }) =>
+    ((tenant && places?.(tenant)) ?? []).map((place, index) => ({
+      id: `${name}/${index}`,
+      name: place.label,
+      detail: place.section ? `${label} › ${place.section}` : label,
+      keywords: place.keywords,
+      href: link(place.tab ? `${name}/${place.tab}` : name, place.params),
+    })),
+  );
+  const withSdk = tenant?.settings.redirectUrls.map((url) => ({
+    id: url,
+    name: url,
+    href: link('applications', { search: url }),
+  }));
   showFinder({
-    title: t('Search users, organizations, tenants and pages'),
-    useGroups: (text) => [
-      { label: t('Pages'), icon: 'chevronRight', matches: filterMatches(pages, text) },
-      useUserMatches(text || undefined),
-      useOrganizationMatches(text || undefined),
-      useTenantMatches(text || undefined),
-    ],
+    title: t('Search users, organizations, applications and settings'),
+    useGroups(text) {
+      const clients = useApplicationMatches(text || undefined);
+      return [
+        { label: t('Pages'), icon: 'chevronRight', matches: filterMatches(pages, text) },
+        {
+          label: t('Settings'),
+          icon: 'chevronRight',
+          matches: text ? filterMatches(settings, text)?.slice(0, MAX_SETTINGS) : [],
+        },
+        useUserMatches(text || undefined),
+        useOrganizationMatches(text || undefined),
+        { ...clients, matches: clients.matches && filterMatches(withSdk ?? [], text)?.concat(clients.matches) },
+        useTenantMatches(text || undefined),
+      ];
+    },
   });
 }
 

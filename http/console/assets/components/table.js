@@ -47,9 +47,9 @@ export function table({ query, rows, columns, empty, filters = [], details, curs
   const isFiltered = filters.some((name) => route.value.params[name]);
   return html`
     <${Pending} query=${query} />
-    ${rows?.length === 0 && (isFiltered ? noMatch(filters) : emptyState(empty))}
+    ${rows?.length === 0 && (isFiltered ? noMatch(filters, query.data) : emptyState(empty))}
     ${rows && rows.length > 0 && plainTable(rows, columns, details)}
-    ${rows && cursor && pager(query.data ?? {}, cursor)}`;
+    ${rows && cursor && pager({ totalCount: rows.length, ...query.data }, cursor)}`;
 }
 
 /**
@@ -118,11 +118,12 @@ function emptyState({ icon, text, action, example = {} }) {
     <//>`;
 }
 
-/** @param {string[]} filters */
-function noMatch(filters) {
+/** @type {(filters: string[], page?: Partial<Api.PageInfo>) => Markup} */
+function noMatch(filters, page) {
+  const text = page?.hasMore ? t('No match so far. "Next" continues the search.') : t('Nothing matches your search.');
   const cleared = linkWith(Object.fromEntries([...filters, 'cursor'].map((name) => [name, ''])));
   return html`
-    <${Empty} icon="search" text=${t('Nothing matches your search.')}>
+    <${Empty} icon="search" text=${text}>
       <a class="button plain" href=${cleared}>${t('Clear filters')}</a>
     <//>`;
 }
@@ -133,7 +134,7 @@ function noMatch(filters) {
  */
 function pager({ totalCount = 0, nextCursor }, parameter) {
   const cursor = route.value.params[parameter] ?? '';
-  if (!cursor && !nextCursor) return null;
+  if (!cursor && !nextCursor && totalCount === 0) return null;
   if (nextCursor) previousCursors.set(nextCursor, cursor);
   /** @type {(target: string, label: string) => Markup} */
   const step = (target, label) =>

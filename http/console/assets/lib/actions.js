@@ -54,5 +54,5 @@ export async function perform(action, values, idempotencyKey) {
     Object.assign(document.createElement('a'), { href, download: action.download }).click();
     setTimeout(URL.revokeObjectURL, 60_000, href);
   }
-  return result;
+  return action.followUp ? send(action.followUp(values), { idempotencyKey: `${idempotencyKey}-2` }) : result;
 }

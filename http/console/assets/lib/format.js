@@ -87,6 +87,17 @@ export function capitalize(text) {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
+/**
+ * Returns true if a text contains each word of a search, in any case and without accents.
+ * @param {string} text
+ */
+export function containsWords(text, search = '') {
+  const [plain = '', words = ''] = [text, search].map((one) =>
+    one.normalize('NFD').replace(/\p{M}/gu, '').toLowerCase(),
+  );
+  return words.split(' ').every((word) => plain.includes(word));
+}
+
 /** Returns the date for the name of a file. */
 export function today() {
   return new Date().toISOString().slice(0, 10);

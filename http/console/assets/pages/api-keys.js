@@ -19,7 +19,44 @@ import {
 import { action, html, link, request, t, useQuery } from '../lib/index.js';
 
 /** Scopes that `GET /permissions` omits, because no role of an organization can grant them. */
-const SERVER_SCOPES = ['users:support', 'tenant:read', 'tenant:write', 'clients:read', 'clients:write'];
+const SERVER_SCOPES = {
+  'users:support': t('Help users to sign in'),
+  'tenant:read': t('View settings'),
+  'tenant:write': t('Change settings'),
+  'clients:read': t('View applications'),
+  'clients:write': t('Change applications'),
+  'groups:read': t('View groups'),
+  'groups:write': t('Change groups'),
+};
+
+/** @type {Field<`local.${string}`>[]} */
+const RATE = [
+  {
+    name: 'local.rateLimit',
+    label: t('Rate limit'),
+    type: 'number',
+    placeholder: t('From the cluster configuration'),
+    hint: t('Number of requests. 0 is unlimited.'),
+    isHalf: true,
+  },
+  {
+    name: 'local.period',
+    label: t('Period'),
+    type: 'select',
+    choices: [
+      { value: 'second', label: t('per second') },
+      { value: 'min', label: t('per minute') },
+      { value: 'hour', label: t('per hour') },
+      { value: 'day', label: t('per day') },
+    ],
+    isHalf: true,
+  },
+];
+
+/** @param {Values} values */
+function withRate({ local: { rateLimit = null, period = '' } = {}, ...key }) {
+  return { ...key, rateLimit: rateLimit === null ? null : `${rateLimit}/${period}` };
+}
 
 const TYPES = { secret: t('Secret'), publishable: t('Publishable') };
 
@@ -70,7 +107,7 @@ function keyDetails({ id, createdAt, rateLimit, scopes }) {
   return facts([
     [t('ID'), html`<${Id} value=${id} />`],
     [t('Created'), time(createdAt)],
-    [t('Rate limit'), rateLimit ?? none()],
+    [t('Rate limit'), rateLimit === '0' ? t('Unlimited') : (rateLimit ?? none(t('From the cluster configuration')))],
     [t('Scopes'), tags(scopes, Infinity)],
     [t('Audit log'), html`<a href=${link('audit', { actor: id })}>${t('View events')}</a>`],
   ]);
@@ -79,14 +116,16 @@ function keyDetails({ id, createdAt, rateLimit, scopes }) {
 /** @param {Api.DefinedPermission[]} permissions */
 function createKey(permissions) {
   // Only the permissions that a tenant defines have `roles`. They are no scopes.
-  const listed = permissions.filter(({ roles }) => !roles).map(({ id }) => id);
-  const scopes = [...new Set([...listed, ...SERVER_SCOPES])].sort().map((value) => ({ value, label: value }));
+  const listed = permissions.filter(({ roles }) => !roles).map(({ id, name }) => [id, name]);
+  const scopes = [...listed, ...Object.entries(SERVER_SCOPES)]
+    .sort()
+    .map(([value = '', label = '']) => ({ value, label, hint: value }));
   return action({
     operation: 'POST /api-keys',
     role: 'admin',
     label: t('Create API key'),
     icon: 'plus',
-    initial: { type: 'secret' },
+    initial: { type: 'secret', local: { period: 'hour' } },
     fields: [
       { name: 'name', label: t('Name'), isRequired: true, isHalf: true },
       { name: 'expiresAt', label: t('Expiry (optional)'), type: 'time', isHalf: true },
@@ -110,7 +149,9 @@ function createKey(permissions) {
         choices: [{ value: '*', label: t('All scopes') }, ...scopes],
         isShown: ({ type }) => type === 'secret',
       },
+      ...RATE,
     ],
+    body: withRate,
     result: showKey,
   });
 }
@@ -121,8 +162,21 @@ function showKey({ name, key }) {
 }
 
 /** @param {Api.ApiKey} key */
-function keyActions({ id: keyId, name }) {
+function keyActions({ id: keyId, name, rateLimit: rate }) {
+  const [rateLimit, period = 'hour'] = rate?.split('/') ?? [];
   return rowActions(
+    action({
+      operation: 'PATCH /api-keys/{keyId}',
+      path: { keyId },
+      role: 'admin',
+      label: t('Edit'),
+      submitLabel: t('Save'),
+      title: name,
+      initial: { name, local: { rateLimit, period } },
+      fields: [{ name: 'name', label: t('Name'), isRequired: true }, ...RATE],
+      body: withRate,
+      success: t('Saved {name}.', { name }),
+    }),
     action({
       operation: 'POST /api-keys/{keyId}/rotate',
       path: { keyId },

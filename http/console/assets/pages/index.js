@@ -4,15 +4,16 @@ import { t } from '../lib/index.js';
 import { Administrators } from './administrators/list.js';
 import { ApiKeys } from './api-keys.js';
 import { Application } from './applications/application.js';
-import { Applications } from './applications/list.js';
+import { applicationPlaces, Applications } from './applications/list.js';
 import { AuditLog } from './audit/log.js';
 import { Backups } from './backups.js';
 import { Cluster } from './cluster.js';
 import { Mail } from './mail.js';
 import { Organization, Organizations } from './organizations/organizations.js';
 import { Overview } from './overview/overview.js';
-import { Branding } from './settings/branding.js';
-import { SignIn } from './settings/sign-in.js';
+import { Permissions } from './permissions.js';
+import { Branding, brandingPlaces } from './settings/branding.js';
+import { SignIn, signInPlaces } from './settings/sign-in.js';
 import { Tenants } from './tenants.js';
 import { Users } from './users/list.js';
 import { User } from './users/user.js';
@@ -26,6 +27,9 @@ import { Webhook, Webhooks } from './webhooks.js';
  * @property {AdminRole} role
  * @property {(props: PageProps) => Markup} component
  * @property {(props: PageProps) => Markup} [detail] the page for an address with an id
+ * @property {(tenant: Tenant) => Place[]} [places] the settings on the page, for the search
+ *
+ * @typedef {{ label: string, section?: string, keywords?: string, tab?: string, params?: Record<string, string> }} Place
  *
  * @typedef {{ label?: string, pages: PageEntry[] }} PageGroup
  */
@@ -57,10 +61,26 @@ export const NAVIGATION = [
         role: 'viewer',
         component: Applications,
         detail: Application,
+        places: applicationPlaces,
       },
-      { name: 'sign-in', label: t('Sign-in'), icon: 'signIn', role: 'viewer', component: SignIn },
-      { name: 'branding', label: t('Branding'), icon: 'brush', role: 'viewer', component: Branding },
-      { name: 'api-keys', label: t('API keys'), icon: 'key', role: 'viewer', component: ApiKeys },
+      { name: 'sign-in', label: t('Sign-in'), icon: 'signIn', role: 'viewer', component: SignIn, places: signInPlaces },
+      {
+        name: 'branding',
+        label: t('Branding'),
+        icon: 'brush',
+        role: 'viewer',
+        component: Branding,
+        places: brandingPlaces,
+      },
+      { name: 'permissions', label: t('Permissions'), icon: 'lock', role: 'viewer', component: Permissions },
+      {
+        name: 'api-keys',
+        label: t('API keys'),
+        icon: 'key',
+        role: 'viewer',
+        component: ApiKeys,
+        places: () => [{ label: t('Rate limit') }],
+      },
       { name: 'webhooks', label: t('Webhooks'), icon: 'send', role: 'viewer', component: Webhooks, detail: Webhook },
       { name: 'administrators', label: t('Administrators'), icon: 'shield', role: 'viewer', component: Administrators },
     ],

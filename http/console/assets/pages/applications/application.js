@@ -18,8 +18,9 @@ import {
   tags,
   time,
 } from '../../components/index.js';
-import { action, html, link, request, t, useQuery } from '../../lib/index.js';
-import { clientStatus, issuerOf, presetOf } from './list.js';
+import { action, html, link, request, setPreference, t, useQuery } from '../../lib/index.js';
+import { issuerOf, presetOf } from './connect.js';
+import { clientStatus } from './list.js';
 
 /** @typedef {{ client: import('./list.js').Client, tenant: Tenant, params: PageProps['params'] }} TabProps */
 
@@ -33,6 +34,7 @@ const TABS = [
 export function Application({ tenant, id, tab, params }) {
   const query = useQuery(request('GET /clients/{clientId}', { path: { clientId: id } }));
   const shown = query.data;
+  if (shown) setPreference(`clients.${tenant.id}`, '1');
   const href = (/** @type {string} */ tab) => link(`applications/${id}/${tab}`);
   return html`
     <${Page}
@@ -79,11 +81,25 @@ function Credentials({ client, tenant }) {
     <//>`;
 }
 
+const SCOPES = new Map([
+  ['openid', t('Sign-in')],
+  ['profile', t('Profile')],
+  ['email', t('Email address')],
+  ['phone', t('Phone number')],
+  ['organization', t('Organization')],
+  ['groups', t('Groups')],
+  ['offline_access', t('Access after logout')],
+]);
+
 /** @param {TabProps} props */
 function Grants({ client, params: { cursor } }) {
   const query = useQuery(
     request('GET /clients/{clientId}/grants', { path: { clientId: client.id }, query: { cursor, limit: PAGE_SIZE } }),
   );
+  const servers = useQuery(request('GET /resource-servers', { query: { limit: 100 } })).data?.resourceServers;
+  const defined = servers?.flatMap(({ scopes }) => scopes);
+  /** @param {string} scope */
+  const inWords = (scope) => SCOPES.get(scope) ?? (defined?.find(({ name }) => name === scope)?.description || scope);
   /** @param {Api.Grant} grant */
   const revoke = ({ id: grantId, userId = '' }) =>
     action({
@@ -106,7 +122,7 @@ function Grants({ client, params: { cursor } }) {
             label: t('User'),
             cell: ({ userId = '', userEmail }) => subject({ name: userEmail ?? userId, href: link(`users/${userId}`) }),
           },
-          { label: t('Scopes'), cell: (grant) => tags(grant.scopes, 4) },
+          { label: t('Scopes'), cell: (grant) => tags(grant.scopes.map(inWords), 4) },
           { label: t('Granted'), cell: (grant) => time(grant.createdAt) },
           { label: t('Last use'), cell: (grant) => time(grant.lastUsedAt) },
           { label: t('Actions'), isActions: true, cell: (grant) => rowActions(revoke(grant)) },

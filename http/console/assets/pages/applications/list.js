@@ -1,15 +1,16 @@
-/** Applications: the tenant's OpenID clients, and the APIs (resource servers) for which they request tokens. */
+/** Applications: those with an SDK, the OpenID clients, and the APIs (resource servers) for which they request tokens. */
 
 import {
   actionButton,
   Card,
-  CopyField,
   FormCard,
   Id,
+  none,
   Page,
   PAGE_SIZE,
   rowActions,
-  Secret,
+  SearchFilter,
+  SelectFilter,
   status,
   subject,
   table,
@@ -17,78 +18,65 @@ import {
   tags,
   time,
 } from '../../components/index.js';
-import { action, html, link, request, t, useQuery } from '../../lib/index.js';
-import { saveSection } from '../settings/section.js';
-
-/** @typedef {Choice & { icon: IconName, settings: Partial<BodyOf<'POST /clients'>> }} Preset */
-
-/** @type {Preset} */
-const WEB = {
-  value: 'web',
-  icon: 'globe',
-  label: t('Web application'),
-  hint: t('Runs on a server and keeps a secret.'),
-  settings: { authMethod: 'client_secret_basic' },
-};
-
-/** @type {Preset} */
-const SINGLE_PAGE = {
-  value: 'single-page',
-  icon: 'code',
-  label: t('Single-page application'),
-  hint: t('Runs in the browser, with PKCE.'),
-  settings: { authMethod: 'none' },
-};
-
-/** @type {Preset} */
-const NATIVE = {
-  value: 'native',
-  icon: 'phone',
-  label: t('Native application'),
-  hint: t('Mobile, desktop or command line.'),
-  settings: {
-    authMethod: 'none',
-    grantTypes: ['authorization_code', 'refresh_token', 'urn:ietf:params:oauth:grant-type:device_code'],
-  },
-};
-
-/** @type {Preset} */
-const SERVICE = {
-  value: 'service',
-  icon: 'server',
-  label: t('Service'),
-  hint: t('Calls your APIs without a user.'),
-  settings: { authMethod: 'client_secret_basic', grantTypes: ['client_credentials'] },
-};
-
-const PRESETS = [WEB, SINGLE_PAGE, NATIVE, SERVICE];
-
-/**
- * Returns the preset that is closest to a client. The server stores none.
- * @param {Client} client
- */
-export function presetOf({ authMethod, grantTypes, redirectUris }) {
-  if (authMethod !== 'none') return grantTypes.includes('authorization_code') ? WEB : SERVICE;
-  const usesDevice = grantTypes.some((type) => type.endsWith('device_code'));
-  return usesDevice || redirectUris.some((uri) => !uri.startsWith('http')) ? NATIVE : SINGLE_PAGE;
-}
+import { action, containsWords, html, link, request, setPreference, t, useQuery } from '../../lib/index.js';
+import { placesOf, saveSection } from '../settings/section.js';
+import { connectApplication, presetOf } from './connect.js';
 
 /** @typedef {Output<'GET /clients/{clientId}'>} Client */
 
-/** @type {Column<Client>[]} */
+/** @type {Column<Record<string, Markup>>[]} */
 const COLUMNS = [
-  {
-    label: t('Application'),
-    cell: (client) => {
-      const { icon, label } = presetOf(client);
-      const detail = client.source === 'api' ? label : t('Self-registered');
-      return subject({ icon, name: client.name, detail, href: link(`applications/${client.id}`) });
-    },
-  },
-  { label: t('Client ID'), cell: ({ id }) => html`<${Id} value=${id} />` },
-  { label: t('Status'), cell: clientStatus },
-  { label: t('Created'), cell: (client) => time(client.createdAt) },
+  { label: t('Application'), cell: (row) => row.subject },
+  { label: t('Client ID or callback'), cell: (row) => html`<${Id} value=${row.id} />` },
+  { label: t('Status'), cell: (row) => row.status },
+  { label: t('Created'), cell: (row) => row.created ?? none() },
+  { label: t('Actions'), isActions: true, cell: (row) => row.actions },
 ];
+
+const KINDS = [
+  { value: '', label: t('All types') },
+  { value: 'sdk', label: 'SDK' },
+  { value: 'openid', label: 'OpenID Connect' },
+];
+
+/** @param {Client} client */
+function clientRow(client) {
+  const { icon, label } = presetOf(client);
+  const detail = `OpenID Connect · ${client.source === 'api' ? label : t('Self-registered')}`;
+  return {
+    subject: subject({ icon, name: client.name, detail, href: link(`applications/${client.id}`) }),
+    id: client.clientId,
+    status: clientStatus(client),
+    created: time(client.createdAt),
+  };
+}
+
+/**
+ * An application with an SDK is an entry of `redirectUrls`.
+ * @type {(tenant: Tenant, url: string) => Record<string, Markup>}
+ */
+function sdkRow({ settings }, url) {
+  const { host, origin } = new URL(url);
+  const redirectUrls = settings.redirectUrls.filter((other) => other !== url);
+  const isShared = redirectUrls.some((other) => new URL(other).origin === origin);
+  const allowedOrigins = settings.allowedOrigins.filter((other) => isShared || other !== origin);
+  const remove = action({
+    operation: 'PATCH /tenant',
+    role: 'admin',
+    label: t('Remove'),
+    title: t('Remove {name}', { name: url }),
+    isDestructive: true,
+    description: t('Removes its callback and its allowed origin. Its sessions and its API key remain.'),
+    body: () => ({ settings: { redirectUrls, allowedOrigins } }),
+    success: t('Removed {name}.', { name: url }),
+  });
+  return {
+    subject: subject({ icon: 'code', name: host || url, detail: 'SDK' }),
+    id: url,
+    status: status('good', t('Enabled')),
+    actions: rowActions(remove),
+  };
+}
 
 const TABS = [
   { name: '', label: t('Applications'), component: Clients },
@@ -100,95 +88,74 @@ const TABS = [
 export function Applications(props) {
   const { view } = props.params;
   const create =
-    view !== 'settings' && actionButton(view === 'apis' ? createResourceServer : createClient(props.tenant), 'primary');
+    view !== 'settings' &&
+    actionButton(view === 'apis' ? createResourceServer : connectApplication(props.tenant), 'primary');
   return html`
-    <${Page} title=${t('Applications')} lead=${t('Software that signs users in with OpenID Connect.')} actions=${create}>
+    <${Page} title=${t('Applications')} lead=${t('Software that signs users in, with an SDK or with OpenID Connect.')} actions=${create}>
       ${tabs(TABS, { selected: view, href: (view) => link('applications', { view }), props })}
     <//>`;
 }
 
 /** @param {PageProps} props */
-function Clients({ tenant, params: { cursor } }) {
-  const query = useQuery(request('GET /clients', { query: { cursor, limit: PAGE_SIZE } }));
+function Clients({ tenant, params: { search, kind, cursor } }) {
+  const query = useQuery(request('GET /clients', { query: { search, cursor, limit: PAGE_SIZE } }));
+  if (query.data && !search) setPreference(`clients.${tenant.id}`, String(query.data.totalCount));
+  const urls = tenant.settings.redirectUrls.filter((url) => kind !== 'openid' && containsWords(url, search));
+  const page = kind === 'sdk' ? { clients: [], totalCount: 0 } : query.data;
   const example = { name: 'Wiki', redirectUris: ['https://wiki.example.com/callback'] };
   return html`
+    <div class="filters">
+      <${SearchFilter} label=${t('Search applications')} />
+      <${SelectFilter} name="kind" label=${t('Type')} choices=${KINDS} />
+    </div>
     <${Card}>
       ${table({
-        query,
-        rows: query.data?.clients,
+        query: { ...query, data: page && { ...page, totalCount: page.totalCount + urls.length } },
+        rows: page && [...(cursor ? [] : urls.map((url) => sdkRow(tenant, url))), ...page.clients.map(clientRow)],
+        filters: ['search', 'kind'],
         columns: COLUMNS,
-        empty: { icon: 'apps', text: t('No application is registered yet.'), action: createClient(tenant), example },
+        empty: {
+          icon: 'apps',
+          text: t('No application is registered yet.'),
+          action: connectApplication(tenant),
+          example,
+        },
       })}
     <//>`;
 }
 
+/** @type {import('../settings/section.js').Section} */
+const PROVIDER = {
+  title: t('OpenID provider'),
+  description: t('Self-registered clients, such as MCP clients, can use only the APIs that allow them.'),
+  fields: [
+    {
+      name: 'settings.openidProvider.dynamicRegistration',
+      label: t('Allow dynamic client registration'),
+      type: 'checkbox',
+    },
+    {
+      name: 'settings.openidProvider.clientMetadataDocuments',
+      label: t('Accept client ID metadata documents'),
+      type: 'checkbox',
+    },
+    { name: 'settings.openidProvider.offlineTtl', label: t('Lifetime of offline access'), type: 'seconds' },
+  ],
+};
+
+export const applicationPlaces = () => [
+  { label: t('APIs'), params: { view: 'apis' } },
+  ...placesOf(PROVIDER, { params: { view: 'settings' } }),
+];
+
 /** @param {PageProps} props */
 function ProviderSettings({ tenant }) {
-  const save = saveSection(tenant, {
-    title: t('OpenID provider'),
-    description: t('Self-registered clients, such as MCP clients, can use only the APIs that allow them.'),
-    fields: [
-      {
-        name: 'settings.openidProvider.dynamicRegistration',
-        label: t('Allow dynamic client registration'),
-        type: 'checkbox',
-      },
-      {
-        name: 'settings.openidProvider.clientMetadataDocuments',
-        label: t('Accept client ID metadata documents'),
-        type: 'checkbox',
-      },
-      { name: 'settings.openidProvider.offlineTtl', label: t('Lifetime of offline access'), type: 'seconds' },
-    ],
-  });
-  return html`<${FormCard} action=${save} />`;
-}
-
-/** @param {Tenant} tenant */
-export function issuerOf({ publicUrl, id }) {
-  return `${publicUrl}/tenants/${id}`;
+  return html`<${FormCard} action=${saveSection(tenant, PROVIDER)} />`;
 }
 
 /** @param {Client} client */
 export function clientStatus({ enabled }) {
   return enabled ? status('good', t('Enabled')) : status('neutral', t('Disabled'), 'ban');
-}
-
-/** @param {Tenant} tenant */
-function createClient(tenant) {
-  const hasUsers = (/** @type {Values} */ values) => values.local.preset !== 'service';
-  return action({
-    operation: 'POST /clients',
-    role: 'admin',
-    label: t('Create application'),
-    icon: 'plus',
-    initial: { local: { preset: 'web' }, firstParty: true },
-    fields: [
-      { name: 'name', label: t('Name'), isRequired: true },
-      { name: 'local.preset', label: t('Type'), type: 'radios', choices: PRESETS },
-      {
-        name: 'redirectUris',
-        label: t('Redirect URIs'),
-        type: 'lines',
-        placeholder: 'https://app.example.com/callback',
-        hint: t('Logins may return to these addresses. One per line.'),
-        isRequired: true,
-        isShown: hasUsers,
-      },
-      {
-        name: 'firstParty',
-        label: t('First-party: skip the consent page'),
-        type: 'checkbox',
-        isShown: hasUsers,
-      },
-    ],
-    body: ({ local, ...client }) => ({ ...client, ...PRESETS.find(({ value }) => value === local?.preset)?.settings }),
-    result: ({ id, secret }) => html`
-      <${CopyField} label=${t('Issuer')} value=${issuerOf(tenant)} />
-      <${CopyField} label=${t('Client ID')} value=${id} />
-      ${secret && html`<${Secret} label=${t('Client secret')} value=${secret} />`}`,
-    next: ({ id }) => link(`applications/${id}`),
-  });
 }
 
 /** @typedef {Output<'GET /resource-servers'>['resourceServers'][number]} Server */

@@ -1,8 +1,9 @@
 /** Events as a table of sentences. In a sentence, `{user}` and `{organization}` are names; others are details. */
 
-import { Json, none, status, table, time } from '../../components/index.js';
-import { fill, html, link, providerName, t } from '../../lib/index.js';
+import { none, status, table, time } from '../../components/index.js';
+import { fill, html, providerName, t } from '../../lib/index.js';
 import { roleName } from '../organizations/roles.js';
+import { eventDetails, named, shortName } from './details.js';
 
 /** @type {Record<string, string>} */
 const LOGIN_EVENTS = {
@@ -119,13 +120,6 @@ export const CONSOLE_EVENTS = {
   'backup.recovery_key_set': t('The recovery key was set'),
 };
 
-/** Actors that have no account. */
-export const FIXED_ACTORS = new Map([
-  ['operator', t('Operator token')],
-  ['scim', t('Directory sync')],
-  ['schedule', t('Schedule')],
-]);
-
 const METHODS = new Map([
   ['password', t('a password')],
   ['passkey', t('a passkey')],
@@ -137,29 +131,6 @@ const METHODS = new Map([
 /** @param {unknown} method */
 export function methodName(method) {
   return METHODS.get(String(method)) ?? t('another method');
-}
-
-/**
- * Returns the name for an id. The API adds a person's address in parentheses.
- * @param {string} id
- * @param {Record<string, string>} names
- */
-export function shortName(id, names) {
-  return FIXED_ACTORS.get(id) ?? names[id]?.replace(/ \(\S+@\S+\)$/, '');
-}
-
-/**
- * A name, with a link if it has a page.
- * @param {string | null} id
- * @param {Record<string, string>} names
- */
-function named(id, names) {
-  const name = id && shortName(id, names);
-  if (!name) return undefined;
-  const page = { usr_: 'users', org_: 'organizations' }[id.slice(0, 4)];
-  return page
-    ? html`<a class="name" href=${link(`${page}/${id}`)} title=${names[id]}>${name}</a>`
-    : html`<b>${name}</b>`;
 }
 
 /**
@@ -180,11 +151,24 @@ function sentence({ eventType, userId, organizationId, details }, names) {
     email: someone,
     provider,
     method: provider ?? methodName(details.method),
-    role: String(details.role).startsWith('role_0') ? t('a custom role') : roleName(String(details.role)),
+    role: String(details.role).startsWith('role_0')
+      ? (names[String(details.role)] ?? t('a custom role'))
+      : roleName(String(details.role)),
     fields: html`<code>${text(details.fields)?.replaceAll(/, ?/g, ', ')}</code>`,
     name: text(details.name),
     replicas: text(details.replicas),
   });
+}
+
+/**
+ * The name of the key, application or other object that a sentence is about.
+ * @param {Api.AuditEvent} event
+ * @param {Record<string, string>} names
+ */
+function objectOf({ details }, names) {
+  const { apiKeyId, clientId, groupId, resourceServerId, roleId, webhookId, domain, permission } = details;
+  const id = apiKeyId ?? clientId ?? groupId ?? resourceServerId ?? roleId ?? webhookId ?? domain ?? permission;
+  return typeof id === 'string' && [': ', named(id, names) ?? html`<code>${id}</code>`];
 }
 
 /**
@@ -211,13 +195,13 @@ export function eventTable(query, options) {
       {
         label: t('Event'),
         cell: (event) =>
-          html`<p class="sentence">${sentence(event, names)} ${!event.verified && status('bad', t('Altered'))}</p>`,
+          html`<p class="sentence">${sentence(event, names)}${objectOf(event, names)} ${!event.verified && status('bad', t('Altered'))}</p>`,
       },
       { label: t('Actor'), cell: (event) => actorOf(event, names) ?? none() },
       { label: t('IP address'), cell: (event) => event.ipAddress ?? none() },
       { label: t('Time'), cell: (event) => time(event.timestamp) },
     ],
-    details: { id: (event) => event.id, content: (event) => html`<${Json} value=${event} />` },
+    details: { id: (event) => event.id, content: (event) => eventDetails(event, names) },
     empty: { icon: 'list', text: t('Nothing has happened yet.') },
   });
 }

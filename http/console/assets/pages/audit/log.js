@@ -16,7 +16,8 @@ import {
   useUserMatches,
 } from '../../components/index.js';
 import { action, allows, html, link, plural, request, route, setFilters, t, today, useQuery } from '../../lib/index.js';
-import { CONSOLE_EVENTS, eventTable, FIXED_ACTORS, shortName, TENANT_EVENTS } from './events.js';
+import { FIXED_ACTORS, shortName } from './details.js';
+import { CONSOLE_EVENTS, eventTable, TENANT_EVENTS } from './events.js';
 
 /** @import { FinderProps, MatchGroup } from '../../components/overlays.js' */
 

@@ -34,15 +34,14 @@ import {
   t,
   useQuery,
 } from '../../lib/index.js';
-import { roleChoices, roleName, Roles, useRoles } from './roles.js';
+import { roleChoices, roleFilter, roleName, Roles, useRoles } from './roles.js';
 import { Directory, SingleSignOn } from './single-sign-on.js';
 
 /** @type {Column<Api.OrganizationSummary>[]} */
 const COLUMNS = [
   {
     label: t('Organization'),
-    cell: ({ id, name, slug, logo }) =>
-      subject({ name, detail: slug, picture: logo, href: link(`organizations/${id}`) }),
+    cell: ({ id, name, slug }) => subject({ name, detail: slug, href: link(`organizations/${id}`) }),
   },
   { label: t('Members'), cell: (organization) => formatNumber(organization.memberCount) },
   { label: t('Plan'), cell: (organization) => capitalize(organization.plan) },
@@ -113,7 +112,7 @@ export function Organization({ tenant, id, tab, params }) {
     <${Page}
       title=${shown?.name ?? t('Organization')}
       lead=${shown && html`<div class="actions">${members}<${Id} value=${id} /></div>`}
-      picture=${shown && html`<${Avatar} name=${shown.name} picture=${shown.logo} kind="large" />`}
+      picture=${shown && html`<${Avatar} name=${shown.name} kind="large" />`}
       parent=${{ href: link('organizations'), label: t('Organizations') }}
       actions=${html`<a class="button plain" href=${link('audit', { organization: id })}>${t('View events')}</a>`}
     >
@@ -141,7 +140,13 @@ const PROFILE = [
 /** @type {FieldOf<'PATCH /organizations/{orgId}'>[]} */
 const RULES = [
   { name: 'settings.mfaRequired', label: t('Require a second factor'), type: 'checkbox', isHalf: true },
-  { name: 'settings.ssoRequired', label: t('Require single sign-on'), type: 'checkbox', isHalf: true },
+  {
+    name: 'settings.ssoRequired',
+    label: t('Require single sign-on'),
+    type: 'checkbox',
+    hint: t('Without a working connection, this locks members out.'),
+    isHalf: true,
+  },
   {
     name: 'settings.allowedDomains',
     label: t('Allowed email domains'),
@@ -230,19 +235,22 @@ function Settings({ organization, tenant }) {
 }
 
 /** @param {TabProps} props */
-function Members({ organization: { id: orgId }, params: { search, cursor } }) {
+function Members({ organization: { id: orgId }, params: { search, role, cursor } }) {
   const query = useQuery(
-    request('GET /organizations/{orgId}/members', { path: { orgId }, query: { search, cursor, limit: PAGE_SIZE } }),
+    request('GET /organizations/{orgId}/members', {
+      path: { orgId },
+      query: { search, role, cursor, limit: PAGE_SIZE },
+    }),
   );
   const roles = useRoles(orgId).data?.roles;
   const inviteMember = invite(orgId, roles);
   return html`
-    <div class="filters"><${SearchFilter} label=${t('Search members')} />${actionButton(inviteMember, 'primary')}</div>
+    <div class="filters"><${SearchFilter} label=${t('Search members')} />${roleFilter(roles)}${actionButton(inviteMember, 'primary')}</div>
     <${Card}>
       ${table({
         query,
         rows: query.data?.members,
-        filters: ['search'],
+        filters: ['search', 'role'],
         columns: [
           { label: t('Member'), cell: (member) => person(member, link(`users/${member.id}`)) },
           { label: t('Role'), cell: (member) => roleName(member.role, roles) },
@@ -265,19 +273,22 @@ function Members({ organization: { id: orgId }, params: { search, cursor } }) {
 }
 
 /** @param {TabProps} props */
-function Invitations({ organization: { id: orgId }, params: { search, cursor } }) {
+function Invitations({ organization: { id: orgId }, params: { search, role, cursor } }) {
   const query = useQuery(
-    request('GET /organizations/{orgId}/invites', { path: { orgId }, query: { search, cursor, limit: PAGE_SIZE } }),
+    request('GET /organizations/{orgId}/invites', {
+      path: { orgId },
+      query: { search, role, cursor, limit: PAGE_SIZE },
+    }),
   );
   const roles = useRoles(orgId).data?.roles;
   const inviteMember = invite(orgId, roles);
   return html`
-    <div class="filters"><${SearchFilter} label=${t('Search invitations')} />${actionButton(inviteMember, 'primary')}</div>
+    <div class="filters"><${SearchFilter} label=${t('Search invitations')} />${roleFilter(roles)}${actionButton(inviteMember, 'primary')}</div>
     <${Card}>
       ${table({
         query,
         rows: query.data?.invites,
-        filters: ['search'],
+        filters: ['search', 'role'],
         columns: [
           { label: t('Email address'), cell: ({ email }) => subject({ name: email, icon: 'mail' }) },
           { label: t('Role'), cell: (invitation) => roleName(invitation.role, roles) },

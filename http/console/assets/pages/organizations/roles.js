@@ -1,6 +1,16 @@
 /** The roles of an organization, as a matrix of their permissions. */
 
-import { actionButton, Card, Icon, loaded, none, rowActions, subject, table } from '../../components/index.js';
+import {
+  actionButton,
+  Card,
+  Icon,
+  loaded,
+  none,
+  rowActions,
+  SelectFilter,
+  subject,
+  table,
+} from '../../components/index.js';
 import { action, html, request, t, useQuery } from '../../lib/index.js';
 
 /** @typedef {Field<'name' | 'description' | 'permissions'>[]} RoleFields */
@@ -32,6 +42,12 @@ export function roleName(role, roles) {
 export function roleChoices(roles = []) {
   const custom = roles.filter((role) => !role.isSystem).map(({ id, name }) => ({ value: id, label: name }));
   return [...[...SYSTEM_ROLES].map(([value, label]) => ({ value, label })), ...custom];
+}
+
+/** @param {Api.Role[]} [roles] */
+export function roleFilter(roles) {
+  const choices = [{ value: '', label: t('All roles') }, ...roleChoices(roles)];
+  return html`<${SelectFilter} name="role" label=${t('Role')} choices=${choices} />`;
 }
 
 /** @param {import('./organizations.js').TabProps} props */
@@ -77,7 +93,7 @@ export function Roles({ organization: { id: organization } }) {
           icon: 'shield',
           text: t('The organization has no custom roles.'),
           action: createRole,
-          example: { name: 'Billing', permissions: ['billing:read'] },
+          example: { name: 'Auditor', permissions: ['audit:read'] },
         },
       })}
     <//>`;

@@ -17,6 +17,7 @@ import {
   time,
 } from '../../components/index.js';
 import { action, fill, formatNumber, html, request, t, useQuery } from '../../lib/index.js';
+import { TRUST_MFA } from '../settings/policy.js';
 import { roleName } from './roles.js';
 
 /** @param {import('./organizations.js').TabProps} props */
@@ -256,24 +257,23 @@ function domainActions(orgId, { domain, verified }) {
 function connectionActions(orgId, connection, fields) {
   const { id: connectionId, enabled } = connection;
   return rowActions(
-    connection.type === 'saml' &&
-      action({
-        operation: 'PATCH /organizations/{orgId}/connections/{connectionId}',
-        path: { orgId, connectionId },
-        role: 'admin',
-        label: t('Edit'),
-        submitLabel: t('Save'),
-        title: connection.idpEntityId ?? 'SAML',
-        current: connection,
-        fields,
-        body: (values) => ({
-          ...values,
-          // The XML replaces the URL, and a mapping replaces the whole mapping.
-          metadataUrl: values.metadataXml ? undefined : values.metadataUrl,
-          attributeMapping: values.attributeMapping && { ...connection.attributeMapping, ...values.attributeMapping },
-        }),
-        success: t('Connection saved.'),
+    action({
+      operation: 'PATCH /organizations/{orgId}/connections/{connectionId}',
+      path: { orgId, connectionId },
+      role: 'admin',
+      label: t('Edit'),
+      submitLabel: t('Save'),
+      title: connection.idpEntityId ?? connection.issuer ?? connection.type.toUpperCase(),
+      current: connection,
+      fields: [...(connection.type === 'saml' ? fields : []), { name: 'trustMfa', ...TRUST_MFA }],
+      body: (values) => ({
+        ...values,
+        // The XML replaces the URL, and a mapping replaces the whole mapping.
+        metadataUrl: values.metadataXml ? undefined : values.metadataUrl,
+        attributeMapping: values.attributeMapping && { ...connection.attributeMapping, ...values.attributeMapping },
       }),
+      success: t('Connection saved.'),
+    }),
     action({
       operation: 'PATCH /organizations/{orgId}/connections/{connectionId}',
       path: { orgId, connectionId },

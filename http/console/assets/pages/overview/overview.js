@@ -2,19 +2,8 @@
 
 import { useState } from 'preact/hooks';
 
+import { actionButton, barChart, Card, ExternalLink, Notice, Page, Pending, status } from '../../components/index.js';
 import {
-  barChart,
-  Card,
-  CodeBlock,
-  ExternalLink,
-  Form,
-  Notice,
-  Page,
-  Pending,
-  status,
-} from '../../components/index.js';
-import {
-  action,
   allows,
   fill,
   formatNumber,
@@ -28,6 +17,8 @@ import {
   t,
   useQuery,
 } from '../../lib/index.js';
+import { connectApplication } from '../applications/connect.js';
+import { SDK_CALLBACK } from '../applications/frameworks.js';
 import { eventTable } from '../audit/events.js';
 
 /** @typedef {Output<'GET /tenant/stats'>} Stats */
@@ -38,9 +29,9 @@ const day = new Intl.DateTimeFormat(language, { month: 'short', day: 'numeric', 
 /** @param {PageProps} props */
 export function Overview({ tenant }) {
   const stats = useQuery(request('GET /tenant/stats', { query: { days: DAYS } }));
-  const events = useQuery(request('POST /audit/events', { body: { limit: 6 } }));
   const webhooks = useQuery(request('GET /webhooks', { query: { limit: 100 } }));
   const hasUsers = Boolean(stats.data?.users);
+  const events = useQuery(hasUsers ? request('POST /audit/events', { body: { limit: 6 } }) : undefined);
   const [isHidden, setHidden] = useState(preference(`checklist.${tenant.id}`) === 'hidden');
 
   function hide() {
@@ -106,22 +97,29 @@ function numbers({ users, organizations, days }) {
     </div>`;
 }
 
-/** @typedef {{ title: string, text: Markup, isDone: boolean, button?: Markup, content?: Markup }} Step */
+/** @typedef {{ title: string, text: Markup, isDone: boolean, button?: Markup }} Step */
 
 /**
- * Returns the address of the hosted sign-in page, which returns to the tenant's first application.
+ * Returns the address of the hosted sign-in page. It ends at the account page: an SDK accepts only logins that it
+ * has started.
  * @param {Tenant} tenant
  */
-export function signInUrl({ publicUrl, id, settings: { redirectUrls } }) {
-  const query = new URLSearchParams({ tenant: id });
-  if (redirectUrls[0]) query.set('redirect_uri', redirectUrls[0]);
-  return `${publicUrl}/ui/sign-in?${query}`;
+export function signInUrl({ publicUrl, id }) {
+  return `${publicUrl}/ui/sign-in?tenant=${id}`;
 }
 
 /** @param {{ tenant: Tenant, stats: Output<'GET /tenant/stats'>, onHide: () => void }} props */
 function Checklist({ tenant, stats, onHide }) {
   const hasLogin = stats.days.some((day) => day.logins + day.signUps > 0);
-  const steps = [addressStep(tenant), loginStep(tenant, hasLogin), mailStep(tenant), brandingStep(tenant)];
+  // With users, the page has no request left. The number from the last visit of "Applications" then counts.
+  const clients = useQuery(stats.users ? undefined : request('GET /clients', { query: { limit: 1 } }));
+  const hasClient = Number(clients.data?.totalCount ?? preference(`clients.${tenant.id}`)) > 0;
+  const steps = [
+    applicationStep(tenant, hasClient),
+    loginStep(tenant, hasLogin),
+    mailStep(tenant),
+    brandingStep(tenant),
+  ];
   const done = steps.filter((step) => step.isDone).length;
   if (stats.users > 0 && done === steps.length) return null;
 
@@ -131,81 +129,37 @@ function Checklist({ tenant, stats, onHide }) {
     <${Card} title=${t('Get started')} description=${progress} actions=${actions}>
       <ol class="list checklist">
         ${steps.map(
-          ({ title, text, isDone, button, content }) => html`
+          ({ title, text, isDone, button }) => html`
             <li class=${isDone ? 'complete' : null}>
               <div class="grow"><h3>${title}</h3><p class="hint">${text}</p></div>
               ${isDone ? status('good', t('Complete')) : button}
-              ${!isDone && content && html`<div class="step stack">${content}</div>`}
             </li>`,
         )}
       </ol>
     <//>`;
 }
 
-/** @type {(tenant: Tenant) => Step} */
-function addressStep({ settings }) {
-  const [address] = settings.redirectUrls;
-  const save = action({
-    operation: 'PATCH /tenant',
-    role: 'admin',
-    label: t('Save address'),
-    fields: [
-      {
-        name: 'settings.redirectUrls',
-        label: t('Application URL'),
-        type: 'url',
-        placeholder: 'http://localhost:5173',
-        isRequired: true,
-      },
-    ],
-    body(values) {
-      const url = values.settings?.redirectUrls ?? '';
-      const origin = /^https?:/.test(url) && URL.canParse(url) ? [new URL(url).origin] : [];
-      const allowedOrigins = [...new Set([...settings.allowedOrigins, ...origin])];
-      return { settings: { redirectUrls: [url], allowedOrigins } };
-    },
-    success: t('Users can now sign in to your application.'),
-  });
-  const applications = html`<a href=${link('applications')}>${t('register it as an application')}</a>`;
+/** @type {(tenant: Tenant, hasClient: boolean) => Step} */
+function applicationStep(tenant, hasClient) {
+  const [callback] = tenant.settings.redirectUrls;
   return {
     title: t('Connect your application'),
-    text:
-      address ??
-      fill(t('Users return to this address after they sign in. If it uses OpenID Connect, {link}.'), {
-        link: applications,
-      }),
-    isDone: Boolean(address),
-    content: html`<${Form} action=${save} />`,
+    text: callback ?? t('Choose your framework or product.'),
+    isDone: hasClient || Boolean(callback),
+    button: actionButton(connectApplication(tenant), 'primary'),
   };
 }
 
 /** @type {(tenant: Tenant, isDone: boolean) => Step} */
 function loginStep(tenant, isDone) {
-  const step = {
-    title: t('Sign in for the first time'),
-    text: t('Create an account on the hosted page. It then appears under Users.'),
-    isDone,
-  };
-  if (tenant.settings.redirectUrls.length === 0) return step;
-  const code = `<a href="${signInUrl(tenant)}">Sign in</a>
-
-<script type="module">
-  // A first test. In production, use an SDK: it adds \`state\` and PKCE.
-  const code = new URLSearchParams(location.search).get('code');
-  if (code) {
-    const response = await fetch('${tenant.publicUrl}/auth/oauth/exchange', {
-      method: 'POST',
-      headers: { 'Content-Type': 'application/json', 'X-Tenant-ID': '${tenant.id}' },
-      body: JSON.stringify({ code }),
-    });
-    const { user, session } = (await response.json()).data;
-    document.body.append(\`Signed in as \${user.email}\`);
-  }
-</script>`;
+  const application = tenant.settings.redirectUrls
+    .find((url) => /^https?:/.test(url))
+    ?.replace(SDK_CALLBACK, '/auth/login');
   return {
-    ...step,
-    button: html`<${ExternalLink} href=${signInUrl(tenant)} kind="small">${t('Try it')}<//>`,
-    content: html`<p>${t('Paste this code into the page at your address:')}</p><${CodeBlock} code=${code} />`,
+    title: t('Sign in for the first time'),
+    text: t('Start your application, and create an account. It then appears under Users.'),
+    isDone,
+    button: html`<${ExternalLink} href=${application ?? signInUrl(tenant)} kind="plain small">${t('Try it')}<//>`,
   };
 }
 

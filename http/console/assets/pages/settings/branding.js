@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 
 import { actionCard, Card, FormCard, Page } from '../../components/index.js';
 import { action, html, language, linkWith, t, useDebounced } from '../../lib/index.js';
-import { saveSection } from './section.js';
+import { placesOf, saveSection } from './section.js';
 
 /** @type {FieldOf<'PATCH /tenant'>[]} */
 const FIELDS = [
@@ -27,6 +27,8 @@ const FIELDS = [
   { name: 'settings.branding.privacyUrl', label: t('Privacy policy URL'), type: 'url', placeholder: 'https://' },
   { name: 'settings.mail.from', label: t('Email sender'), isHalf: false },
 ];
+
+export const brandingPlaces = () => placesOf({ title: t('Brand'), fields: FIELDS });
 
 const restoreDefaults = action({
   operation: 'PATCH /tenant',

@@ -6,14 +6,38 @@ import { action, t, valueAt } from '../../lib/index.js';
 const CONFIGURED =
   /^settings\.(tokens\.(accessTtl|sessionTtl|signingAlgorithm)|webauthn\.|mail\.from|organizations\.selfService)/;
 
-/** @typedef {{ title: string, description?: string, fields: FieldOf<'PATCH /tenant'>[], showsDefaults?: boolean }} Section */
+/**
+ * @typedef {object} Section
+ * @property {string} title
+ * @property {string} [description]
+ * @property {FieldOf<'PATCH /tenant'>[]} fields
+ * @property {boolean} [showsDefaults]
+ * @property {(tenant: Tenant) => Values} [local] the values of the `local.` fields
+ * @property {(local: Values) => Values} [settingsOf] the settings for those values
+ */
+
+/**
+ * Returns an entry of the search for each field. Its choices and its name in the API also find it.
+ * @param {Section} section
+ * @param {{ tab?: string, params?: Record<string, string> }} [address]
+ * @returns {import('../index.js').Place[]}
+ */
+export function placesOf({ title, fields }, { tab, params } = {}) {
+  return fields.map(({ name, label, choices = [] }) => ({
+    label,
+    section: title,
+    keywords: [name, ...choices.map((choice) => choice.label)].join(' '),
+    tab,
+    params: { ...params, field: name },
+  }));
+}
 
 /**
  * Returns the action that saves a section. Its fields show their defaults and their sources.
  * @param {Tenant} tenant
  * @param {Section} section
  */
-export function saveSection(tenant, { title, description, fields, showsDefaults = true }) {
+export function saveSection(tenant, { title, description, fields, showsDefaults = true, local, settingsOf }) {
   /** @param {string} name */
   const fallback = (name) => ({
     value: valueAt({ settings: tenant.defaults }, name),
@@ -26,7 +50,8 @@ export function saveSection(tenant, { title, description, fields, showsDefaults 
     label: t('Save'),
     title,
     description,
-    current: tenant,
+    current: { ...tenant, local: local?.(tenant) },
+    body: settingsOf && ((values) => ({ settings: settingsOf({ ...local?.(tenant), ...values.local }) })),
     fields: fields.map((field) => ({
       isHalf: true,
       ...field,

@@ -8,6 +8,7 @@ import {
   ExternalLink,
   FormCard,
   Id,
+  Notice,
   Page,
   plainTable,
   rowActions,
@@ -18,24 +19,16 @@ import {
 import { action, fill, html, link, providerName, t } from '../../lib/index.js';
 import { FEATURES } from '../organizations/organizations.js';
 import { signInUrl } from '../overview/overview.js';
-import { saveSection } from './section.js';
+import { BOTS, DEVICES, DOMAINS, METHODS, MFA, REGISTRATION, TERMS, TRUST_MFA } from './policy.js';
+import { placesOf, saveSection } from './section.js';
 
 /** @import { Section } from './section.js' */
 
 /** @type {Section} */
-const REGISTRATION = {
-  title: t('Registration'),
+const SELF_SERVICE = {
+  title: t('Features of organizations'),
+  description: t('Grant further features in the settings of each organization.'),
   fields: [
-    {
-      name: 'settings.registration',
-      label: t('Who can sign up'),
-      type: 'select',
-      choices: [
-        { value: 'open', label: t('Everybody') },
-        { value: 'invite', label: t('Invited people') },
-        { value: 'closed', label: t('Nobody') },
-      ],
-    },
     {
       name: 'settings.organizations.creation',
       label: t('Who can create organizations'),
@@ -46,17 +39,6 @@ const REGISTRATION = {
       ],
     },
     { name: 'settings.organizations.storageQuota', label: t('Bytes that an organization may store'), type: 'number' },
-    { name: 'settings.requireVerifiedEmail', label: t('Require a verified email address'), type: 'checkbox' },
-    { name: 'settings.magicLinkSignup', label: t('Allow sign-up by magic link'), type: 'checkbox' },
-    { name: 'settings.hideExistingAccounts', label: t('Hide whether an address has an account'), type: 'checkbox' },
-  ],
-};
-
-/** @type {Section} */
-const SELF_SERVICE = {
-  title: t('Features of organizations'),
-  description: t('Grant further features in the settings of each organization.'),
-  fields: [
     {
       name: 'settings.organizations.selfService',
       label: t('Members of every organization can set up'),
@@ -150,33 +132,52 @@ const rotateKey = action({
   result: ({ kid }) => html`<${CopyField} label=${t('ID of the new key')} value=${kid} />`,
 });
 
-/** @type {(tenant: Tenant, ...sections: Section[]) => Markup} */
-const forms = (tenant, ...sections) =>
-  sections.map((section) => html`<${FormCard} action=${saveSection(tenant, section)} />`);
-
-/** @type {{ name: string, label: string, component: (props: { tenant: Tenant }) => Markup }[]} */
 const TABS = [
-  {
-    name: 'methods',
-    label: t('Methods'),
-    component: ({ tenant }) => forms(tenant, REGISTRATION, SELF_SERVICE, PASSWORDS, LOCKOUT, PASSKEYS),
-  },
-  { name: 'providers', label: t('Providers'), component: Providers },
-  { name: 'addresses', label: t('Addresses'), component: ({ tenant }) => forms(tenant, ADDRESSES) },
-  {
-    name: 'tokens',
-    label: t('Tokens'),
-    component: ({ tenant }) => [forms(tenant, TOKENS), actionCard(t('Signing key'), [rotateKey])],
-  },
-];
+  { name: 'methods', label: t('Methods'), sections: [METHODS, PASSWORDS, PASSKEYS] },
+  { name: 'providers', label: t('Providers'), sections: [], Rest: Providers },
+  { name: 'registration', label: t('Registration'), sections: [REGISTRATION, DOMAINS, TERMS, SELF_SERVICE] },
+  { name: 'security', label: t('MFA and protection'), sections: [MFA, DEVICES, LOCKOUT, BOTS] },
+  { name: 'addresses', label: t('Addresses'), sections: [ADDRESSES] },
+  { name: 'tokens', label: t('Tokens'), sections: [TOKENS], Rest: () => actionCard(t('Signing key'), [rotateKey]) },
+].map(({ Rest, ...tab }) => ({
+  ...tab,
+  /** @param {{ tenant: Tenant }} props */
+  component: ({ tenant }) => [
+    tab.sections.map((section) => html`<${FormCard} action=${saveSection(tenant, section)} />`),
+    Rest && html`<${Rest} tenant=${tenant} />`,
+  ],
+}));
+
+/** @param {Tenant} tenant */
+export function signInPlaces({ providers }) {
+  return [
+    ...TABS.flatMap(({ name, sections }) => sections.flatMap((section) => placesOf(section, { tab: name }))),
+    ...providers.map(({ name }) => ({ label: name, section: t('Providers'), tab: 'providers' })),
+    { label: TRUST_MFA.label, section: t('Providers'), tab: 'providers' },
+    { label: rotateKey.label, tab: 'tokens' },
+  ];
+}
 
 /** @param {PageProps} props */
 export function SignIn({ tenant, id: tab }) {
   const open = html`<${ExternalLink} href=${signInUrl(tenant)}>${t('Open sign-in page')}<//>`;
   return html`
     <${Page} title=${t('Sign-in')} lead=${t('The rules for signing up and signing in.')} actions=${open}>
+      ${providerWarning(tenant)}
       ${tabs(TABS, { selected: tab, href: (tab) => link(`sign-in/${tab}`), props: { tenant } })}
     <//>`;
+}
+
+/**
+ * The method `provider` and the list of providers work only together.
+ * @param {Tenant} tenant
+ */
+function providerWarning({ providers, settings }) {
+  const { methods } = settings.login;
+  const text = providers.some(({ enabled }) => enabled)
+    ? !methods.includes('provider') && t('Providers are off under "Methods", so users cannot sign in with them.')
+    : String(methods) === 'provider' && t('Users cannot sign in: providers are the only method, and none is enabled.');
+  return text && html`<${Notice} tone="warn">${text}<//>`;
 }
 
 /** @typedef {Tenant['providers'][number]} Provider */
@@ -215,6 +216,7 @@ const addProvider = action({
     { name: 'local.issuer', label: t('Issuer'), type: 'url', isRequired: true, isShown: isOther },
     { name: 'local.clientId', label: t('Client ID'), isRequired: true },
     { name: 'local.clientSecret', label: t('Client secret'), type: 'password', isRequired: true },
+    { name: 'local.trustMfa', ...TRUST_MFA },
   ],
   body: ({ local: { builtIn = '', id = builtIn, ...provider } = {} }) => ({
     settings: { oauth: { [id]: { ...provider, enabled: true } } },
@@ -269,6 +271,7 @@ function providerActions({ settings, overrides }, { id, name, enabled, source, c
       },
       { name: `settings.oauth.${id}.issuer`, label: t('Issuer'), type: 'url', isShown: () => Boolean(own?.issuer) },
       { name: `settings.oauth.${id}.enabled`, label: t('Offer it on the sign-in page'), type: 'checkbox' },
+      { name: `settings.oauth.${id}.trustMfa`, ...TRUST_MFA },
     ],
     success: t('Saved {name}.', { name }),
   });

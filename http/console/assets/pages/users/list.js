@@ -87,7 +87,7 @@ const createUser = action({
 /** @param {PageProps} props */
 export function Users({ params: { search, status = '', cursor } }) {
   const query = useQuery(
-    request('GET /users', { query: { prefix: search, ...FILTERS[status], order: 'newest', limit: PAGE_SIZE, cursor } }),
+    request('GET /users', { query: { search, ...FILTERS[status], order: 'newest', limit: PAGE_SIZE, cursor } }),
   );
   const importUsers = { role: 'admin', label: t('Import'), icon: 'upload' };
   const actions = html`

@@ -8,7 +8,7 @@ import {
   facts,
   FormCard,
   Id,
-  Notice,
+  loaded,
   Page,
   Pending,
   sessionColumns,
@@ -29,8 +29,9 @@ import {
   t,
   useQuery,
 } from '../../lib/index.js';
-import { eventTable, methodName } from '../audit/events.js';
+import { eventTable } from '../audit/events.js';
 import { roleName } from '../organizations/roles.js';
+import { diagnosis } from './diagnosis.js';
 import { userStatus } from './list.js';
 
 /**
@@ -48,23 +49,26 @@ const ORGANIZATION_COLUMNS = [
 ];
 
 /** @param {PageProps} props */
-export function User({ tenant, id }) {
+export function User({ id }) {
   const query = useQuery(request('GET /users/{userId}/overview', { path: { userId: id } }));
+  const check = useQuery(request('GET /users/{userId}/login-check', { path: { userId: id } }));
   const events = useQuery(request('POST /audit/events', { body: { userId: id, limit: 8 } }));
   const parent = { href: link('users'), label: t('Users') };
   if (!query.data) return html`<${Page} title=${t('User')} parent=${parent}><${Pending} query=${query} /><//>`;
 
   const { user, sessions, organizations } = query.data;
-  const actions = userActions(user);
+  // The sessions of applications end with that of their browser, and share its row.
+  const logins = sessions.filter(({ browserSessionId }) => !browserSessionId);
+  const actions = userActions({ ...user, sessionCount: logins.length });
   const name = fullName(user) || user.email;
-  const picture = html`<${Avatar} name=${name} picture=${user.avatar} kind="large" />`;
+  const picture = html`<${Avatar} name=${name} kind="large" />`;
   const lead = html`<div class="actions">${name !== user.email && user.email}${userStatus(user)}</div>`;
   const endSessions = sessions.length > 0 && actionButton(actions.endSessions, 'plain small');
   const allEvents = html`<a class="button plain small" href=${link('audit', { user: id })}>${t('View all')}</a>`;
   return html`
     <${Page} title=${name} lead=${lead} picture=${picture} parent=${parent} actions=${actionButton(actions.sendMail)}>
       <${Pending} query=${query} />
-      ${diagnosis(query.data, tenant, actions)}
+      ${loaded(check, ({ blockers }) => query.data && diagnosis(blockers, query.data, actions))}
       <${Card}>
         ${facts([
           [t('User ID'), html`<${Id} value=${user.id} />`],
@@ -78,7 +82,7 @@ export function User({ tenant, id }) {
       <${Card} title=${t('Sessions')} actions=${endSessions}>
         ${table({
           query: { data: query.data },
-          rows: sessions,
+          rows: logins,
           columns: sessionColumns(actions.endSession),
           empty: { icon: 'monitor', text: t('The user is not signed in anywhere.') },
         })}
@@ -94,59 +98,6 @@ export function User({ tenant, id }) {
       <${Card} title=${t('Latest events')} actions=${allEvents}>${eventTable(events, { cursor: false })}<//>
       ${actionCard(t('Danger zone'), [user.status === 'active' && actions.suspend, actions.remove])}
     <//>`;
-}
-
-/**
- * Everything that keeps the user from signing in, each with its remedy.
- * @param {Account} account
- * @param {Tenant} tenant
- * @param {UserActions} actions
- */
-function diagnosis({ user, codesLockedUntil, lastFailedLogin }, tenant, actions) {
-  /** @type {(tone: Tone, text: Markup, remedy?: Action) => Markup} */
-  const finding = (tone, text, remedy) =>
-    html`<${Notice} tone=${tone} action=${remedy && actionButton(remedy, 'plain small')}><p>${text}</p><//>`;
-  const { requireVerifiedEmail } = tenant.settings;
-
-  const obstacles = [
-    user.status === 'suspended' && finding('bad', t('The user is suspended and cannot sign in.'), actions.reactivate),
-    user.lockedUntil &&
-      finding(
-        'bad',
-        fill(t('Wrong passwords have locked the account. The lock ends {time}.'), { time: time(user.lockedUntil) }),
-        actions.unlock,
-      ),
-    codesLockedUntil &&
-      finding(
-        'bad',
-        fill(t('Wrong codes have locked the second factor. The lock ends {time}.'), { time: time(codesLockedUntil) }),
-        actions.unlock,
-      ),
-    !user.emailVerified &&
-      (requireVerifiedEmail
-        ? finding(
-            'bad',
-            t('The email address is unverified. This tenant requires a verified one to sign in.'),
-            actions.sendMail,
-          )
-        : finding(
-            'warn',
-            t('The email address is unverified. Applications that require a verified one ask for it first.'),
-          )),
-  ].filter(Boolean);
-
-  const reason = lastFailedLogin?.reason?.replaceAll('_', ' ');
-  const failure =
-    lastFailedLogin &&
-    fill(t('Last failed login: {time}, with {method}.'), {
-      time: time(lastFailedLogin.at),
-      method: `${methodName(lastFailedLogin.method)}${reason ? ` (${reason})` : ''}`,
-    });
-  return html`
-    <div class="ways">
-      ${obstacles.length > 0 ? obstacles : finding('good', t('Nothing keeps this user from signing in.'))}
-      ${failure && finding('neutral', failure)}
-    </div>`;
 }
 
 /**

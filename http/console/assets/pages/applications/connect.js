@@ -1,0 +1,219 @@
+/** The one dialog that connects an application: with an SDK, or as an OpenID client. */
+
+import { CodeBlock, CopyField, Notice, Secret } from '../../components/index.js';
+import { action, html, link, request, t } from '../../lib/index.js';
+import { FRAMEWORKS, PRODUCTS } from './frameworks.js';
+
+/** @typedef {{ label: string, hint: string, icon: IconName, settings: Partial<BodyOf<'POST /clients'>> }} Preset */
+
+/** @type {Preset} */
+const WEB = {
+  icon: 'globe',
+  label: t('Web application'),
+  hint: t('Runs on a server and keeps a secret.'),
+  settings: { authMethod: 'client_secret_basic' },
+};
+
+/** @type {Preset} */
+const SINGLE_PAGE = {
+  icon: 'code',
+  label: t('Single-page application'),
+  hint: t('Runs in the browser, with PKCE.'),
+  settings: { authMethod: 'none' },
+};
+
+/** @type {Preset} */
+const NATIVE = {
+  icon: 'phone',
+  label: t('Native application'),
+  hint: t('Mobile, desktop or command line.'),
+  settings: {
+    authMethod: 'none',
+    grantTypes: ['authorization_code', 'refresh_token', 'urn:ietf:params:oauth:grant-type:device_code'],
+  },
+};
+
+/** @type {Preset} */
+const SERVICE = {
+  icon: 'server',
+  label: t('Service'),
+  hint: t('Calls your APIs without a user.'),
+  settings: { authMethod: 'client_secret_basic', grantTypes: ['client_credentials'] },
+};
+
+const PRESETS = [WEB, SINGLE_PAGE, NATIVE, SERVICE];
+
+/**
+ * Returns the preset that is closest to a client. The server stores none.
+ * @param {import('./list.js').Client} client
+ */
+export function presetOf({ authMethod, grantTypes, redirectUris }) {
+  if (authMethod !== 'none') return grantTypes.includes('authorization_code') ? WEB : SERVICE;
+  const usesDevice = grantTypes.some((type) => type.endsWith('device_code'));
+  return usesDevice || redirectUris.some((uri) => !uri.startsWith('http')) ? NATIVE : SINGLE_PAGE;
+}
+
+/** @param {Tenant} tenant */
+export function issuerOf({ publicUrl, id }) {
+  return `${publicUrl}/tenants/${id}`;
+}
+
+/**
+ * @param {Tenant} tenant
+ * @returns {Action}
+ */
+export function connectApplication(tenant) {
+  return {
+    ...createClient(tenant, WEB),
+    label: t('Connect application'),
+    title: undefined,
+    description: t('Choose your framework or product.'),
+    icon: 'plus',
+    variants: [
+      { label: t('Your code, with an SDK'), actions: FRAMEWORKS.map((one) => connectFramework(tenant, one)) },
+      { label: t('Products'), actions: PRODUCTS.map((one) => connectProduct(tenant, one)) },
+      { label: t('Anything else, with OpenID Connect'), actions: PRESETS.map((one) => createClient(tenant, one)) },
+    ],
+  };
+}
+
+/** @type {Field<'local.url'>} */
+const ADDRESS = {
+  name: 'local.url',
+  label: t('Application URL'),
+  type: 'url',
+  pattern: 'https?://.+',
+  placeholder: 'http://localhost:4000',
+  hint: t('As browsers see it. Janua registers the callback for you.'),
+  isRequired: true,
+};
+
+/**
+ * Returns the entered URL. The `curl` command needs one also while the input is incomplete.
+ * @param {Values} values
+ */
+function urlOf({ local }) {
+  return new URL(/^https?:/.test(local?.url) && URL.canParse(local.url) ? local.url : String(ADDRESS.placeholder));
+}
+
+/** @param {Record<string, string | undefined>} blocks code by its heading */
+function instructions(blocks) {
+  return Object.entries(blocks).map(
+    ([name, code]) =>
+      code && html`<div class="copy-field"><p class="name">${name}</p><${CodeBlock} code=${code} /></div>`,
+  );
+}
+
+const shownOnce = () => html`<${Notice} tone="warn">${t('Copy the secrets now. They are shown only once.')}<//>`;
+
+/**
+ * @param {Tenant} tenant
+ * @param {import('./frameworks.js').Framework} framework
+ */
+function connectFramework(tenant, { name, callback, install, files }) {
+  const { redirectUrls, allowedOrigins } = tenant.settings;
+  // The SDK for browsers returns to the root of its origin, and a plain page to itself.
+  const callbackOf = (/** @type {Values} */ values) => new URL(callback ?? (install ? '/' : ''), urlOf(values)).href;
+  /** @param {Values} values */
+  const createKey = (values) =>
+    request('POST /api-keys', { body: { name: `${name} (${urlOf(values).host})`, type: 'secret', scopes: [] } });
+  return action({
+    operation: 'PATCH /tenant',
+    role: 'admin',
+    label: name,
+    title: t('Connect {name}', { name }),
+    submitLabel: t('Connect'),
+    icon: callback ? 'server' : 'code',
+    description: callback && t('Also creates a secret key without scopes.'),
+    fields: [ADDRESS],
+    body: (values) => ({
+      settings: {
+        redirectUrls: [...new Set([...redirectUrls, callbackOf(values)])],
+        allowedOrigins: [...new Set([...allowedOrigins, urlOf(values).origin])],
+      },
+    }),
+    followUp: callback ? createKey : undefined,
+    result: (/** @type {Values} */ { key }, values) => [
+      key && shownOnce(),
+      instructions({
+        [t('Install')]: install && `# ${t('CHECKOUT is your clone of Janua, with the built SDK.')}\n${install}`,
+        [t('Environment variables')]: key && variables(tenant, key, urlOf(values).origin),
+        ...files(tenant, callbackOf(values)),
+      }),
+    ],
+  });
+}
+
+/** @type {(tenant: Tenant, key: string, origin: string) => string} */
+function variables({ publicUrl, id }, key, origin) {
+  return `export JANUA_URL=${publicUrl}
+export JANUA_TENANT_ID=${id}
+export JANUA_API_KEY=${key}
+export JANUA_APP_URL=${origin}
+export JANUA_COOKIE_SECRET=${btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(33))))}`;
+}
+
+/**
+ * @param {Tenant} tenant
+ * @param {import('./frameworks.js').Product} product
+ */
+function connectProduct(tenant, { name, callback, files }) {
+  const baseOf = (/** @type {Values} */ values) => urlOf(values).href.replace(/\/?([?#].*)?$/, '');
+  return action({
+    operation: 'POST /clients',
+    role: 'admin',
+    label: name,
+    title: t('Connect {name}', { name }),
+    submitLabel: t('Connect'),
+    icon: 'apps',
+    description: t('Every user can sign in to it until you restrict its access.'),
+    fields: [ADDRESS],
+    body: (values) => ({ name, firstParty: true, redirectUris: [baseOf(values) + callback] }),
+    result: ({ id, secret }, values) => [
+      shownOnce(),
+      instructions(files({ issuer: issuerOf(tenant), id, secret: String(secret), url: baseOf(values) })),
+    ],
+    next: ({ id }) => link(`applications/${id}`),
+  });
+}
+
+/**
+ * @param {Tenant} tenant
+ * @param {Preset} preset
+ */
+function createClient(tenant, preset) {
+  const hasUsers = () => preset !== SERVICE;
+  return action({
+    operation: 'POST /clients',
+    role: 'admin',
+    label: preset.label,
+    submitLabel: t('Connect'),
+    description: preset.hint,
+    icon: preset.icon,
+    initial: { firstParty: true },
+    fields: [
+      { name: 'name', label: t('Name'), isRequired: true },
+      {
+        name: 'redirectUris',
+        label: t('Redirect URIs'),
+        type: 'lines',
+        placeholder: 'https://app.example.com/callback',
+        hint: t('Logins may return to these addresses. One per line.'),
+        isRequired: true,
+        isShown: hasUsers,
+      },
+      {
+        name: 'firstParty',
+        label: t('First-party: skip the consent page'),
+        type: 'checkbox',
+        isShown: hasUsers,
+      },
+    ],
+    body: (client) => ({ ...client, ...preset.settings }),
+    result: ({ id, secret }) => html`
+      <${CopyField} label=${t('Issuer')} value=${issuerOf(tenant)} />
+      <${CopyField} label=${t('Client ID')} value=${id} />
+      ${secret && html`<${Secret} label=${t('Client secret')} value=${secret} />`}`,
+    next: ({ id }) => link(`applications/${id}`),
+  });
+}

@@ -1,0 +1,174 @@
+/** Frameworks and products, with the instructions that connect them. The guides have the same code. */
+
+/**
+ * A framework with an SDK. A `callback` is a path on its server, which also needs a secret key.
+ * @typedef {object} Framework
+ * @property {string} name
+ * @property {string} [callback]
+ * @property {string} [install]
+ * @property {(tenant: Tenant, url: string) => Record<string, string>} files the code, by the name of its file
+ */
+
+export const SDK_CALLBACK = '/auth/callback';
+
+const NPM = 'npm install CHECKOUT/sdk/typescript/janua-sdk-0.1.0.tgz';
+
+/** @type {Framework[]} */
+export const FRAMEWORKS = [
+  {
+    name: 'Next.js',
+    callback: SDK_CALLBACK,
+    install: NPM,
+    files: () => ({
+      'proxy.js': `import { createAuth } from '@janua/sdk/server';
+import { NextResponse } from 'next/server';
+
+export default createAuth().middleware(
+  async (request, visitor) => (await visitor.guard()) || NextResponse.next(),
+);
+
+export const config = { matcher: '/((?!_next/static|_next/image|favicon.ico).*)' };`,
+    }),
+  },
+  {
+    name: 'Express',
+    callback: SDK_CALLBACK,
+    install: `${NPM} express`,
+    files: (_, url) => ({
+      'server.mjs': `import { januaMiddleware, requireAuth } from '@janua/sdk/express';
+import express from 'express';
+
+const app = express();
+app.use(januaMiddleware());
+app.get('/', requireAuth(), (request, response) => response.json(request.visitor.user));
+app.listen(${new URL(url).port || 4000});`,
+    }),
+  },
+  {
+    name: 'React',
+    install: NPM,
+    files: ({ publicUrl, id }) => ({
+      'App.jsx': `import { JanuaProvider, SignedIn, SignedOut, useJanua, useUser } from '@janua/sdk/react';
+
+function SignIn() {
+  const janua = useJanua();
+  return <button onClick={() => janua.signInWithRedirect()}>Sign in</button>;
+}
+
+const Hello = () => <h1>Hello {useUser().user.email}</h1>;
+
+export default () => (
+  <JanuaProvider baseUrl="${publicUrl}" tenantId="${id}">
+    <SignedOut><SignIn /></SignedOut>
+    <SignedIn><Hello /></SignedIn>
+  </JanuaProvider>
+);`,
+    }),
+  },
+  {
+    name: 'FastAPI',
+    callback: SDK_CALLBACK,
+    install: 'pip install "CHECKOUT/sdk/python[fastapi]"',
+    files: () => ({
+      'main.py': `from fastapi import Depends, FastAPI
+from janua.fastapi import JanuaMiddleware, require_auth
+
+app = FastAPI()
+app.add_middleware(JanuaMiddleware)
+
+@app.get("/")
+async def home(user=Depends(require_auth())):
+    return {"email": user.email}`,
+    }),
+  },
+  {
+    name: 'Django',
+    callback: SDK_CALLBACK,
+    install: 'pip install "CHECKOUT/sdk/python[django]"',
+    files: () => ({
+      'settings.py': 'MIDDLEWARE += ["janua.django.JanuaMiddleware"]',
+      'urls.py': `from django.http import JsonResponse
+from django.urls import path
+from janua.django import require_auth
+
+@require_auth()
+def home(request):
+    return JsonResponse({"email": request.visitor.user.email})
+
+urlpatterns = [path("", home)]`,
+    }),
+  },
+  {
+    name: 'HTML',
+    files: ({ publicUrl, id }, url) => ({
+      'index.html': `<a href="${publicUrl}/ui/sign-in?${new URLSearchParams({ tenant: id, redirect_uri: url })}">Sign in</a>
+
+<script type="module">
+  // A first test. In production, use an SDK: it adds \`state\` and PKCE.
+  const code = new URLSearchParams(location.search).get('code');
+  if (code) {
+    const response = await fetch('${publicUrl}/auth/oauth/exchange', {
+      method: 'POST',
+      headers: { 'Content-Type': 'application/json', 'X-Tenant-ID': '${id}' },
+      body: JSON.stringify({ code }),
+    });
+    const { user, session } = (await response.json()).data;
+    document.body.append(\`Signed in as \${user.email}\`);
+  }
+</script>`,
+    }),
+  },
+];
+
+/**
+ * A product with OpenID Connect. `callback` follows its URL.
+ * @typedef {object} Product
+ * @property {string} name
+ * @property {string} callback
+ * @property {(values: { issuer: string, id: string, secret: string, url: string }) => Record<string, string>} files
+ */
+
+/** @type {Product[]} */
+export const PRODUCTS = [
+  {
+    name: 'Grafana',
+    callback: '/login/generic_oauth',
+    files: ({ issuer, id, secret, url }) => ({
+      'grafana.ini': `[server]
+root_url = ${url}
+
+[auth.generic_oauth]
+enabled = true
+client_id = ${id}
+client_secret = ${secret}
+scopes = openid email profile groups
+auth_url = ${issuer}/oauth/authorize
+token_url = ${issuer}/oauth/token
+api_url = ${issuer}/oauth/userinfo
+use_pkce = true
+use_refresh_token = true`,
+    }),
+  },
+  {
+    name: 'Gitea',
+    callback: '/user/oauth2/janua/callback',
+    files: ({ issuer, id, secret }) => ({
+      Terminal: `gitea admin auth add-oauth --name janua --provider openidConnect \\
+  --key ${id} --secret ${secret} --scopes 'email profile groups' \\
+  --auto-discover-url ${issuer}/.well-known/openid-configuration`,
+    }),
+  },
+  {
+    name: 'oauth2-proxy',
+    callback: '/oauth2/callback',
+    files: ({ issuer, id, secret, url }) => ({
+      'oauth2-proxy.cfg': `provider = "oidc"
+oidc_issuer_url = "${issuer}"
+client_id = "${id}"
+client_secret = "${secret}"
+redirect_url = "${url}/oauth2/callback"
+code_challenge_method = "S256"
+insecure_oidc_skip_nonce = false`,
+    }),
+  },
+];

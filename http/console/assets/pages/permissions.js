@@ -1,0 +1,89 @@
+/** Permissions: those of the tenant's product, which roles of organizations grant. */
+
+import { actionButton, Card, none, Page, rowActions, subject, table, tags } from '../components/index.js';
+import { action, html, request, t, useQuery } from '../lib/index.js';
+import { roleChoices, roleName } from './organizations/roles.js';
+
+/** The built-in permissions that a tenant may delete. */
+const OPTIONAL = /^(analytics|billing|campaigns|content):/;
+
+/** @type {Field<'name' | 'description' | 'roles'>[]} */
+const FIELDS = [
+  { name: 'name', label: t('Name'), isRequired: true },
+  { name: 'description', label: t('Description') },
+  {
+    name: 'roles',
+    label: t('Roles'),
+    type: 'checks',
+    choices: roleChoices(),
+    hint: t('Higher roles have it too. Without a choice, administrators and owners have it.'),
+  },
+];
+
+const create = action({
+  operation: 'POST /permissions',
+  role: 'admin',
+  label: t('Create permission'),
+  icon: 'plus',
+  fields: [{ name: 'id', label: t('Identifier'), placeholder: 'projects:read', isRequired: true }, ...FIELDS],
+  success: ({ name }) => t('Created {name}.', { name }),
+});
+
+/** @type {Column<Api.DefinedPermission>[]} */
+const COLUMNS = [
+  { label: t('Permission'), cell: ({ name, description }) => subject({ icon: 'lock', name, detail: description }) },
+  { label: t('Identifier'), cell: ({ id }) => html`<code>${id}</code>` },
+  {
+    label: t('Roles'),
+    cell: ({ roles }) =>
+      roles ? tags((roles.length ? roles : ['admin']).map((role) => roleName(role))) : none(t('Built in')),
+  },
+  { label: t('Actions'), isActions: true, cell: permissionActions },
+];
+
+export function Permissions() {
+  const query = useQuery(request('GET /permissions', {}));
+  const lead = t('What members of organizations may do in your product. Delete those that it does not need.');
+  const example = { id: 'projects:read', name: 'Read projects' };
+  return html`
+    <${Page} title=${t('Permissions')} lead=${lead} actions=${actionButton(create, 'primary')}>
+      <${Card}>
+        ${table({
+          query,
+          rows: query.data?.permissions.filter(({ id, roles }) => roles || OPTIONAL.test(id)),
+          columns: COLUMNS,
+          empty: { icon: 'lock', text: t('Your product has no permissions.'), action: create, example },
+        })}
+      <//>
+    <//>`;
+}
+
+/** @param {Api.DefinedPermission} permission */
+function permissionActions(permission) {
+  const { id, name, roles } = permission;
+  const path = { permissionId: id };
+  return rowActions(
+    roles &&
+      action({
+        operation: 'PATCH /permissions/{permissionId}',
+        path,
+        role: 'admin',
+        label: t('Edit'),
+        submitLabel: t('Save'),
+        title: id,
+        current: permission,
+        fields: FIELDS,
+        success: t('Saved {name}.', { name }),
+      }),
+    action({
+      operation: 'DELETE /permissions/{permissionId}',
+      path,
+      role: 'admin',
+      label: t('Delete'),
+      title: t('Delete {name}', { name: id }),
+      isDestructive: true,
+      description: t('All roles and members lose it at once, in every organization.'),
+      success: t('Deleted {name}.', { name }),
+    }),
+  );
+}
