@@ -9,7 +9,7 @@ use janua_state::frame::outbox::OutgoingMessage;
 use janua_state::frame::priority::Priority;
 use janua_state::identity::organizations::InvitationLimits;
 use janua_state::identity::users;
-use janua_state::identity::users::{NewUser, User};
+use janua_state::identity::users::{AccountSource, NewUser, User};
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -153,7 +153,8 @@ impl Administrator {
     ) -> Result<User, ApplyError> {
         context.record(self.event_with_grants(CREATED).with_personal("email", email));
         let new = NewUser::with_email(self.id.user(), email.into());
-        NewUser { first_name: Some(name), email_verified: true, ..new }.create(context, "console")
+        NewUser { first_name: Some(name), email_verified: true, ..new }
+            .create(context, AccountSource::Server("console"))
     }
 
     pub(super) fn user(&self, context: &ApplyContext<'_, '_>) -> Result<User, ApplyError> {

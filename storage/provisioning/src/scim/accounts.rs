@@ -7,7 +7,7 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::identity::email_verification;
 use janua_state::identity::groups::{IndexedAttribute, Scope};
 use janua_state::identity::impact::Impact;
-use janua_state::identity::users::{Changes, EmailOwner, NewUser, Profile, User};
+use janua_state::identity::users::{AccountSource, Changes, EmailOwner, NewUser, Profile, User};
 
 use super::{UserData, authority};
 
@@ -47,7 +47,7 @@ pub(super) fn create(
         password: data.password.clone(),
         ..NewUser::with_email(id, email.into())
     };
-    let mut user = user.create(context, "scim")?;
+    let mut user = user.create(context, AccountSource::Server("scim"))?;
     // The first login of the person then removes a password that somebody below an owner has chosen.
     user.owner_verified &= user.password.is_none() || authority::acts_as_owner(context, scope)?;
     user.save(context)?;

@@ -16,7 +16,7 @@ use crate::frame::outbox::{OutgoingMessage, TokenMail};
 use crate::frame::subject_index::Subject;
 use crate::identity::email_verification::MailRequested;
 use crate::identity::sessions::Method;
-use crate::identity::users::{NewUser, Status};
+use crate::identity::users::{AccountSource, NewUser, Status};
 use crate::identity::{email_verification, users};
 
 /// Registration of the capability.
@@ -131,7 +131,7 @@ impl Command for Redeem {
             Some(user) if user.generation() == link.generation => user,
             None if link.may_sign_up && self.may_sign_up => {
                 let new = NewUser::with_email(self.new_user, link.email);
-                new.create(context, Method::MagicLink.name())?
+                new.create(context, AccountSource::Own(Method::MagicLink))?
             }
             _ => return Err(Rejection::InvalidToken.into()),
         };

@@ -12,7 +12,8 @@ use crate::identity::impact::Impact;
 use crate::identity::organizations::suspensions;
 use crate::identity::sessions::EndReason;
 use crate::identity::users::{
-    Changes, ManagedUser, NewUser, Status, SuspendedBy, UPDATED, User, reactivate, search, suspend,
+    AccountSource, Changes, ManagedUser, NewUser, Status, SuspendedBy, UPDATED, User, reactivate,
+    search, suspend,
 };
 use crate::identity::{
     device_tokens, email_verification, organizations, passwords, proofs, sessions, users,
@@ -88,7 +89,7 @@ impl Command for Create {
     type Reply = ManagedUser;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ManagedUser, ApplyError> {
-        let user = self.user.create(context, "administrator")?;
+        let user = self.user.create(context, AccountSource::Server("administrator"))?;
         user.save(context)?;
         Ok(ManagedUser::new(&context.view(), user, context.now)?)
     }

@@ -28,8 +28,8 @@ use crate::identity::linked_accounts::Identity;
 use crate::identity::organizations::{Member, Organization};
 use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::users::{
-    Changes, DeletedImport, NewUser, Passkey, Profile, Status, SuspendedBy, UPDATED, User,
-    reactivate, suspend,
+    AccountSource, Changes, DeletedImport, NewUser, Passkey, Profile, Status, SuspendedBy, UPDATED,
+    User, reactivate, suspend,
 };
 
 /// Imports accounts of another system.
@@ -247,7 +247,7 @@ impl ImportedUser {
             created: self.created,
             ..defaults
         };
-        let user = new.create(context, "import")?;
+        let user = new.create(context, AccountSource::Server("import"))?;
         self.complete(context, user, ImportResult::Created)
     }
 

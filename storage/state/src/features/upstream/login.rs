@@ -20,7 +20,7 @@ use crate::frame::event::PendingEvent;
 use crate::frame::outbox::OutgoingMessage;
 use crate::identity::linked_accounts::{Identity, IdentityOwner, adopt_permanent_id};
 use crate::identity::sessions::Method;
-use crate::identity::users::{NewUser, Status, User};
+use crate::identity::users::{AccountSource, NewUser, Status, User};
 use crate::identity::{email_verification, single_sign_on, users};
 
 /// Logs in with an account at a provider.
@@ -112,7 +112,11 @@ fn register(
         avatar: account.avatar.clone(),
         ..NewUser::with_email(id, email)
     };
-    let user = new.create(context, Method::Federated.name())?;
+    let source = match account.connection() {
+        Some(_) => AccountSource::Connection,
+        None => AccountSource::Own(Method::Federated),
+    };
+    let user = new.create(context, source)?;
     context.add_detail(users::CREATED, "provider", &account.provider);
     Ok(user)
 }

@@ -27,7 +27,7 @@ use crate::frame::subject_index::Subject;
 use crate::identity::authorship::Ending;
 use crate::identity::roles::RoleId;
 use crate::identity::sessions::{Method, NewSession, StartedSession};
-use crate::identity::users::{EmailOwner, NewUser, Profile};
+use crate::identity::users::{AccountSource, EmailOwner, NewUser, Profile};
 use crate::identity::{email_verification, roles, sessions};
 
 /// Maximum number of invitations of an organization that wait for an answer.
@@ -379,7 +379,7 @@ impl Command for RegisterByInvitation {
             return Err(Rejection::InvitedAddressDiffers.into());
         }
         let new = NewUser { email_verified: true, ..self.user };
-        let mut user = new.create(context, "invitation")?;
+        let mut user = new.create(context, AccountSource::Invitation(invitation.invited_by))?;
         let member =
             invitation.accept(context, &organization, &user.profile, Default::default())?;
         let session = sessions::start(context, &mut user, self.session, vec![Method::Password])?;

@@ -1,5 +1,6 @@
 //! Accounts and profiles.
 
+mod account_source;
 mod activity;
 mod erasure;
 mod external_ids;
@@ -12,6 +13,7 @@ mod suspension;
 
 use std::collections::BTreeSet;
 
+pub use account_source::AccountSource;
 pub use activity::{Activity, RecordActivity};
 pub use erasure::{Erasure, FormerAddress, delete};
 pub(crate) use external_ids::DeletedImport;

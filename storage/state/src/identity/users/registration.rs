@@ -7,7 +7,7 @@ use janua_base::password::Password;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{CREATED, EmailOwner, Profile, Status, User, search};
+use super::{AccountSource, CREATED, EmailOwner, Profile, Status, User, search};
 use crate::frame::command::{ApplyError, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
@@ -92,7 +92,7 @@ impl NewUser {
     pub fn create(
         mut self,
         context: &mut ApplyContext<'_, '_>,
-        method: &str,
+        source: AccountSource,
     ) -> Result<User, ApplyError> {
         if context.contains::<EmailOwner>(&self.email)? {
             return Err(Rejection::EmailAlreadyExists.into());
@@ -103,7 +103,7 @@ impl NewUser {
         context.put::<EmailOwner>(&self.email, &EmailOwner(self.id))?;
         context.record(
             PendingEvent::new(CREATED, self.id)
-                .with("method", method)
+                .with("method", source.name())
                 .with_personal("email", &self.email),
         );
         let changed = context.now;
@@ -169,7 +169,7 @@ impl Registration {
             let profile = self.user.profile(context.now);
             return Ok(RegisteredUser { profile, session: None, email_owner });
         }
-        let mut user = self.user.create(context, Method::Password.name())?;
+        let mut user = self.user.create(context, AccountSource::Own(Method::Password))?;
         if let Some(password) = &mut user.password {
             password.awaits_verification = self.hides_accounts;
         }
