@@ -1,6 +1,6 @@
 //! Extensions: large capabilities in crates of their own. The core reaches their actors only through [`Extension`].
 //!
-//! The use cases of an extension work on a [`TenantRef`](crate::tenant::TenantRef), like those of the core. They read its
+//! The use cases of an extension work on a [`TenantRef`], like those of the core. They read its
 //! shard and propose commands to it.
 
 use crate::administrators::Administrators;
@@ -9,15 +9,20 @@ use std::any::Any;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
+use janua_base::ids::UserId;
 use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
+use janua_services::hashing::Plaintext;
+use janua_state::frame::decision::{Decision, Occasion, Question};
 use janua_state::frame::effect::Effect;
 use janua_state::frame::view::View;
 use ractor::{ActorCell, SpawnErr};
 
+use crate::context::Context;
 use crate::error::RequestError;
 use crate::runtime::LocalNode;
 use crate::settings::Settings;
+use crate::tenant::TenantRef;
 
 /// The state of an extension on one node, and the root of its actors.
 pub trait Extension: Any + Send + Sync {
@@ -71,10 +76,66 @@ pub trait Extension: Any + Send + Sync {
         None
     }
 
+    /// The source of decisions about registrations and logins, if the extension has it.
+    fn decision_source(&self) -> Option<&dyn DecisionSource> {
+        None
+    }
+
+    /// The verifier of passwords that another server stores, if the extension has one.
+    fn password_verifier(&self) -> Option<&dyn PasswordVerifier> {
+        None
+    }
+
+    /// Returns the id of the client whose request waits for a hosted login, if the extension has issued `pending`.
+    fn waiting_client<'a>(
+        &'a self,
+        _tenant: &'a TenantRef,
+        _pending: &'a str,
+    ) -> BoxFuture<'a, Result<Option<String>, RequestError>> {
+        Box::pin(async { Ok(None) })
+    }
+
     /// Writes buffered state before the node stops.
     fn flush<'a>(&'a self, _node: &'a LocalNode) -> BoxFuture<'a, ()> {
         Box::pin(async {})
     }
+}
+
+/// The source of the decisions that `apply` demands.
+pub trait DecisionSource: Send + Sync {
+    /// The occasions that need a decision in every tenant, because this node has a handler for them.
+    fn embedded(&self) -> Vec<Occasion>;
+
+    /// Obtains a decision.
+    fn decide<'a>(
+        &'a self,
+        tenant: &'a TenantRef,
+        context: &'a Context,
+        question: &'a Question,
+    ) -> BoxFuture<'a, Result<Decision, RequestError>>;
+}
+
+/// A verifier of passwords that another server stores.
+pub trait PasswordVerifier: Send + Sync {
+    /// Verifies the password of a login after the lockout check. It creates the account if necessary.
+    fn verify<'a>(
+        &'a self,
+        tenant: &'a TenantRef,
+        context: &'a Context,
+        email: &'a str,
+        password: &'a Plaintext,
+    ) -> BoxFuture<'a, Result<ExternalPassword, RequestError>>;
+}
+
+/// The result of a [`PasswordVerifier`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ExternalPassword {
+    /// The verifier is not responsible for the email address.
+    Unknown,
+    /// The password is wrong, and counts for the lockout.
+    Wrong,
+    /// The login continues for this user and this generation of the password.
+    Correct { user: UserId, generation: u32 },
 }
 
 /// Creates the state of an extension for a node that starts.

@@ -4,6 +4,8 @@ use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use janua_hooks_actors::{Failure, Handlers, Point, Request, Response};
+
 use crate::config::{self, Config, Input, Source};
 use crate::error::Error;
 use crate::node::Node;
@@ -23,6 +25,7 @@ pub struct Builder {
     pub(crate) listens: bool,
     pub(crate) replaces: bool,
     pub(crate) metrics: Option<RenderMetrics>,
+    pub(crate) hooks: Handlers,
 }
 
 impl Builder {
@@ -57,6 +60,29 @@ impl Builder {
     /// `/metrics` does not exist, and the console has no load graphs.
     pub fn metrics(self, render: impl Fn() -> String + Send + Sync + 'static) -> Self {
         Self { metrics: Some(Arc::new(render)), ..self }
+    }
+
+    /// Sets the handler that decides at a point, for all tenants. It runs on the node that leads the tenant, so every
+    /// node of a cluster must set it. An error, a panic or a wait of five seconds rejects the action with 503.
+    ///
+    /// ```
+    /// use janua::hooks::{Point, Response};
+    ///
+    /// let builder = janua::Node::builder().hook(Point::Registration, |request| async move {
+    ///     let is_staff = request.user.email.ends_with("@example.com");
+    ///     Ok(if is_staff { Response::allow() } else { Response::deny("Only for our staff") })
+    /// });
+    /// ```
+    pub fn hook<F>(
+        mut self,
+        point: Point,
+        handler: impl Fn(Request) -> F + Send + Sync + 'static,
+    ) -> Self
+    where
+        F: Future<Output = Result<Response, Failure>> + Send + 'static,
+    {
+        self.hooks.set(point, handler);
+        self
     }
 
     /// Starts the node in the current runtime. With an empty data directory, it creates a cluster, or waits until it

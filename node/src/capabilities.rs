@@ -2,6 +2,7 @@
 
 use janua_actors::extension::ExtensionFactory;
 use janua_console_actors::ConsoleOptions;
+use janua_hooks_actors::Handlers;
 use janua_http::capability::Capability;
 use janua_openid_actors::ProviderOptions;
 use janua_webhooks_actors::DeliveryOptions;
@@ -12,6 +13,7 @@ pub struct ExtensionOptions {
     pub console: ConsoleOptions,
     pub webhooks: DeliveryOptions,
     pub openid: ProviderOptions,
+    pub hooks: Handlers,
 }
 
 /// Adds the commands, records, events, permissions and hooks of the extensions to the state machine. It must run before
@@ -22,6 +24,7 @@ pub fn register_extensions() {
         &janua_console_state::CAPABILITY,
         &janua_webhooks_state::CAPABILITY,
         &janua_openid_state::CAPABILITY,
+        &janua_hooks_state::CAPABILITY,
     ]);
 }
 
@@ -33,6 +36,7 @@ pub fn actors(options: ExtensionOptions) -> Vec<ExtensionFactory> {
         janua_identity::single_sign_on::extension(),
         janua_webhooks_actors::extension(options.webhooks),
         janua_openid_actors::extension(options.openid),
+        janua_hooks_actors::extension(options.hooks),
     ]
 }
 
@@ -47,5 +51,6 @@ pub fn endpoints() -> Vec<Capability> {
     capabilities.extend([janua_webhooks_api::capability(), janua_pages::capability()]);
     capabilities.push(janua_console::capability());
     capabilities.extend(janua_openid_api::capabilities());
+    capabilities.push(janua_hooks_api::capability());
     capabilities
 }

@@ -41,6 +41,11 @@ pub mod config;
 #[doc(hidden)]
 pub mod serve;
 
+/// The types of [`Builder::hook`].
+pub mod hooks {
+    pub use janua_hooks_actors::{Failure, FormerUser, Point, Request, Response, User};
+}
+
 pub use builder::Builder;
 #[doc(hidden)]
 pub use capabilities::{ExtensionOptions, actors, endpoints, register_extensions};

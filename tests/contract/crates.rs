@@ -28,7 +28,7 @@ const CORE: &[(&str, &[&str])] = &[
 ];
 
 /// Each extension has a crate of its name in `storage`, `actors` and `http`.
-pub const EXTENSIONS: &[&str] = &["provisioning", "console", "webhooks", "openid"];
+pub const EXTENSIONS: &[&str] = &["provisioning", "console", "webhooks", "openid", "hooks"];
 
 /// The crates that may import all others.
 const PROGRAMS: [&str; 2] = ["node", "tests"];

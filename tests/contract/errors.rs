@@ -33,6 +33,7 @@ async fn every_documented_error_occurs_with_its_status() {
         of_domains().await,
         of_breaches().await,
         of_webhooks().await,
+        of_hooks().await,
         of_resource_servers().await,
         of_overload().await,
         of_storage().await,
@@ -187,6 +188,15 @@ async fn of_breaches() -> Vec<(u16, String)> {
     let node = Node::with("passwords.breach_url", breaches.url()).start().await;
     node.configure(json!({ "passwords": { "breachCheck": true } })).await;
     vec![met(node.api.registration("eve@example.com", BREACHED).await)]
+}
+
+async fn of_hooks() -> Vec<(u16, String)> {
+    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let backend = janua_tests::WebhookReceiver::start().await;
+    node.manage(Method::PUT, "/hooks/registration", json!({ "url": backend.url() })).await;
+    let failed = met(node.api.registration("eve@example.com", PASSWORD).await);
+    backend.respond_with(|_| json!({ "decision": "deny" }));
+    vec![failed, met(node.api.registration("eve@example.com", PASSWORD).await)]
 }
 
 async fn of_webhooks() -> Vec<(u16, String)> {

@@ -14,6 +14,7 @@ use janua_http::pipeline;
 use janua_http::stream::Body;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{EncodedCommand, Proposal};
+use janua_state::frame::decision::Decisions;
 use janua_state::frame::event::Origin;
 use janua_state::frame::outbox::Channel;
 use janua_state::identity::organizations::{Create, Organization, Settings};
@@ -70,6 +71,7 @@ impl TestServer {
             default_self_service: Default::default(),
             account_changes: Rate::OFF,
             is_space_low: false,
+            decisions: Decisions::default(),
             origin: Origin::default(),
             authorization: Principal::System.into(),
             idempotency_keys: Vec::new(),

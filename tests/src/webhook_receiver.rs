@@ -45,11 +45,15 @@ impl Received {
     }
 }
 
+/// The function that computes the body of a response from that of its request.
+type Responder = Arc<Mutex<Option<Box<dyn Fn(&Value) -> Value + Send>>>>;
+
 /// A running receiver on a free port; it ends with the test.
 pub struct WebhookReceiver {
     address: String,
     received: Arc<Mutex<Vec<Received>>>,
     answers: Arc<Mutex<VecDeque<u16>>>,
+    responder: Responder,
     serving: JoinHandle<()>,
 }
 
@@ -66,19 +70,21 @@ impl WebhookReceiver {
         let address = listener.local_addr().expect("its address").to_string();
         let received = Arc::<Mutex<Vec<Received>>>::default();
         let answers = Arc::<Mutex<VecDeque<u16>>>::default();
-        let (calls, statuses) = (received.clone(), answers.clone());
+        let responder = Responder::default();
+        let (calls, statuses, bodies) = (received.clone(), answers.clone(), responder.clone());
         let serve = async move {
             while let Ok((stream, _)) = listener.accept().await {
-                let (calls, statuses) = (calls.clone(), statuses.clone());
-                let service =
-                    service_fn(move |request| receive(request, calls.clone(), statuses.clone()));
+                let (calls, statuses, bodies) = (calls.clone(), statuses.clone(), bodies.clone());
+                let service = service_fn(move |request| {
+                    receive(request, calls.clone(), statuses.clone(), bodies.clone())
+                });
                 let connection = hyper::server::conn::http1::Builder::new()
                     .serve_connection(TokioIo::new(stream), service);
                 Handle::current().spawn(async move { drop(connection.await) });
             }
         };
         let serving = Handle::current().spawn(serve);
-        Self { address, received, answers, serving }
+        Self { address, received, answers, responder, serving }
     }
 
     /// Returns the URL.
@@ -94,6 +100,11 @@ impl WebhookReceiver {
     /// Sets the statuses of the next responses.
     pub fn will_answer(&self, statuses: &[u16]) {
         self.answers.lock().expect("no holder panics").extend(statuses);
+    }
+
+    /// Sets the JSON body of all further responses.
+    pub fn respond_with(&self, body: impl Fn(&Value) -> Value + Send + 'static) {
+        *self.responder.lock().expect("no holder panics") = Some(Box::new(body));
     }
 
     /// Lets the next response quote the body of its request.
@@ -119,6 +130,7 @@ async fn receive(
     request: Request<Incoming>,
     calls: Arc<Mutex<Vec<Received>>>,
     statuses: Arc<Mutex<VecDeque<u16>>>,
+    responder: Responder,
 ) -> Result<Response<Full<Bytes>>, hyper::Error> {
     let header = |name: &str| {
         let value = request.headers().get(name).and_then(|value| value.to_str().ok());
@@ -130,7 +142,8 @@ async fn receive(
     let path = request.uri().path().to_owned();
     let body = request.into_body().collect().await?.to_bytes();
     let text = String::from_utf8_lossy(&body).into_owned();
-    let body = serde_json::from_str(&text).unwrap_or_default();
+    let body: Value = serde_json::from_str(&text).unwrap_or_default();
+    let json = responder.lock().expect("no holder panics").as_ref().map(|of| of(&body).to_string());
     let quote = Full::from(text.clone());
     let received = Received { path, headers, signature, timestamp, text, body };
     calls.lock().expect("no holder panics").push(received);
@@ -138,7 +151,8 @@ async fn receive(
     if status == NO_RESPONSE {
         return std::future::pending().await;
     }
-    let mut answer = Response::new(if status == QUOTE { quote } else { Full::default() });
+    let mut answer =
+        Response::new(if status == QUOTE { quote } else { Full::from(json.unwrap_or_default()) });
     *answer.status_mut() = status.try_into().expect("a status");
     if (300..400).contains(&status) {
         let elsewhere = hyper::header::HeaderValue::from_static("/elsewhere");

@@ -222,6 +222,17 @@ impl Extension for Shared {
         }
     }
 
+    fn waiting_client<'a>(
+        &'a self,
+        tenant: &'a TenantRef,
+        pending: &'a str,
+    ) -> BoxFuture<'a, Result<Option<String>, RequestError>> {
+        Box::pin(async move {
+            let request = Provider::of(tenant)?.decrypt_pending(pending).await?;
+            Ok(request.map(|request: authorization::AuthorizationRequest| request.client_id))
+        })
+    }
+
     fn check_settings(&self, view: &View<'_>, settings: &Settings) -> Result<(), RequestError> {
         if ResourceServer::find(view, &settings.tokens.audience)?.is_some() {
             let rule = "must differ from the identifier of every resource server";

@@ -4,6 +4,7 @@
 //! Decision: only encoding and decoding are generic. The other steps return boxed futures, so that they compile once.
 
 mod command;
+mod decisions;
 
 use std::sync::Arc;
 
@@ -14,7 +15,7 @@ use janua_base::secret::Secret;
 use janua_services::fair::Party;
 use janua_state::composition::state_machine;
 use janua_state::frame::authorization::Principal;
-use janua_state::frame::command::{Command, EncodedCommand, Outcome, Proposal, Reply};
+use janua_state::frame::command::{Command, EncodedCommand, Outcome, Proposal, Rejection, Reply};
 use janua_state::frame::idempotency::{self, IdempotencyKey, Retention};
 
 use self::command::Request;
@@ -190,7 +191,9 @@ impl TenantRef {
                 || (is_large && !proposal.authorization.principal.is_server())
             {
                 let records = self.0.shard.read().await?;
-                if let Some(outcome) = state_machine::outcome_without_effect(&records, &proposal)? {
+                if let Some(outcome) = state_machine::outcome_without_effect(&records, &proposal)?
+                    && !matches!(outcome.result, Err(Rejection::DecisionRequired(_)))
+                {
                     return Ok(AcceptedCommand { reply: outcome.result?, secrets });
                 }
             }
@@ -208,22 +211,20 @@ impl TenantRef {
                 return Ok(AcceptedCommand { reply, secrets });
             }
             let may_forward = forward_if_not_leader && !first.idempotency_keys.is_empty();
-            let copy = may_forward.then(|| proposal.clone());
             let (priority, waits_if_full) =
                 (prepared.priority, prepared.waits_if_full || may_forward);
             let user = prepared.sender.map(|user| Party::of_user(self.0.number, user));
             let party = user.unwrap_or_else(|| self.party(proposal.authorization.organization));
             let ticket = Ticket { party, priority, waits_if_full };
-            let outcome = match (self.0.mailbox.write(proposal.into(), ticket).await, copy) {
-                (
-                    Err(RequestError::NotLeader(_) | RequestError::OutcomeUnknown { .. }),
-                    Some(proposal),
-                ) => {
+            let outcome = match self.write_with_decisions(context, &mut proposal, ticket).await {
+                Err(RequestError::NotLeader(_) | RequestError::OutcomeUnknown { .. })
+                    if may_forward =>
+                {
                     node.write_anywhere(proposal).await?.result?;
                     // The node that leads the shard now has the outcome.
                     return Err(self.0.shard.not_leader());
                 }
-                (outcome, _) => outcome?,
+                outcome => outcome?,
             };
             let cached = if outcome.secrets.is_some() { Some(self.cached().await?) } else { None };
             match cached {
@@ -297,6 +298,7 @@ impl LocalNode {
             default_self_service: self.default_self_service(),
             account_changes: self.account_changes,
             is_space_low: false,
+            decisions: self.initial_decisions(tenant),
             origin: context.origin(),
             authorization: context.authorization.clone(),
             idempotency_keys: Vec::new(),

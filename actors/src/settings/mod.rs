@@ -7,12 +7,13 @@ use std::time::Duration;
 
 use janua_state::frame::capability::registry;
 use janua_state::frame::feature_set::Feature;
+pub use janua_state::frame::merge_patch::merge;
 use janua_state::identity::audit::DEFAULT_RETENTION_DAYS;
 use janua_state::identity::organizations::quota::DEFAULT_QUOTA;
 use janua_state::identity::passwords::LockoutPolicy;
 use janua_state::identity::tenants::Algorithm;
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 pub use self::branding::Branding;
 pub use self::secrets::{decrypt_setting, encrypt_settings};
@@ -331,27 +332,6 @@ impl From<AlgorithmName> for Algorithm {
             AlgorithmName::EdDSA => Self::EdDSA,
             AlgorithmName::RS256 => Self::RS256,
             AlgorithmName::HS256 => Self::HS256,
-        }
-    }
-}
-
-/// Merges a patch (RFC 7396 §2). In the stored changes, a null removes a change, so that the
-/// deployment's setting applies again.
-pub fn merge(target: &mut Value, patch: &Value) {
-    let Value::Object(patch) = patch else {
-        *target = patch.clone();
-        return;
-    };
-    if !target.is_object() {
-        *target = Value::Object(Map::new());
-    }
-    if let Value::Object(target) = target {
-        for (name, value) in patch {
-            if value.is_null() {
-                target.remove(name);
-            } else {
-                merge(target.entry(name).or_insert(Value::Null), value);
-            }
         }
     }
 }

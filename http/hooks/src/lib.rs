@@ -1,1 +1,196 @@
-//! Hooks.
+//! Endpoints for the hooks of a tenant.
+
+use garde::Validate;
+use janua_base::secret::Secret;
+use janua_base::timestamp::Timestamp;
+use janua_hooks_actors::{CallResult, Hooks, Response};
+use janua_hooks_state::{self as records, HookSettings};
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post, put};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, Json};
+use janua_http::openapi::Tag;
+use janua_http::output::{Data, Done};
+use janua_http::pagination::{ListId, PageInfo, PageQuery};
+use janua_http::query::Query;
+use janua_http::serialize;
+use janua_state::frame::permission::Permission;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// The use cases also require `users:write`, or `*` for the point `password`.
+const WRITE: Access = Access::Permission(&Permission::new("tenant:write"));
+
+const DEFAULT_TIMEOUT_MS: u16 = 2000;
+
+const TAG: Tag = Tag {
+    name: "hooks",
+    description: "Decisions of your backend; also need `users:write`",
+    segments: &["hooks"],
+};
+
+/// The endpoints for hooks.
+pub fn capability() -> Capability {
+    Capability::new(endpoints()).with_tag(TAG).with_path_example("point", "password")
+}
+
+fn endpoints() -> Vec<Endpoint> {
+    let not_found = &[Code::ResourceNotFound];
+    vec![
+        get("/hooks", WRITE, Limit::Api, list).describes("List the hooks").with_recent_login(false),
+        put("/hooks/{point}", WRITE, Limit::Api, set)
+            .describes("Set the hook `registration`, `login` or `password`")
+            .with_recent_login(true)
+            .errors(not_found),
+        delete("/hooks/{point}", WRITE, Limit::Api, remove)
+            .describes("Delete a hook")
+            .errors(not_found),
+        post("/hooks/{point}/test", WRITE, Limit::Api, test)
+            .describes("Call a hook about test@example.com")
+            .with_recent_login(true)
+            .errors(not_found),
+        post("/hooks/{point}/rotate-secret", WRITE, Limit::Api, rotate_secret)
+            .describes("Replace the secret; calls are signed with both for 24 hours")
+            .with_recent_login(true)
+            .errors(not_found),
+    ]
+}
+
+async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<HookList>, Error> {
+    let list = ListId::new(&call, "hooks", &());
+    let found = Hooks::of(call.tenant()?).list(&call.context(), &list.request(page)?).await?;
+    let (hooks, page) = list.split(found);
+    Ok(Data(HookList { hooks, page }))
+}
+
+async fn set(call: Call, Json(body): Json<SetHookRequest>) -> Result<Data<Hook>, Error> {
+    let settings = HookSettings {
+        url: body.url,
+        timeout_ms: body.timeout_ms.unwrap_or(DEFAULT_TIMEOUT_MS),
+        allows_failure: body.on_failure == Some(HookDecision::Allow),
+        is_enabled: body.enabled.unwrap_or(true),
+    };
+    let (hooks, point) = (Hooks::of(call.tenant()?), call.parameter("point")?);
+    let (hook, secret) = hooks.set(&call.context(), point, settings).await?;
+    Ok(Data(Hook { secret, ..hook.into() }))
+}
+
+async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
+    Hooks::of(call.tenant()?).delete(&call.context(), call.parameter("point")?).await?;
+    Ok(Done("Hook deleted successfully"))
+}
+
+async fn test(call: Call, _: Empty) -> Result<Data<HookTest>, Error> {
+    let (hooks, point) = (Hooks::of(call.tenant()?), call.parameter("point")?);
+    let CallResult { response, duration } = hooks.test(&call.context(), point).await?;
+    let (decision, message) = match response {
+        Ok(Response::Allow { .. }) => (Some(HookDecision::Allow), None),
+        Ok(Response::Deny { message }) => (Some(HookDecision::Deny), Some(message)),
+        Err(reason) => (None, Some(reason)),
+    };
+    let duration_ms = duration.as_millis() as u32;
+    Ok(Data(HookTest { ok: decision.is_some(), decision, message, duration_ms }))
+}
+
+async fn rotate_secret(call: Call, _: Empty) -> Result<Data<Hook>, Error> {
+    let (hooks, point) = (Hooks::of(call.tenant()?), call.parameter("point")?);
+    let (hook, secret) = hooks.rotate_secret(&call.context(), point).await?;
+    Ok(Data(Hook { secret: Some(secret), ..hook.into() }))
+}
+
+/// A decision of a hook.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+enum HookDecision {
+    Deny,
+    Allow,
+}
+
+/// Settings of a hook. Absent fields have their defaults.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase")]
+#[schema(examples(json!({ "url": "https://api.example.com/hooks/janua" })))]
+struct SetHookRequest {
+    #[serde(default)]
+    #[garde(length(bytes, min = 1, max = 2048))]
+    #[schema(
+        required = true,
+        min_length = 1,
+        max_length = 2048,
+        example = "https://api.example.com/hooks/janua"
+    )]
+    url: String,
+    /// 2000 by default.
+    #[garde(range(min = 1, max = 5000))]
+    #[schema(minimum = 1, maximum = 5000, example = 2000)]
+    timeout_ms: Option<u16>,
+    /// `deny` by default, and always for `password`.
+    #[garde(skip)]
+    on_failure: Option<HookDecision>,
+    /// True by default.
+    #[garde(skip)]
+    enabled: Option<bool>,
+}
+
+/// A hook.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+struct Hook {
+    #[schema(example = "login")]
+    point: &'static str,
+    #[schema(example = "https://api.example.com/hooks/janua")]
+    url: String,
+    #[schema(example = 2000)]
+    timeout_ms: u16,
+    on_failure: HookDecision,
+    enabled: bool,
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, format = DateTime)]
+    created_at: Timestamp,
+    /// Returned once, after creation or rotation.
+    #[serde(
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "serialize::optional_secret"
+    )]
+    #[schema(value_type = Option<String>, nullable = false, example = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw")]
+    secret: Option<Secret>,
+}
+
+impl From<records::Hook> for Hook {
+    fn from(hook: records::Hook) -> Self {
+        let HookSettings { url, timeout_ms, allows_failure, is_enabled } = hook.settings;
+        Self {
+            point: hook.point.name(),
+            url,
+            timeout_ms,
+            on_failure: if allows_failure { HookDecision::Allow } else { HookDecision::Deny },
+            enabled: is_enabled,
+            created_at: hook.created,
+            secret: None,
+        }
+    }
+}
+
+/// A page of hooks.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Hooks)]
+struct HookList {
+    hooks: Vec<Hook>,
+    #[serde(flatten)]
+    page: PageInfo,
+}
+
+/// The result of a test.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+struct HookTest {
+    /// True if the response was valid.
+    ok: bool,
+    decision: Option<HookDecision>,
+    /// The message of a denial, or the reason of a failure.
+    #[schema(example = "Ask us for an invitation")]
+    message: Option<String>,
+    #[schema(example = 42)]
+    duration_ms: u32,
+}

@@ -112,6 +112,9 @@ catalogue! {
         .form(None,
             "The account is suspended. Contact the administrator of {brand}.",
             "La cuenta está suspendida. Pregunta a quien administra {brand}.");
+    /// A hook has denied the registration or login.
+    DeniedByHook(DeniedByHook) = row(S::FORBIDDEN, "denied_by_hook",
+        "The application has denied this; contact its support");
     /// The resource does not exist, or the caller may not see it.
     ResourceNotFound(NotFound, RoleNotFound) = row(S::NOT_FOUND, "resource_not_found",
         "The requested resource does not exist");
@@ -252,6 +255,10 @@ catalogue! {
     ServiceUnavailable(Stale, AlreadyExists, OutboxFull) = row(
         S::SERVICE_UNAVAILABLE, "service_unavailable",
         "Temporarily unavailable; try again")
+        .sample(Sample::RetryAfter(1));
+    /// A hook has given no valid response.
+    HookFailed(HookFailed, DecisionRequired) = row(S::SERVICE_UNAVAILABLE, "hook_failed",
+        "A hook of the application has failed; try again")
         .sample(Sample::RetryAfter(1));
     /// The disk of a node has only its reserve left.
     InsufficientStorage(InsufficientStorage) = row(S::INSUFFICIENT_STORAGE, "insufficient_storage",

@@ -26,6 +26,12 @@ impl From<Rejection> for Error {
             Rejection::LimitReached { retry_after, level } => {
                 error.after(retry_after).counted(level.map(RateLimitStatus::from))
             }
+            Rejection::HookFailed | Rejection::DecisionRequired(_) => error.after(ONE_SECOND),
+            // Its limit counts characters, so it is not shortened again.
+            Rejection::DeniedByHook(message) if !message.is_empty() => {
+                error.0.message = message.into();
+                error
+            }
             Rejection::OutboxFull => error.after(ONE_MINUTE),
             Rejection::Stale | Rejection::AlreadyExists => {
                 tracing::warn!(?rejection, "a request could not be served");
@@ -37,6 +43,14 @@ impl From<Rejection> for Error {
 }
 
 impl Error {
+    /// The message of a hook for the user, if the error is a denial with one.
+    pub fn hook_message(&self) -> Option<&str> {
+        match &self.0.rejection {
+            Some(Rejection::DeniedByHook(message)) if !message.is_empty() => Some(message),
+            _ => None,
+        }
+    }
+
     /// True if the error reports this rejection. Its code may belong to several.
     pub fn is(&self, rejection: &Rejection) -> bool {
         self.0.rejection.as_ref() == Some(rejection)

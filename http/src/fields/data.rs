@@ -4,6 +4,7 @@ use base64::Engine;
 use base64::alphabet::URL_SAFE;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use janua_base::timestamp::Timestamp;
+use janua_state::identity::users::MAX_METADATA_BYTES;
 use serde_json::{Map, Value, json};
 use utoipa::openapi::schema::{KnownFormat, SchemaFormat, Type};
 use utoipa::openapi::{ObjectBuilder, Schema};
@@ -12,8 +13,6 @@ use super::{Field, Rule, Violation, not_empty, string};
 
 /// Maximum length of binary data as text. An attestation with its certificates has a few thousand characters.
 const MAX_BINARY_LENGTH: usize = 65_536;
-
-const MAX_METADATA_BYTES: usize = 16 * 1024;
 
 /// Decoder of base64url with or without padding.
 const LENIENT: GeneralPurpose = GeneralPurpose::new(

@@ -92,6 +92,8 @@ struct ManagedUserBody<'a> {
     providers: &'a [String],
     #[schema(example = 1)]
     passkey_count: u32,
+    /// True if the hook `password` verifies the next password.
+    password_migration: bool,
     /// Id in another system.
     #[schema(example = "auth0|507f1f77bcf86cd799439020")]
     external_id: Option<&'a str>,
@@ -120,6 +122,7 @@ impl Serialize for ManagedUser {
             identity_count: user.providers.len(),
             providers: &user.providers,
             passkey_count: user.passkeys,
+            password_migration: user.password_migration,
             external_id: user.external_id.as_deref(),
             app_metadata: &user.app_metadata,
         };

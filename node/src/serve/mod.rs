@@ -21,6 +21,7 @@ use janua_base::encryption::Key;
 use janua_engine::files::RealDisk;
 use janua_engine::link::Secrets;
 use janua_engine::{Claim, Components, Shards};
+use janua_hooks_actors::Handlers;
 use janua_http::app::App;
 use janua_http::capability::Capability;
 use janua_http::server::RunningServer;
@@ -72,7 +73,7 @@ pub(crate) async fn start(builder: Builder, config: Config) -> Result<Node, Erro
     let finishing = Handle::current().spawn(async move {
         let storage = Storage::open(&config, claim, identity, wrapping, http_address).await?;
         shards.get_or_init(|| storage.shards.clone());
-        let (runtime, keys) = storage.start(&config, &app, clock).await?;
+        let (runtime, keys) = storage.start(&config, &app, clock, builder.hooks).await?;
         let running = Running {
             sampling: monitoring.start(&app, &storage.shards),
             addresses: (http_address, admin_address),
@@ -164,8 +165,9 @@ impl Storage {
         config: &Config,
         app: &App,
         clock: SharedClock,
+        hooks: Handlers,
     ) -> Result<(Runtime, Option<ClusterSecrets>), Error> {
-        let error = match self.start_actors(config, &clock).await {
+        let error = match self.start_actors(config, &clock, hooks).await {
             Ok((runtime, key)) => match self.enter_cluster(config, app, &runtime, key, clock).await
             {
                 Ok(keys) => return Ok((runtime, keys)),
@@ -186,6 +188,7 @@ impl Storage {
         &self,
         config: &Config,
         clock: &SharedClock,
+        hooks: Handlers,
     ) -> Result<(Runtime, Key), Error> {
         let (directory, wrapping) = (&config.node.data_dir, &self.wrapping);
         // Rewrap only after all checks: a rejected start must leave the files unchanged.
@@ -202,7 +205,7 @@ impl Storage {
             }
             opened => opened.map_err(failed)?,
         };
-        let options = wiring::actor_options(config)?;
+        let options = wiring::actor_options(config, hooks)?;
         let runtime = Runtime::start(self.shards.clone(), key.clone(), clock.clone(), options);
         Ok((runtime.await.map_err(failed)?, key))
     }

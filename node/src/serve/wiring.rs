@@ -12,6 +12,7 @@ use janua_base::secret::Secret;
 use janua_base::version;
 use janua_console_actors::ConsoleOptions;
 use janua_engine::Options as Storage;
+use janua_hooks_actors::Handlers;
 use janua_http::settings::{Connections, Rates, Settings as Http, Sizes, Timeouts, TlsFiles};
 use janua_openid_actors::ProviderOptions;
 use janua_services::backup_store::{
@@ -63,7 +64,7 @@ pub fn replicas(config: &Config) -> usize {
 }
 
 /// Returns the options of the actors.
-pub fn actor_options(config: &Config) -> Result<Actors, Error> {
+pub fn actor_options(config: &Config, hooks: Handlers) -> Result<Actors, Error> {
     let tokens = &config.tokens;
     let connections: u32 = saturate(config.http.max_connections);
     let defaults = Settings {
@@ -110,7 +111,7 @@ pub fn actor_options(config: &Config) -> Result<Actors, Error> {
         outbound: outbound(config)?,
         phone_rate: config.limits.phone_verification,
         account_changes: config.limits.account_changes,
-        extensions: crate::actors(extension_options(config)),
+        extensions: crate::actors(extension_options(config, hooks)),
         geoip: config.geoip.database.clone(),
         dns: config.dns.server,
         backups: backup_schedule(config)?,
@@ -190,9 +191,10 @@ fn outbound(config: &Config) -> Result<OutboundSettings, Error> {
     })
 }
 
-fn extension_options(config: &Config) -> ExtensionOptions {
+fn extension_options(config: &Config, hooks: Handlers) -> ExtensionOptions {
     ExtensionOptions {
         console: console(config),
+        hooks,
         webhooks: DeliveryOptions {
             rate: config.limits.webhook_delivery,
             retries: config.webhooks.retries.iter().map(|retry| retry.0).collect(),

@@ -7,6 +7,7 @@ export type { List } from './list.js';
 export type { CompletedRedirect, RedirectOptions } from './redirect.js';
 export type { Page, PageQuery } from './resources/auth.js';
 export type { SessionEnd } from './resources/sessions.js';
+export { type HookPoint, type HookRequest, verifyHook } from './hooks.js';
 export type { SessionListener } from './session.js';
 export { browserStorage, memoryStorage, type SessionStorage, type StoredSession } from './storage.js';
 export type { AccessTokenClaims } from './tokens.js';

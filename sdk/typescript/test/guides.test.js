@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import { readdir, readFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
 import test from 'node:test';
 
@@ -29,7 +31,7 @@ async function blocksOf(guide) {
 }
 
 test('the code of the guides is that of the examples', async () => {
-  for (const guide of [...Object.keys(LOGINS), 'protect-an-api', 'organizations', 'webhooks']) {
+  for (const guide of [...Object.keys(LOGINS), 'protect-an-api', 'organizations', 'webhooks', 'hooks']) {
     const blocks = (await blocksOf(guide)).filter(({ language }) => language !== 'sh');
     assert.ok(blocks.length > 0);
     for (const { code, file } of blocks) assert.ok((await readFile(file, 'utf8')).includes(code), `${guide}: ${code}`);
@@ -99,4 +101,25 @@ test('the steps of the guide about organizations work', async () => {
   await member.janua.organizations.switch(id);
   assert.deepEqual(await guide.projectActions(member.janua), { canRead: true, canDelete: true });
   assert.match(await guide.offerSingleSignOn(id), /\/ui\/setup/);
+});
+
+test('the hooks of the guide deny a registration and move a user', async (context) => {
+  const [tenant, guide] = [await createTenant(), await import('../examples/hooks.js')];
+  const formerServer = { logIn: (_, password) => password === 'old' && { id: 7, firstName: 'Ada' } };
+  const backend = createServer(async (body, response) => {
+    const request = new Request(baseUrl, { method: 'POST', headers: body.headers, body, duplex: 'half' });
+    const decide = body.url === '/password' ? guide.verifyPassword : guide.decideRegistration;
+    response.end(await (await decide(request, formerServer)).text());
+  });
+  await once(backend.listen(0, '127.0.0.1'), 'listening');
+  context.after(() => backend.close());
+  const { hooks } = new JanuaClient({ baseUrl, apiKey: tenant.secretKey });
+  for (const point of ['registration', 'password']) {
+    const { secret } = await hooks.set(point, { url: `http://127.0.0.1:${backend.address().port}/${point}` });
+    process.env[`${point.toUpperCase()}_HOOK_SECRET`] = secret;
+  }
+  const { auth } = new JanuaClient({ baseUrl, apiKey: tenant.publishableKey });
+  const stranger = { email: 'eve@mailinator.com', password: 'Seven-quiet-rivers-82!' };
+  await assert.rejects(auth.register(stranger), { code: 'denied_by_hook' });
+  assert.equal((await auth.login({ email: 'ada@example.com', password: 'old' })).user.firstName, 'Ada');
 });

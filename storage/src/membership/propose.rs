@@ -13,6 +13,7 @@ use janua_engine::link::Control;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::capability;
 use janua_state::frame::command::{Command, EncodedCommand, Outcome, Proposal, Rejection};
+use janua_state::frame::decision::Decisions;
 use janua_state::frame::event::Origin;
 use janua_state::frame::outbox::Channel;
 use tokio::time::{Instant, sleep};
@@ -104,6 +105,7 @@ impl Inner {
             default_self_service: Default::default(),
             account_changes: Rate::OFF,
             is_space_low: false,
+            decisions: Decisions::default(),
             origin: Origin::default(),
             authorization: Principal::System.into(),
             idempotency_keys: Vec::new(),

@@ -14,6 +14,7 @@ use janua_base::transaction::Transaction;
 use janua_state::composition::state_machine;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{EncodedCommand, Proposal};
+use janua_state::frame::decision::Decisions;
 use janua_state::frame::event::Origin;
 use janua_state::frame::outbox::Channel;
 use janua_state::frame::view::View;
@@ -118,6 +119,7 @@ fn export() -> String {
             default_self_service: Default::default(),
             account_changes: Rate::OFF,
             is_space_low: false,
+            decisions: Decisions::default(),
             origin: Origin { ip_address: Some("192.0.2.1".into()), user_agent: Some(agent.into()) },
             authorization: Principal::Anonymous.into(),
             idempotency_keys: Vec::new(),

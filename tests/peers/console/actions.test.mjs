@@ -217,6 +217,14 @@ test('sign-in and branding', async () => {
   assert.equal((await api('GET /tenant')).settings.mail.brand, '');
 });
 
+test('hook', async () => {
+  await open('hooks');
+  assert.match(await act('Send test'), /Failed/);
+  await act('Edit', { Timeout: '900' });
+  assert.match(await act('Rotate secret'), /whsec_/);
+  await act('Delete');
+});
+
 test('API key and webhook', async () => {
   await open('api-keys');
   const [key] = (await act('Create API key', { Name: 'Reports', 'tenant:read': true })).match(/jsk_\S+/);

@@ -32,6 +32,7 @@ export async function seed(node, slug, mark = (text) => text) {
     events: ['user.*', 'organization.*'],
     description: mark('Billing'),
   });
+  await api('PUT /hooks/login', { url: `${receiver}/login`, enabled: false });
   await api('POST /webhooks', { url: `${receiver}/crm`, events: ['user.created'], description: mark('CRM') });
   await api('POST /api-keys', {
     name: mark('Backend'),
@@ -169,5 +170,5 @@ export function tenantPages({ user, organization, connection, client, webhook, d
 }
 
 export function allPages(data) {
-  return [...tenantPages(data), ...OPERATOR_PAGES.map((page) => (page === 'mail' ? `mail?row=${data.mail.id}` : page))];
+  return [...tenantPages(data), 'hooks', ...OPERATOR_PAGES.map((page) => (page === 'mail' ? `mail?row=${data.mail.id}` : page))];
 }

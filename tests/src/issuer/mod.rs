@@ -2,7 +2,10 @@
 //! Both follow the standards for codes: a code is valid once, and requires client secret, redirect
 //! URI and PKCE verifier.
 
+mod flows;
 mod github;
+
+pub use self::flows::PAGE;
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard};

@@ -7,8 +7,10 @@ use std::time::Duration;
 
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::extension::ExternalPassword;
 use janua_actors::gateway::ReceivingNode;
 use janua_actors::tenant::{LimitKey, Permit, TenantRef};
+use janua_base::ids::UserId;
 use janua_base::password::Password;
 use janua_services::fair::Party;
 use janua_services::hashing::Plaintext;
@@ -21,12 +23,16 @@ pub(super) struct PasswordAttempt<C> {
     pub party: Party,
     pub password: Plaintext,
     pub stored: Option<Password>,
+    /// The email address of a login whose password another server may store.
+    pub external: Option<String>,
     /// The command that counts a wrong password.
     pub failure: C,
 }
 
 /// Verified password, with the permit of the attempt.
 pub(crate) struct VerifiedPassword {
+    /// The user of an external attempt. The account may be newer than the attempt.
+    pub user: Option<UserId>,
     pub generation: u32,
     /// New hash with the current parameters, if the password was stored with others.
     pub rehashed: Option<String>,
@@ -62,11 +68,29 @@ impl<C: Command + Send + Sync + 'static> PasswordAttempt<C> {
     }
 
     async fn decide(
-        self,
+        mut self,
         tenant: TenantRef,
         context: Context,
     ) -> Result<AttemptResult, RequestError> {
         let permit = acquire_permit(&tenant, &self.counter).await?;
+        let mut user = None;
+        if let Some(email) = &self.external {
+            match verify_externally(&tenant, &context, email, &self.password).await? {
+                ExternalPassword::Correct { user, generation } => {
+                    let verified =
+                        VerifiedPassword { user: Some(user), generation, rehashed: None, permit };
+                    return Ok(AttemptResult::Correct(verified));
+                }
+                ExternalPassword::Wrong => self.stored = None,
+                // A concurrent login may have stored the password.
+                ExternalPassword::Unknown => {
+                    let records = tenant.shard().read().await?;
+                    let account = tenant.view(&records).user_by_email(email)?;
+                    user = account.as_ref().map(|account| account.profile.id);
+                    self.stored = account.and_then(|account| account.login_password().cloned());
+                }
+            }
+        }
         let generation = self.stored.as_ref().map(|stored| stored.generation);
         let check = tenant.node().verify_password(self.party, self.password, self.stored).await?;
         // A wrong password could not be counted, so a correct one must have the same result.
@@ -75,11 +99,32 @@ impl<C: Command + Send + Sync + 'static> PasswordAttempt<C> {
         }
         if let Some(generation) = generation.filter(|_| check.matches) {
             let rehashed = check.rehashed;
-            return Ok(AttemptResult::Correct(VerifiedPassword { generation, rehashed, permit }));
+            return Ok(AttemptResult::Correct(VerifiedPassword {
+                user,
+                generation,
+                rehashed,
+                permit,
+            }));
         }
         let rejection = tenant.record_failure(&context, &self.failure).await;
         Ok(AttemptResult::Wrong { rejection, delay: check.delay })
     }
+}
+
+async fn verify_externally(
+    tenant: &TenantRef,
+    context: &Context,
+    email: &str,
+    password: &Plaintext,
+) -> Result<ExternalPassword, RequestError> {
+    for extension in tenant.node().extensions() {
+        let Some(verifier) = extension.password_verifier() else { continue };
+        match verifier.verify(tenant, context, email, password).await? {
+            ExternalPassword::Unknown => {}
+            known => return Ok(known),
+        }
+    }
+    Ok(ExternalPassword::Unknown)
 }
 
 /// Waits for the permit of an attempt. The number of concurrent attempts is limited to the number of allowed failures.

@@ -9,6 +9,7 @@ use janua_actors::proposal::PreparedCommand;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
+use janua_base::ids::TenantNumber;
 use janua_services::fair::Party;
 use janua_services::hashing::Plaintext;
 use janua_state::features::password_login::LogIn;
@@ -57,10 +58,10 @@ impl<'a> Passwords<'a> {
         let context = &context.on_device(&device);
         let logged_in = self.tenant.propose_with(context, async {
             let attempt = self.login_attempt(context, &email, password).await?;
-            let user = attempt.failure.user;
-            let VerifiedPassword { generation, rehashed, permit } =
+            let known = attempt.failure.user;
+            let VerifiedPassword { user, generation, rehashed, permit } =
                 attempt.verify(self.tenant, context).await?;
-            let user = user.ok_or(Rejection::InvalidCredentials)?;
+            let user = user.or(known).ok_or(Rejection::InvalidCredentials)?;
             let (new, secrets) = Mfa::of(self.tenant).new_login(context, &device).await?;
             let log_in = LogIn { user, verified: generation, rehashed, new };
             Ok(PreparedCommand::new(&log_in)?.with_secrets(secrets).with_permit(permit))
@@ -81,10 +82,16 @@ impl<'a> Passwords<'a> {
         let account = view.user_by_email(email)?;
         let user = account.as_ref().map(|account| account.profile.id);
         let device_token = context.device_token;
+        // The accounts of the console have no external passwords.
+        let is_external = self.tenant.number() != TenantNumber::CLUSTER
+            && account
+                .as_ref()
+                .is_none_or(|user| user.password.is_none() || user.password_migration);
         Ok(PasswordAttempt {
             counter: view.login_counter(email, user, device_token)?,
             party: self.tenant.party(None),
             password,
+            external: is_external.then(|| email.into()),
             stored: account.and_then(|account| account.login_password().cloned()),
             failure: RecordFailedLogin { email: email.into(), user, device_token, policy },
         })
@@ -102,7 +109,7 @@ impl<'a> Passwords<'a> {
         let (counter, party, user) =
             (email.clone(), self.tenant.party(None), Some(user.profile.id));
         let failure = RecordFailedLogin { email, user, device_token: None, policy };
-        PasswordAttempt { counter, party, password, stored, failure }
+        PasswordAttempt { counter, party, password, stored, external: None, failure }
             .verify(self.tenant, context)
             .await
     }
@@ -120,6 +127,7 @@ impl<'a> Passwords<'a> {
             party: Party::of_user(self.tenant.number(), caller.user()),
             password,
             stored: caller.active.user.password.clone(),
+            external: None,
             failure: RecordFailedReauthentication {
                 policy: self.tenant.settings().await?.lockout_policy(),
             },

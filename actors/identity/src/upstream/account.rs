@@ -80,7 +80,8 @@ impl UpstreamLogins<'_> {
     ) -> Result<Account, RequestError> {
         let fetched = self.fetch_account_once(claimed, response).await;
         if let Err(RequestError::Unavailable { .. } | RequestError::Overloaded { .. }) = &fetched {
-            let release = Release { state: claimed.state.hash(), claim: claimed.claim };
+            let release =
+                Release { state: claimed.state.hash(), claim: claimed.claim, exchanged: None };
             self.tenant.propose(&context.for_step(), release).await?;
         }
         fetched
@@ -103,6 +104,10 @@ impl UpstreamLogins<'_> {
         // The settings may have changed since the flow started.
         if upstream.issuer(party, provider).await? != flow.issuer {
             return Err(Rejection::InvalidToken.into());
+        }
+        if let Some((_, account)) = flow.exchanged.as_ref().filter(|(hash, _)| *hash == code.hash())
+        {
+            return Ok(account.clone());
         }
         let secrets = self.secrets(claimed.state, flow).await?;
         let FlowSecrets { verifier, nonce, demand, .. } = FlowSecrets::of(secrets.expose())?;

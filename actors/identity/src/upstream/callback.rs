@@ -6,8 +6,9 @@
 //! links that log a user in to another person's account (login CSRF, RFC 9700 §4.7). A link is
 //! completed only in the session that requested it: with its access token, or with the cookie.
 
-use janua_actors::context::{Context, DeviceInfo};
+use janua_actors::context::{Context, DeviceInfo, HostedLogin};
 use janua_actors::error::RequestError;
+use janua_actors::mail::PostLoginRedirect;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::redirect::ReturnUrl;
 use janua_actors::runtime::SessionCaller;
@@ -15,7 +16,7 @@ use janua_base::pkce::Proof;
 use janua_base::secret::{self, Secret};
 use janua_services::upstream::Provider;
 use janua_state::features::upstream::{
-    Claim, Flow, FlowOutcome, LinkIdentity, NextStep, OfferLink, Purpose,
+    Claim, Flow, FlowOutcome, LinkIdentity, NextStep, OfferLink, Purpose, Release,
 };
 use janua_state::frame::command::Rejection;
 use janua_state::frame::one_time_token::OneTimeToken;
@@ -94,6 +95,7 @@ impl UpstreamLogins<'_> {
         callback: &CallbackParams,
         by: &FlowOwner,
     ) -> Result<ProviderLogin, RequestError> {
+        let mut release = None;
         let ended = self.tenant.propose_with(context, async {
             let provider = self.provider(provider).await?;
             // A SAML provider redirects to no page, so its flow always needs the cookie.
@@ -115,6 +117,10 @@ impl UpstreamLogins<'_> {
                 return Err(Rejection::InvalidToken.into());
             }
             let account = self.fetch_account(context, &claimed, &callback.response).await?;
+            if let ProviderResponse::Code(code) = &callback.response {
+                let exchanged = Some((code.hash(), account.clone()));
+                release = Some(Release { state: callback.state.hash(), claim, exchanged });
+            }
             match claimed.flow.purpose {
                 Purpose::LogIn => {
                     let (new, secrets) =
@@ -130,7 +136,13 @@ impl UpstreamLogins<'_> {
                 Purpose::Test => Err(Rejection::InvalidToken.into()),
             }
         });
-        self.result(context, ended.await?).await
+        let ended = ended.await;
+        if let (Err(RequestError::Rejected(Rejection::HookFailed, _)), Some(release)) =
+            (&ended, release)
+        {
+            self.tenant.propose(&context.for_step(), release).await?;
+        }
+        self.result(context, ended?).await
     }
 
     /// Completes a flow for a browser that the provider redirected to this server. Returns the
@@ -159,6 +171,7 @@ impl UpstreamLogins<'_> {
         let page = self.page(&provider, Some(&flow.return_to)).await;
         let page = page.map_err(|_| Rejection::InvalidToken)?;
         let page_state = flow.page_state.clone();
+        let context = &with_pending_request(context, page_state.as_deref().unwrap_or_default());
         let claimed = ClaimedFlow { provider: &provider, flow, state: &callback.state, claim };
         self.claim(context, &claimed).await?;
         let outcome = match self.outcome(context, &claimed, &callback.response, known).await {
@@ -289,4 +302,15 @@ impl UpstreamLogins<'_> {
         let claim = Claim { state: state.hash(), provider: provider.name(), claim: *claim };
         self.tenant.propose(&context.for_step(), claim).await
     }
+}
+
+/// Adds the request of a client that waits for the login. The `state` of a hosted page is `<binding>.<its query>`.
+fn with_pending_request(context: &Context, page_state: &str) -> Context {
+    let (_, query) = page_state.split_once('.').unwrap_or_default();
+    let found = url::form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == "pending");
+    let hosted_login = found.map(|(_, pending)| {
+        let redirect = PostLoginRedirect { pending: Some(pending.into()), ..Default::default() };
+        HostedLogin { cookie: None, redirect: Box::new(redirect) }
+    });
+    Context { hosted_login, ..context.clone() }
 }

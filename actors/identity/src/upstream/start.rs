@@ -185,6 +185,7 @@ impl UpstreamLogins<'_> {
             purpose,
             claim: None,
             response: None,
+            exchanged: None,
         };
         let started = StartedFlow { location, flow: flow_name(&state), browser };
         let begin = PreparedCommand::new(&Begin { state: state.hash(), flow })?;

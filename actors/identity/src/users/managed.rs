@@ -24,6 +24,8 @@ pub struct NewUser {
     pub email_verified: bool,
     /// Password; `None` for users with other login methods.
     pub password: Option<Plaintext>,
+    /// True if a former server verifies the first password.
+    pub password_migration: bool,
     /// Given name.
     pub first_name: Option<String>,
     /// Family name.
@@ -58,6 +60,8 @@ pub struct UserUpdate {
     pub app_metadata: Option<String>,
     /// New password; it ends all sessions.
     pub password: Option<Plaintext>,
+    /// True if a former server verifies the first password.
+    pub password_migration: Option<bool>,
 }
 
 impl Users<'_> {
@@ -95,6 +99,7 @@ impl Users<'_> {
                 avatar: new.avatar,
                 metadata: new.metadata,
                 app_metadata: new.app_metadata,
+                password_migration: new.password_migration,
                 password,
                 ..storage::NewUser::with_email(UserId::new(ms, random), email.into())
             };
@@ -127,6 +132,7 @@ impl Users<'_> {
                 external_id,
                 app_metadata,
                 password,
+                password_migration,
             } = update;
             let password = match password {
                 Some(password) => {
@@ -155,6 +161,7 @@ impl Users<'_> {
                 external_id,
                 app_metadata,
                 password,
+                password_migration,
             })
         });
         Ok(amended.await?.reply)

@@ -270,13 +270,21 @@ async fn redirect_callback(
 /// Builds the URL that returns the browser to the page, with parameters like those of RFC 6749
 /// §4.1.2.
 pub(crate) fn redirect_url(redirect: CallbackRedirect, provider: &str) -> String {
+    let mut message = None;
     let (name, value) = match redirect.outcome {
         Outcome::Code(code) => ("code", code.expose().to_owned()),
         Outcome::Linked => ("linked", provider.to_owned()),
         Outcome::Tested => ("tested", provider.to_owned()),
         Outcome::Denied(error) => ("error", error),
-        Outcome::Failed(error) => ("error", Error::from(error).code().as_str().to_owned()),
+        Outcome::Failed(error) => {
+            let error = Error::from(error);
+            message = error.hook_message().map(String::from);
+            ("error", error.code().as_str().to_owned())
+        }
     };
     let state = redirect.page_state.as_deref().map(|state| ("state", state));
-    redirect.page.with_parameters([(name, value.as_str())].into_iter().chain(state))
+    let description = message.as_deref().map(|message| ("error_description", message));
+    redirect
+        .page
+        .with_parameters([(name, value.as_str())].into_iter().chain(description).chain(state))
 }

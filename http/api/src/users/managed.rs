@@ -83,6 +83,7 @@ async fn create(
         email: body.email.value()?,
         email_verified: body.email_verified,
         password: body.password.value()?,
+        password_migration: body.password_migration.unwrap_or_default(),
         first_name: body.first_name.value()?,
         last_name: body.last_name.value()?,
         phone_number: body.phone_number.value()?,
@@ -238,6 +239,9 @@ pub struct CreateUserRequest {
     /// Password. Absent for users who log in by other methods.
     #[garde(dive)]
     password: Option<Password>,
+    /// True if the hook `password` verifies the next password.
+    #[garde(skip)]
+    password_migration: Option<bool>,
     #[garde(dive)]
     first_name: Option<Name>,
     #[garde(dive)]
@@ -305,6 +309,9 @@ pub struct UpdateUserRequest {
     /// New password. Setting it revokes all sessions.
     #[garde(dive)]
     password: Option<Password>,
+    /// True if the hook `password` verifies the next password.
+    #[garde(skip)]
+    password_migration: Option<bool>,
 }
 
 impl TryFrom<UpdateUserRequest> for UserUpdate {
@@ -325,6 +332,7 @@ impl TryFrom<UpdateUserRequest> for UserUpdate {
             external_id: body.external_id.value()?,
             app_metadata: body.app_metadata.value()?,
             password: body.password.value()?,
+            password_migration: body.password_migration,
         })
     }
 }

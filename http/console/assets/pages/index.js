@@ -8,6 +8,7 @@ import { applicationPlaces, Applications } from './applications/list.js';
 import { AuditLog } from './audit/log.js';
 import { Backups } from './backups.js';
 import { Cluster } from './cluster.js';
+import { Hooks } from './hooks.js';
 import { Mail } from './mail.js';
 import { Organization, Organizations } from './organizations/organizations.js';
 import { Overview } from './overview/overview.js';
@@ -82,6 +83,7 @@ export const NAVIGATION = [
         places: () => [{ label: t('Rate limit') }],
       },
       { name: 'webhooks', label: t('Webhooks'), icon: 'send', role: 'viewer', component: Webhooks, detail: Webhook },
+      { name: 'hooks', label: t('Hooks'), icon: 'code', role: 'admin', component: Hooks },
       { name: 'administrators', label: t('Administrators'), icon: 'shield', role: 'viewer', component: Administrators },
     ],
   },

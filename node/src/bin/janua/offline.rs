@@ -42,7 +42,10 @@ impl OfflineNode {
                 return Err(failed("the log ends before the cluster was created"));
             }
             let key = cluster_key::open(directory, wrapping).map_err(failed)?;
-            let options = runtime::Options { is_offline: true, ..wiring::actor_options(config)? };
+            let options = runtime::Options {
+                is_offline: true,
+                ..wiring::actor_options(config, Default::default())?
+            };
             Runtime::start(shards.clone(), key, clock, options).await.map_err(failed)
         };
         match opened.await {

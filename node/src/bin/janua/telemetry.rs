@@ -37,6 +37,7 @@ const COUNTERS: &[(&str, &str)] = &[
         "Calls to other nodes that were refused because too many were under way",
     ),
     ("janua_pool_rejected_total", "Jobs that a pool rejected because their party had too many"),
+    ("janua_hook_calls_total", "Calls of hooks"),
     ("janua_http_connections_refused_total", "Connections of clients that were refused"),
     ("janua_http_requests_total", "Requests that were answered; unmatched are those to no route"),
     ("janua_log_lines_dropped_total", "Repeated warnings and errors that were not logged"),
@@ -67,6 +68,7 @@ const LABELLED: &[&str] = &[
     "janua_gateway_calls_total",
     "janua_gateway_lost_total",
     "janua_gateway_shed_total",
+    "janua_hook_calls_total",
     "janua_http_connections_refused_total",
     "janua_http_requests_total",
     "janua_logins_total",
@@ -195,6 +197,9 @@ fn register_labelled() {
             counter!("janua_messages_total", "channel" => channel, "outcome" => outcome)
                 .absolute(0);
         }
+    }
+    for outcome in ["allow", "deny", "failure"] {
+        counter!("janua_hook_calls_total", "outcome" => outcome).absolute(0);
     }
     for outcome in ["failure", "success"] {
         counter!("janua_logins_total", "outcome" => outcome).absolute(0);

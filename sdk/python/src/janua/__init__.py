@@ -23,7 +23,7 @@ from .errors import (
     UnexpectedResponseError,
 )
 from .events import JanuaEvent
-from .webhooks import verify_webhook
+from .webhooks import verify_hook, verify_webhook
 
 __version__ = "0.1.0"
 
@@ -46,5 +46,6 @@ __all__ = [
     "RateLimitError",
     "ServerError",
     "UnexpectedResponseError",
+    "verify_hook",
     "verify_webhook",
 ]

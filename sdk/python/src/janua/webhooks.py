@@ -36,6 +36,19 @@ def verify_webhook(
     WSGI. Requests older than `tolerance` seconds are rejected.
     Both schemes are accepted: `webhook-signature` (Standard Webhooks) and `X-Janua-Signature`.
     """
+    event = verify_hook(payload, headers, secret, tolerance=tolerance)
+    # A test event is not in the log, so it has no position there.
+    return cast(JanuaEvent, Event.model_validate({"sequence": 0, "epoch": 0, **event}))
+
+
+def verify_hook(
+    payload: bytes | bytearray | memoryview | str,
+    headers: HasItems | Iterable[tuple[Any, Any]],
+    secret: str,
+    *,
+    tolerance: int = 300,
+) -> dict[str, Any]:
+    """Returns the JSON of a request to a hook whose signature is valid. The arguments are those of `verify_webhook`."""
     if not secret.removeprefix(PREFIX):
         raise ValueError("the secret is empty")
     if not isinstance(payload, bytes | bytearray | memoryview | str):
@@ -48,8 +61,7 @@ def verify_webhook(
         if hmac.compare_digest(signature.encode(), expected.encode()):
             if not timestamp.isdecimal() or abs(time.time() - int(timestamp)) > tolerance:
                 raise InvalidSignatureError("The webhook is too old")
-            # A test event is not in the log, so it has no position there.
-            return cast(JanuaEvent, Event.model_validate({"sequence": 0, "epoch": 0, **json.loads(body)}))
+            return cast(dict[str, Any], json.loads(body))
     raise InvalidSignatureError("The signature does not match")
 
 

@@ -138,6 +138,7 @@ pub(super) fn update(
         external_id: None,
         app_metadata: None,
         password,
+        password_migration: None,
     };
     update_account.apply(context)?;
     Ok(has_password)

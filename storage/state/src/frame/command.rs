@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::frame::authorization::Authorization;
 use crate::frame::context::ApplyContext;
+use crate::frame::decision::{Decisions, Question};
 use crate::frame::event::Origin;
 use crate::frame::feature_set::Features;
 use crate::frame::idempotency::IdempotencyKey;
@@ -145,6 +146,8 @@ pub struct Proposal {
     pub account_changes: Rate,
     /// True if a voter of the shard has only its reserve of disk space. The leader sets it.
     pub is_space_low: bool,
+    /// The decisions about a registration or login that the proposer has obtained.
+    pub decisions: Decisions,
     /// Address and program of the client, for events.
     pub origin: Origin,
     /// The principal, and the permission that it needs.
@@ -222,6 +225,12 @@ pub enum Rejection {
     },
     /// The outbox is full.
     OutboxFull,
+    /// The proposal lacks a decision. Its proposer obtains that, and proposes again.
+    DecisionRequired(Box<Question>),
+    /// A hook has denied the action, with this message for the user.
+    DeniedByHook(String),
+    /// A hook has given no valid response.
+    HookFailed,
     /// The caller lacks a permission, or the tenant does not allow the action.
     InsufficientPermissions,
     /// The provider gave no address, and an account needs one.

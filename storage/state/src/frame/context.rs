@@ -13,6 +13,7 @@ use janua_base::transaction::Transaction;
 
 use crate::frame::authorization::{Authorization, Principal};
 use crate::frame::command::{Charge, Rejection};
+use crate::frame::decision::Decisions;
 use crate::frame::effect::{Effect, Topic};
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::feature_set::Features;
@@ -36,6 +37,8 @@ pub struct ApplyContext<'c, 't> {
     pub growth: Growth,
     /// True if a voter of the shard has only its reserve of disk space.
     pub(crate) is_space_low: bool,
+    /// The decisions of the proposal.
+    pub(crate) decisions: Decisions,
     /// The setting `limits.account_changes`.
     pub(crate) account_changes: Rate,
     /// IP address of the client.
@@ -78,6 +81,7 @@ impl<'c, 't> ApplyContext<'c, 't> {
             charge: Charge::Shared,
             growth: Growth::Measured,
             is_space_low: false,
+            decisions: Decisions::default(),
             account_changes: Rate::OFF,
             address: None,
             paying_address: None,

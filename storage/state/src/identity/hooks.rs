@@ -9,6 +9,7 @@ use janua_base::ids::{OrganizationId, UserId};
 use crate::frame::capability::registry;
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
+use crate::frame::decision::{Decider, Occasion};
 use crate::frame::notice::Item;
 use crate::frame::view::View;
 use crate::identity::groups::ScimGroup;
@@ -29,6 +30,8 @@ pub struct Hooks {
     pub revoke_access: Option<RevokeAccess>,
     /// Runs after a command, for each account that it has changed.
     pub update_user: Option<UpdateUser>,
+    /// Returns the source whose decision a registration or login needs, if the tenant has one.
+    pub decider: Option<FindDecider>,
     /// Runs after a session has ended, for any reason.
     pub end_session: Option<EndSession>,
     /// Runs before a membership ends, for any reason.
@@ -53,6 +56,7 @@ pub struct Hooks {
 type EraseUser = fn(&mut ApplyContext<'_, '_>, &User) -> Result<(), ApplyError>;
 type RevokeAccess = fn(&mut ApplyContext<'_, '_>, &mut User) -> Result<(), ApplyError>;
 type UpdateUser = fn(&mut ApplyContext<'_, '_>, UserId) -> Result<(), StorageError>;
+type FindDecider = fn(&View<'_>, Occasion) -> Result<Option<Decider>, StorageError>;
 type EndSession = fn(&mut ApplyContext<'_, '_>, &Session, EndReason) -> Result<(), StorageError>;
 type EndMembership = fn(&mut ApplyContext<'_, '_>, &Member) -> Result<(), ApplyError>;
 type IsProvisioned = fn(&View<'_>, OrganizationId, UserId) -> Result<bool, StorageError>;
@@ -70,6 +74,7 @@ impl Hooks {
         erase_user: None,
         revoke_access: None,
         update_user: None,
+        decider: None,
         end_session: None,
         end_membership: None,
         disable_authored: None,
@@ -167,6 +172,12 @@ impl ApplyContext<'_, '_> {
 }
 
 impl View<'_> {
+    pub(crate) fn decider(&self, occasion: Occasion) -> Result<Option<Decider>, StorageError> {
+        declared(|hooks| hooks.decider)
+            .find_map(|hook| hook(self, occasion).transpose())
+            .transpose()
+    }
+
     /// The name of an object of an extension, such as a client.
     pub fn object_name(&self, id: &str) -> Result<Option<String>, StorageError> {
         declared(|hooks| hooks.object_name).find_map(|hook| hook(self, id).transpose()).transpose()

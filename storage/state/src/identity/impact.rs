@@ -17,6 +17,8 @@ pub enum Impact {
     SetCredentials,
     /// Sends the data of users to a URL.
     ReceiveUserData,
+    /// Sends the passwords that users type to a URL.
+    ReceivePasswords,
     /// Ends a suspension that has another author.
     LiftSuspension,
     AddMembers,
@@ -40,7 +42,7 @@ impl Impact {
             Self::LiftSuspension => &["users:support"],
             Self::AddMembers => &["members:write"],
             Self::DeleteAccount => &["users:delete"],
-            Self::ChangeRetention => &["*"],
+            Self::ChangeRetention | Self::ReceivePasswords => &["*"],
             Self::Delete | Self::WeakenRule | Self::DelegateAuthority => &[],
         }
     }
@@ -53,14 +55,20 @@ impl Impact {
 impl ApplyContext<'_, '_> {
     /// Rejects a principal whose scopes or login do not cover an impact of the command.
     pub fn require(&self, impact: Impact) -> Result<(), ApplyError> {
+        self.require_scope(impact)?;
+        if impact.needs_recent_login() && self.has_old_login() {
+            return Err(Rejection::OldConsoleLogin.into());
+        }
+        Ok(())
+    }
+
+    /// Rejects a principal whose scopes do not cover an impact.
+    pub fn require_scope(&self, impact: Impact) -> Result<(), ApplyError> {
         if let needed @ [first, ..] = impact.scopes() {
             let held = self.scopes()?;
             if !needed.iter().any(|scope| held.covers(&Permission::new(scope))) {
                 return Err(Rejection::MissingPermission(Permission::new(first)).into());
             }
-        }
-        if impact.needs_recent_login() && self.has_old_login() {
-            return Err(Rejection::OldConsoleLogin.into());
         }
         Ok(())
     }

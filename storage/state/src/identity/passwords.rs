@@ -181,6 +181,7 @@ impl User {
             Some(present) => present.generation.saturating_add(1),
         };
         self.password = Some(Password::new(phc, generation, now));
+        self.password_migration = false;
     }
 
     /// Generation of the current password.
@@ -331,6 +332,7 @@ impl User {
 
 /// Removes a password that a stranger may have chosen.
 fn remove_password(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
+    user.password_migration = false;
     if user.password.take().is_some() {
         user.password_removed = true;
         context

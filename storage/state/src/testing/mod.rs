@@ -34,6 +34,7 @@ use crate::frame::command::{
     ApplyError, Command, EncodedCommand, Outcome, Proposal, Rejection, Reply,
 };
 use crate::frame::context::ApplyContext;
+use crate::frame::decision::Decisions;
 use crate::frame::event::{Event, Origin};
 use crate::frame::expiry::RemoveExpired;
 use crate::frame::feature_set::Features;
@@ -74,6 +75,7 @@ pub struct World {
     pub default_self_service: Features,
     pub account_changes: Rate,
     pub is_space_low: bool,
+    pub decisions: Decisions,
     pub idempotency_keys: Vec<IdempotencyKey>,
     /// The kinds of records of an extension whose changes need no event.
     pub bookkeeping: &'static [u16],
@@ -98,6 +100,7 @@ impl World {
             default_self_service: Features::all(),
             account_changes: Rate::OFF,
             is_space_low: false,
+            decisions: Decisions::default(),
             idempotency_keys: Vec::new(),
             bookkeeping: &[],
             silent: &[],
@@ -137,6 +140,7 @@ impl World {
             default_self_service: self.default_self_service,
             account_changes: self.account_changes,
             is_space_low: self.is_space_low,
+            decisions: self.decisions.clone(),
             origin: self.origin.clone(),
             authorization,
             idempotency_keys: self.idempotency_keys.clone(),

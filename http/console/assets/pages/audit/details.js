@@ -35,6 +35,7 @@ const LABELS = {
   tenantId: t('Tenant'),
   until: t('Expires'),
   userId: t('User'),
+  point: t('Hook'),
   webhookId: t('Webhook'),
 };
 

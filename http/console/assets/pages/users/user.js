@@ -112,7 +112,7 @@ function loginMethods({ user, mfa, passkeys, identities }, actions) {
     at ? fill(t('Last used {time}'), { time: time(at) }) : t('Never used');
   const codes = plural(mfa.backupCodesRemaining, '{count} backup code left', '{count} backup codes left');
   return [
-    method('lock', t('Password'), user.hasPassword ? t('Set') : t('Not set'), actions.setPassword),
+    method('lock', t('Password'), user.passwordMigration ? t('At the former server') : user.hasPassword ? t('Set') : t('Not set'), actions.setPassword),
     method(
       'phone',
       t('Authenticator app'),

@@ -19,6 +19,7 @@ from .api_keys import AsyncApiKeys
 from .audit import AsyncAudit
 from .auth import AsyncAuth
 from .events import AsyncEvents, AsyncWebhooks
+from .hooks import AsyncHooks
 from .keys import AsyncKeys
 from .me import AsyncPasskeys, AsyncSessions
 from .oauth_clients import AsyncClients, AsyncResourceServers
@@ -87,6 +88,7 @@ class AsyncJanuaClient:
         self.clients = AsyncClients(transport)
         self.resource_servers = AsyncResourceServers(transport)
         self.webhooks = AsyncWebhooks(transport)
+        self.hooks = AsyncHooks(transport)
         self.events = AsyncEvents(transport)
         self.audit = AsyncAudit(transport)
         self.scim = AsyncScim(transport)

@@ -41,6 +41,7 @@ pub fn apply(
         mut idempotency_keys,
         account_changes,
         is_space_low,
+        decisions,
         secrets,
         command,
         ..
@@ -50,6 +51,7 @@ pub fn apply(
     context.default_self_service = default_self_service;
     context.seed = seed;
     context.is_space_low = is_space_low;
+    context.decisions = decisions;
     context.account_changes = account_changes;
     if !context.admit_command(&command.name)? {
         return Ok(Outcome::new(Err(Rejection::NotFound)));

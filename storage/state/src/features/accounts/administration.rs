@@ -44,6 +44,8 @@ pub struct UpdateAccount {
     pub app_metadata: Option<String>,
     /// PHC string of another password. It ends all sessions.
     pub password: Option<String>,
+    /// True if a former server verifies the first password.
+    pub password_migration: Option<bool>,
 }
 
 impl std::fmt::Debug for UpdateAccount {
@@ -131,6 +133,15 @@ impl Command for UpdateAccount {
             user.app_metadata = data;
             fields.push("appMetadata");
         }
+        if self.password_migration == Some(true) && !user.password_migration {
+            context.require(Impact::DelegateAuthority)?;
+        }
+        set(
+            "passwordMigration",
+            &mut user.password_migration,
+            self.password_migration,
+            &mut fields,
+        );
         if !fields.is_empty() {
             let updated = PendingEvent::new(UPDATED, self.user);
             context.record(updated.with("fields", fields.join(",").as_str()));

@@ -266,6 +266,7 @@ impl ImportedUser {
             external_id: None,
             app_metadata: self.app_metadata.clone(),
             password: self.password.clone().filter(|hash| Some(hash) != present),
+            password_migration: None,
         };
         update.apply(context)?;
         let user = context.get::<User>(id_of(&user))?.ok_or(Rejection::NotFound)?;

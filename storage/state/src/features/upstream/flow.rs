@@ -3,6 +3,7 @@
 use janua_base::encryption::Encrypted;
 use janua_base::ids::{SessionId, UserId};
 use janua_base::secret::SecretHash;
+use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
 use crate::features::upstream::ReceivedResponse;
@@ -36,6 +37,8 @@ pub struct Flow {
     pub claim: Option<[u8; 16]>,
     /// The response of a SAML provider, which arrives before the callback.
     pub response: Option<ReceivedResponse>,
+    /// The hash of a code that the provider has accepted, and its account. A provider accepts no code twice.
+    pub exchanged: Option<(SecretHash, Account)>,
 }
 
 /// The purpose of a redirect. Append-only.
@@ -86,13 +89,15 @@ pub struct Claim {
     pub claim: [u8; 16],
 }
 
-/// Releases a claimed flow, because the provider has not answered.
+/// Releases a claimed flow, because the provider or a hook has not answered.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Release {
     /// Hash of the `state`.
     pub state: SecretHash,
     /// The request that has claimed the flow.
     pub claim: [u8; 16],
+    /// The result of the exchange, for the next attempt.
+    pub exchanged: Option<(SecretHash, Account)>,
 }
 
 impl Command for Begin {
@@ -137,6 +142,7 @@ impl Command for Release {
             && flow.claim == Some(self.claim)
         {
             found.used = None;
+            found.set_payload(&Flow { exchanged: self.exchanged.or(flow.exchanged), ..flow })?;
             context.put::<OneTimeToken>(self.state, &found)?;
         }
         Ok(())

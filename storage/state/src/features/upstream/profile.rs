@@ -64,6 +64,7 @@ impl Connection {
             external_id: None,
             app_metadata: None,
             password: None,
+            password_migration: None,
         };
         update.apply(context)?;
         Ok(context.get::<User>(profile.id)?.ok_or(Rejection::NotFound)?)

@@ -71,6 +71,7 @@ fn user(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
         .with("phoneVerified", profile.phone_verified)
         .with("avatar", profile.avatar)
         .with("hasPassword", user.has_password)
+        .with("passwordMigration", user.password_migration)
         .with("mfaEnabled", profile.mfa_enabled)
         .with("createdAt", profile.created.to_string())
         .with("lastActiveAt", profile.last_active.to_string())

@@ -19,6 +19,8 @@ pub struct ManagedUser {
     pub status: Status,
     /// True if the user can log in with a password.
     pub has_password: bool,
+    /// True if a former server verifies the first password.
+    pub password_migration: bool,
     /// End of the lockout, if there is one.
     pub locked_until: Option<Timestamp>,
     /// The number of live sessions.
@@ -52,6 +54,7 @@ impl ManagedUser {
         Ok(Self {
             status: user.status,
             has_password: user.password.is_some(),
+            password_migration: user.password_migration,
             locked_until: lockout.and_then(|lockout| lockout.closed(now)),
             sessions: user.sessions,
             devices: count(user.devices.len()),

@@ -75,6 +75,9 @@ pub const SUSPENDED: EventType =
 pub const REACTIVATED: EventType =
     EventType::new("user.reactivated", "Suspension of a user ended").showing(resources::USER);
 
+/// Maximum size of `metadata` and of `appMetadata`, as JSON.
+pub const MAX_METADATA_BYTES: usize = 16 * 1024;
+
 /// Maximum number of devices in a user's record; the least recently seen one is removed first.
 const DEVICES: usize = 20;
 
@@ -153,6 +156,8 @@ pub struct User {
     pub profile: Profile,
     /// The password. Absent for users who log in by other means.
     pub password: Option<Password>,
+    /// True while a former server verifies the password. A stored hash clears it.
+    pub password_migration: bool,
     /// Status of the account.
     pub status: Status,
     /// The authors of the account's suspension. The status is `Suspended` while there is one.
@@ -325,5 +330,7 @@ pub(crate) fn change_email(
     user.profile.email_verified = false;
     user.profile.pending_email = None;
     user.owner_verified = false;
+    // At the former server, the new address may belong to another person.
+    user.password_migration = false;
     Ok(linked_accounts::unlink_former_organizations(context, &user.profile)?)
 }

@@ -37,6 +37,8 @@ pub struct NewUser {
     pub app_metadata: String,
     /// A password hash that nodes can verify; absent for users who log in by other means.
     pub password: Option<String>,
+    /// True if a former server verifies the first password.
+    pub password_migration: bool,
     /// Id in another system.
     pub external_id: Option<String>,
     /// Time of creation in another system; `None` for now.
@@ -64,6 +66,7 @@ impl NewUser {
             metadata: "{}".into(),
             app_metadata: "{}".into(),
             password: None,
+            password_migration: false,
             external_id: None,
             created: None,
         }
@@ -110,6 +113,7 @@ impl NewUser {
         let password = |phc| Password::new(phc, 1, changed);
         let external_id = self.external_id.take();
         let mut user = User {
+            password_migration: self.password_migration && self.password.is_none(),
             password: self.password.take().map(password),
             status: Status::Active,
             suspended_by: BTreeSet::new(),

@@ -51,6 +51,7 @@ fn no_mail_is_sent_to_an_address_that_was_changed() {
         external_id: None,
         app_metadata: None,
         password: None,
+        password_migration: None,
     };
     assert!(world.propose(update_account).is_ok());
     assert_eq!(world.lengths(), (2, 1));

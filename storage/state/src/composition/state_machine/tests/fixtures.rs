@@ -79,6 +79,7 @@ fn all(number: u8) -> Vec<Request> {
         purpose: Purpose::Link { user, session },
         claim: None,
         response: None,
+        exchanged: None,
     };
     let transfer = Transfer { code: secret(number, TRANSFER), challenge: None };
     let offer = OfferLink { account: account(), code: secret(number, LINK_CODE) };

@@ -11,6 +11,7 @@ use super::fixtures::text_message;
 use super::*;
 use crate::features::accounts::Update;
 use crate::features::phones::SendCode;
+use crate::frame::decision::Decisions;
 use crate::frame::outbox::{Channel, Message, Remove};
 use crate::frame::subject_index::SubjectEntry;
 use crate::identity::users::{Changes, DeleteOwnAccount};
@@ -74,6 +75,7 @@ impl World {
             default_self_service: Default::default(),
             account_changes: Rate::OFF,
             is_space_low: false,
+            decisions: Decisions::default(),
             origin: Origin::default(),
             authorization: request.principal.into(),
             idempotency_keys: Vec::new(),

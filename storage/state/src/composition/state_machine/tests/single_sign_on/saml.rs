@@ -49,6 +49,7 @@ impl World {
             purpose: Purpose::LogIn,
             claim: None,
             response: None,
+            exchanged: None,
         };
         self.propose(Begin { state: secret(number, 1), flow }).expect("a flow");
     }

@@ -1,0 +1,160 @@
+//! One call of a hook: no retry, no redirect, and limits of time and size.
+
+use std::panic::AssertUnwindSafe;
+use std::time::Duration;
+
+use futures::FutureExt;
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::proposal::idempotency_keys;
+use janua_base::codec;
+use janua_base::url_source::UrlSource;
+use janua_hooks_state::{Hook, Point};
+use janua_services::outbound;
+use janua_state::frame::decision::Decider;
+use tokio::time::{Instant, timeout};
+
+use crate::{Handler, Hooks, Request, Response, User};
+
+const HANDLER_TIMEOUT: Duration = Duration::from_secs(5);
+const MAX_RESPONSE_BYTES: usize = 16 * 1024;
+
+/// The receiver of a call.
+pub(crate) enum Target {
+    Url(Hook),
+    Handler(Handler),
+}
+
+impl Target {
+    pub fn decider(&self) -> Decider {
+        match self {
+            Self::Url(hook) => hook.decider(),
+            Self::Handler(_) => Decider::Embedded,
+        }
+    }
+}
+
+/// The result of a call.
+#[derive(Debug)]
+pub struct CallResult {
+    /// The response, or the reason of the failure. A reason quotes nothing of a body, which may repeat a password.
+    pub response: Result<Response, String>,
+    pub duration: Duration,
+}
+
+impl Hooks<'_> {
+    /// Creates the request of an attempt. Its id derives from the idempotency key, so a new leader sends the same one.
+    pub(crate) async fn request(
+        self,
+        context: &Context,
+        point: Point,
+        user: User,
+        method: &str,
+    ) -> Result<Request, RequestError> {
+        let (node, key) =
+            (self.tenant.node(), self.tenant.encryption_key().await?.derive("hook calls"));
+        let digest: [u8; 32] = match idempotency_keys(context, &key).first() {
+            Some(attempt) => key.mac(&codec::encode(&(attempt, point, &user.email))?),
+            None => node.clock.random(),
+        };
+        let pending =
+            context.hosted_login.as_ref().and_then(|login| login.redirect.pending.as_deref());
+        let mut client_id = None;
+        if let Some(pending) = pending {
+            for extension in node.extensions() {
+                client_id = client_id.or(extension.waiting_client(self.tenant, pending).await?);
+            }
+        }
+        let origin = context.origin();
+        Ok(Request {
+            id: digest[..16].iter().fold("msg_".to_owned(), |id, byte| id + &format!("{byte:02x}")),
+            tenant: self.tenant.id().to_string(),
+            point,
+            user,
+            method: method.into(),
+            ip_address: origin.ip_address,
+            user_agent: origin.user_agent,
+            client_id,
+            password: None,
+        })
+    }
+
+    /// Calls a hook.
+    ///
+    /// Invariant: a full pool is an error of the request, and no failure of the hook. A visitor could otherwise skip a
+    /// hook with `onFailure: "allow"` by filling the own share.
+    pub(crate) async fn call(
+        self,
+        target: &Target,
+        request: Request,
+    ) -> Result<CallResult, RequestError> {
+        let _slot = self.tenant.node().outbound.slot(self.tenant.party(None)).await?;
+        let (point, started) = (request.point.name(), Instant::now());
+        let response = match target {
+            Target::Url(hook) => {
+                let signed = self.sign(hook, &request).await?;
+                timeout(Duration::from_millis(hook.settings.timeout_ms.into()), self.send(signed))
+                    .await
+            }
+            Target::Handler(handler) => timeout(HANDLER_TIMEOUT, run(handler, request)).await,
+        };
+        let response = response.unwrap_or_else(|_| Err("no response within the timeout".into()));
+        let response = response.and_then(Response::checked);
+        let outcome = match &response {
+            Ok(Response::Allow { .. }) => "allow",
+            Ok(Response::Deny { .. }) => "deny",
+            Err(reason) => {
+                tracing::warn!(tenant = %self.tenant.id(), point, reason, "a hook has failed");
+                "failure"
+            }
+        };
+        metrics::counter!("janua_hook_calls_total", "outcome" => outcome).increment(1);
+        Ok(CallResult { response, duration: started.elapsed() })
+    }
+
+    async fn sign(self, hook: &Hook, request: &Request) -> Result<outbound::Request, RequestError> {
+        let (key, now) = (self.tenant.encryption_key().await?, self.tenant.node().clock.now());
+        let body = serde_json::to_string(request).unwrap_or_default();
+        let previous = hook.previous_secret.iter().filter(|(_, expires)| *expires > now);
+        let mut signatures = Vec::new();
+        for secret in [&hook.secret].into_iter().chain(previous.map(|(secret, _)| secret)) {
+            let secret = crate::manage::decrypt(&key, secret)?;
+            signatures.push(outbound::signature(
+                secret.expose().as_bytes(),
+                now.unix_seconds(),
+                &body,
+            ));
+        }
+        http::Request::post(&hook.settings.url)
+            .header("content-type", "application/json")
+            .header("webhook-id", &request.id)
+            .header("webhook-timestamp", now.unix_seconds())
+            .header("webhook-signature", signatures.join(" "))
+            .body(body.into_bytes())
+            .map_err(|error| RequestError::unavailable(error.to_string()))
+    }
+
+    async fn send(self, request: outbound::Request) -> Result<Response, String> {
+        let node = self.tenant.node();
+        if node.are_deliveries_paused() {
+            return Err("hooks are paused after a restore, until the operator resumes them".into());
+        }
+        let response = node.outbound.send(request, UrlSource::Server).await;
+        let response = response.map_err(|error| error.to_string())?;
+        if response.status() != http::StatusCode::OK {
+            return Err(format!("the status is {}, and must be 200", response.status().as_u16()));
+        }
+        if response.body().len() > MAX_RESPONSE_BYTES {
+            return Err("the response has more than 16 KiB".into());
+        }
+        let rule = "the response must be JSON with the decision allow or deny, and fields of the documented types";
+        serde_json::from_slice(response.body()).map_err(|_| rule.into())
+    }
+}
+
+async fn run(handler: &Handler, request: Request) -> Result<Response, String> {
+    match AssertUnwindSafe(async { handler(request).await }).catch_unwind().await {
+        Ok(response) => response.map_err(|error| error.to_string()),
+        Err(_) => Err("the handler has panicked".into()),
+    }
+}

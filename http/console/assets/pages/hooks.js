@@ -1,0 +1,108 @@
+/** Hooks: the endpoints that decide about registrations, logins and passwords. */
+
+import { actionButton, Card, facts, Id, loaded, Page, Secret, status } from '../components/index.js';
+import { action, html, request, t, useQuery } from '../lib/index.js';
+
+const POINTS = [
+  ['registration', t('Registration'), t('Allow or deny a new account, and set its app metadata.')],
+  ['login', t('Sign-in'), t('Allow or deny a sign-in after all its factors.')],
+  ['password', t('Password migration'), t('Let your former server verify the first password of each user.')],
+];
+
+const DECISIONS = { deny: t('Deny'), allow: t('Allow') };
+
+export function Hooks() {
+  const query = useQuery(request('GET /hooks', {}));
+  return html`
+    <${Page} title=${t('Hooks')} lead=${t('Signed requests that let your backend decide.')}>
+      ${loaded(query, ({ hooks }) =>
+        POINTS.map(([point, title, description]) => {
+          const hook = hooks.find((hook) => hook.point === point);
+          const buttons = [save(point, title, hook), ...(hook ? actionsOf(point) : [])].map((one) => actionButton(one, 'plain small'));
+          return html`<${Card} title=${title} description=${description} actions=${buttons}>${hook && summary(hook)}<//>`;
+        }),
+      )}
+    <//>`;
+}
+
+/** @param {Api.Hook} hook */
+function summary({ url, enabled, timeoutMs, onFailure }) {
+  return facts([
+    [t('Endpoint'), html`<${Id} value=${url} />`],
+    [t('Status'), enabled ? status('good', t('Enabled')) : status('neutral', t('Disabled'), 'ban')],
+    [t('Timeout'), `${timeoutMs} ms`],
+    [t('If the call fails'), DECISIONS[onFailure]],
+  ]);
+}
+
+/** @param {Api.Hook} hook */
+function showSecret({ secret }) {
+  return html`<${Secret} label=${t('Signing secret')} value=${secret} />`;
+}
+
+/**
+ * @param {string} point
+ * @param {string} title
+ * @param {Api.Hook} [hook]
+ */
+function save(point, title, hook) {
+  return action({
+    operation: 'PUT /hooks/{point}',
+    path: { point },
+    role: 'admin',
+    label: hook ? t('Edit') : t('Add hook'),
+    submitLabel: t('Save'),
+    title,
+    initial: hook ?? { timeoutMs: 2000, onFailure: 'deny', enabled: false },
+    fields: [
+      { name: 'url', label: t('Endpoint URL'), type: 'url', isRequired: true },
+      { name: 'timeoutMs', label: t('Timeout'), type: 'number', unit: 'ms', isHalf: true },
+      {
+        name: 'onFailure',
+        label: t('If the call fails'),
+        type: 'select',
+        isHalf: true,
+        choices: Object.entries(DECISIONS).map(([value, label]) => ({ value, label })),
+        isShown: () => point !== 'password',
+      },
+      { name: 'enabled', label: t('Enabled'), type: 'checkbox', hint: t('Enable the hook after a successful test.') },
+    ],
+    body: (values) => ({ enabled: false, ...values }),
+    success: t('Hook saved.'),
+    result: hook ? undefined : showSecret,
+  });
+}
+
+/** @param {string} point */
+function actionsOf(point) {
+  const path = { point };
+  return [
+    action({
+      operation: 'POST /hooks/{point}/test',
+      path,
+      role: 'admin',
+      label: t('Send test'),
+      isImmediate: true,
+      result: ({ decision, message, durationMs }) => html`
+        <div>${decision ? status('good', DECISIONS[decision]) : status('bad', t('Failed'))} ${durationMs} ms</div>
+        <p>${message}</p>`,
+    }),
+    action({
+      operation: 'POST /hooks/{point}/rotate-secret',
+      path,
+      role: 'admin',
+      label: t('Rotate secret'),
+      description: t('Creates a new secret. The current one stays valid for 24 hours.'),
+      result: showSecret,
+    }),
+    action({
+      operation: 'DELETE /hooks/{point}',
+      path,
+      role: 'admin',
+      label: t('Delete'),
+      isDestructive: true,
+      description: t('Janua no longer calls your backend at this point.'),
+      success: t('Hook deleted.'),
+    }),
+  ];
+}

@@ -1,0 +1,21 @@
+import { verifyWebhook } from './webhooks.js';
+
+export type HookPoint = 'registration' | 'login' | 'password';
+
+/** The request that a hook receives. */
+export interface HookRequest {
+  point: HookPoint;
+  user: { id: string | null; email: string; firstName: string | null; lastName: string | null };
+  /** A name of the setting `login.methods`, `invitation` or `connection`. */
+  method: string;
+  ipAddress: string | null;
+  userAgent: string | null;
+  clientId: string | null;
+  /** Only at the point `password`. */
+  password?: string;
+}
+
+/** Verifies the request to a hook as `verifyWebhook` does, and returns it. */
+export function verifyHook(...received: Parameters<typeof verifyWebhook>): Promise<HookRequest> {
+  return verifyWebhook(...received) as Promise<unknown> as Promise<HookRequest>;
+}

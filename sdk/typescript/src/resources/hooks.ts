@@ -1,0 +1,30 @@
+import type { Body } from '../api.js';
+import type { HookPoint } from '../hooks.js';
+import type { CallOptions } from '../transport.js';
+import { Resource } from './resource.js';
+
+/** Endpoints of your backend that decide about registrations, logins and passwords. */
+export class Hooks extends Resource {
+  list(options?: CallOptions) {
+    return this.items('GET /hooks', 'hooks', {}, options);
+  }
+
+  /** Creates a hook, or replaces its settings. Only the result of the creation contains the secret. */
+  set(point: HookPoint, hook: Body<'PUT /hooks/{point}'>, options?: CallOptions) {
+    return this.request('PUT /hooks/{point}', { path: { point }, body: hook }, options);
+  }
+
+  delete(point: HookPoint, options?: CallOptions) {
+    return this.request('DELETE /hooks/{point}', { path: { point } }, options);
+  }
+
+  /** Calls the hook about `test@example.com`, also if it is disabled. */
+  test(point: HookPoint, options?: CallOptions) {
+    return this.request('POST /hooks/{point}/test', { path: { point } }, options);
+  }
+
+  /** Replaces the secret. The previous one stays valid for 24 hours. */
+  rotateSecret(point: HookPoint, options?: CallOptions) {
+    return this.request('POST /hooks/{point}/rotate-secret', { path: { point } }, options);
+  }
+}

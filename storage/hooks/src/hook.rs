@@ -1,0 +1,210 @@
+//! The hooks of a tenant: set, rotate and delete them.
+
+use std::str::FromStr;
+use std::time::Duration;
+
+use janua_base::encryption::Encrypted;
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
+use janua_state::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::decision::{Decider, Occasion};
+use janua_state::frame::event::{EventType, PendingEvent};
+use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::snapshot::Snapshot;
+use janua_state::frame::view::View;
+use janua_state::identity::authorship::Ending;
+use janua_state::identity::impact::Impact;
+use serde::{Deserialize, Serialize};
+
+use crate::{CREATED, DELETED, UPDATED};
+
+/// Time for which calls are also signed with the old secret after a rotation.
+const GRACE: Duration = Duration::from_secs(24 * 3600);
+
+/// The point at which a hook runs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Point {
+    /// Before a person's own action creates an account.
+    Registration,
+    /// After all factors, before the session starts.
+    Login,
+    /// At a login with a password that only a former server can verify.
+    Password,
+}
+
+impl Point {
+    /// The name in paths and requests.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Registration => "registration",
+            Self::Login => "login",
+            Self::Password => "password",
+        }
+    }
+}
+
+impl From<Point> for Impact {
+    fn from(point: Point) -> Self {
+        if point == Point::Password { Self::ReceivePasswords } else { Self::RouteLogins }
+    }
+}
+
+impl FromStr for Point {
+    type Err = ();
+
+    fn from_str(name: &str) -> Result<Self, ()> {
+        let all = [Self::Registration, Self::Login, Self::Password];
+        all.into_iter().find(|point| point.name() == name).ok_or(())
+    }
+}
+
+impl From<Occasion> for Point {
+    fn from(occasion: Occasion) -> Self {
+        match occasion {
+            Occasion::Registration => Self::Registration,
+            Occasion::Login => Self::Login,
+        }
+    }
+}
+
+/// The values of a hook that a server sets.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HookSettings {
+    pub url: String,
+    pub timeout_ms: u16,
+    /// True if an action continues after a failed call.
+    pub allows_failure: bool,
+    pub is_enabled: bool,
+}
+
+/// A hook. A tenant has at most one for each point.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Hook {
+    pub point: Point,
+    pub settings: HookSettings,
+    /// The secret that signs calls, encrypted with the tenant's key.
+    pub secret: Encrypted,
+    /// The secret before the last rotation, with its expiry.
+    pub previous_secret: Option<(Encrypted, Timestamp)>,
+    /// Sequence of the event of the last change. A hook therefore shares no revision with a deleted one.
+    revision: u64,
+    pub created: Timestamp,
+}
+
+impl Record for Hook {
+    const KIND: u16 = 300;
+    const BOUND: Bound = Bound::Servers;
+    /// The name of the point.
+    type Key<'a> = &'a str;
+}
+
+impl Reply for Hook {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+impl Hook {
+    /// Reads the hook of a point, if it is enabled.
+    pub fn enabled(view: &View<'_>, point: Point) -> Result<Option<Self>, StorageError> {
+        Ok(view.get::<Self>(point.name())?.filter(|hook| hook.settings.is_enabled))
+    }
+
+    /// Identifies this revision as the source of a decision.
+    pub const fn decider(&self) -> Decider {
+        Decider::Tenant { revision: self.revision }
+    }
+
+    /// Reads a hook for a principal that may manage it.
+    pub fn managed(context: &ApplyContext<'_, '_>, point: Point) -> Result<Self, ApplyError> {
+        context.require(point.into())?;
+        Ok(context.get::<Self>(point.name())?.ok_or(Rejection::NotFound)?)
+    }
+
+    fn save(
+        mut self,
+        context: &mut ApplyContext<'_, '_>,
+        event_type: EventType,
+    ) -> Result<Self, ApplyError> {
+        let name = self.point.name();
+        context.record(self.event(event_type));
+        context.record_author::<Self>(name, Ending::listed("hook", name))?;
+        self.revision = context.last_sequence()?;
+        context.put::<Self>(name, &self)?;
+        Ok(self)
+    }
+
+    /// The event omits the URL, because reading a hook needs more authority than reading the audit log.
+    fn event(&self, event_type: EventType) -> PendingEvent {
+        let snapshot = Snapshot::default()
+            .with("onFailure", if self.settings.allows_failure { "allow" } else { "deny" })
+            .with("enabled", self.settings.is_enabled);
+        PendingEvent::new(event_type, None).with("point", self.point.name()).with_snapshot(snapshot)
+    }
+}
+
+/// Creates the hook of a point, or replaces its settings.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Set {
+    pub point: Point,
+    pub settings: HookSettings,
+    /// The secret of a new hook, encrypted with the tenant's key.
+    pub secret: Encrypted,
+}
+
+impl Command for Set {
+    const NAME: &'static str = "hooks.set";
+    type Reply = Hook;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Hook, ApplyError> {
+        let Self { point, settings, secret } = self;
+        context.require(point.into())?;
+        if let Some(hook) = context.get::<Hook>(point.name())? {
+            return Hook { settings, ..hook }.save(context, UPDATED);
+        }
+        let created = context.now;
+        Hook { point, settings, secret, previous_secret: None, revision: 0, created }
+            .save(context, CREATED)
+    }
+}
+
+/// Replaces the secret of a hook. Calls are signed with both for 24 hours.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RotateSecret {
+    pub point: Point,
+    /// The new secret, encrypted with the tenant's key.
+    pub secret: Encrypted,
+}
+
+impl Command for RotateSecret {
+    const NAME: &'static str = "hooks.rotate_secret";
+    type Reply = Hook;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Hook, ApplyError> {
+        let hook = Hook::managed(context, self.point)?;
+        let previous_secret = Some((hook.secret, context.now.after(GRACE)));
+        Hook { secret: self.secret, previous_secret, ..hook }.save(context, UPDATED)
+    }
+}
+
+/// Deletes a hook.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Delete {
+    pub point: Point,
+}
+
+impl Command for Delete {
+    const NAME: &'static str = "hooks.delete";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let hook = Hook::managed(context, self.point)?;
+        context.record(hook.event(DELETED));
+        context.delete::<Hook>(self.point.name());
+        Ok(())
+    }
+}

@@ -1,0 +1,62 @@
+//! The move of a password, and of its account, from a former server.
+
+use janua_state::frame::command::{ApplyError, Command, Rejection};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::decision::Decider;
+use janua_state::frame::event::PendingEvent;
+use janua_state::frame::record::{Bound, Record};
+use janua_state::identity::users::{NewUser, UPDATED};
+use serde::{Deserialize, Serialize};
+
+use crate::{Hook, Point};
+
+/// Marker of an email address whose password has moved. Its key is a keyed digest of the address.
+///
+/// Invariant: an address moves once. The former password therefore restores no deleted account.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct MigratedAddress;
+
+impl Record for MigratedAddress {
+    const KIND: u16 = 301;
+    const BOUND: Bound = Bound::Rate(&["authentication"]);
+    type Key<'a> = [u8; 32];
+}
+
+/// Stores the hash of a password that the hook has accepted. Replies with its generation.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MigratePassword {
+    pub decider: Decider,
+    /// The new account, or the id and address of the existing one. It contains the hash.
+    pub user: NewUser,
+    /// True if the address had no account when the hook was called.
+    pub is_new: bool,
+    /// Key of the [`MigratedAddress`].
+    pub digest: [u8; 32],
+}
+
+impl Command for MigratePassword {
+    const NAME: &'static str = "hooks.migrate_password";
+    type Reply = u32;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
+        let hook = Hook::enabled(&context.view(), Point::Password)?;
+        if self.decider != hook.map_or(Decider::Embedded, |hook| hook.decider()) {
+            return Err(Rejection::HookFailed.into());
+        }
+        let user = match context.view().user_by_email(&self.user.email)? {
+            Some(mut user) if user.password_migration && user.profile.id == self.user.id => {
+                user.set_password(self.user.password.ok_or(Rejection::InvalidInput)?, context.now);
+                let updated = PendingEvent::new(UPDATED, user.profile.id);
+                context.record(updated.with("fields", "passwordMigration"));
+                user
+            }
+            None if self.is_new && !context.contains::<MigratedAddress>(self.digest)? => {
+                self.user.create(context, "password_migration")?
+            }
+            _ => return Err(Rejection::Stale.into()),
+        };
+        context.put::<MigratedAddress>(self.digest, &MigratedAddress)?;
+        user.save(context)?;
+        Ok(user.generation())
+    }
+}

@@ -1,0 +1,99 @@
+//! The demand for decisions about registrations and logins.
+//!
+//! Invariant: `NewUser::create` and `sessions::start` reject a command that lacks a decision. Its proposer obtains the
+//! decision and proposes the command again. No login method has code for it, so none can skip it.
+
+use serde_json::Value;
+
+use crate::frame::command::{ApplyError, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::decision::{Decider, Decision, Occasion, Question};
+use crate::frame::event::{Origin, PendingEvent};
+use crate::frame::merge_patch::merge;
+use crate::identity::users::{MAX_METADATA_BYTES, NewUser, UPDATED, User};
+
+/// Demands the decisions about a new account, and applies their `appMetadata`.
+pub(crate) fn admit_registration(
+    context: &ApplyContext<'_, '_>,
+    new: &mut NewUser,
+    method: &str,
+) -> Result<(), ApplyError> {
+    for decider in deciders(context, Occasion::Registration)? {
+        let question = Question {
+            occasion: Occasion::Registration,
+            decider,
+            user: new.id,
+            email: new.email.clone(),
+            first_name: new.first_name.clone(),
+            last_name: new.last_name.clone(),
+            method: method.into(),
+            origin: None,
+        };
+        demand(context, question, &mut new.app_metadata)?;
+    }
+    Ok(())
+}
+
+/// Demands the decisions about a login without open steps, and applies their `appMetadata`. The caller saves the user.
+pub(crate) fn admit_login(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    method: &str,
+    origin: &Origin,
+) -> Result<(), ApplyError> {
+    let (profile, mut is_changed) = (&user.profile, false);
+    for decider in deciders(context, Occasion::Login)? {
+        let question = Question {
+            occasion: Occasion::Login,
+            decider,
+            user: profile.id,
+            email: profile.email.clone(),
+            first_name: profile.first_name.clone(),
+            last_name: profile.last_name.clone(),
+            method: method.into(),
+            origin: Some(origin.clone()),
+        };
+        is_changed |= demand(context, question, &mut user.app_metadata)?;
+    }
+    if is_changed {
+        context.record(PendingEvent::new(UPDATED, profile.id).with("fields", "appMetadata"));
+    }
+    Ok(())
+}
+
+fn deciders(
+    context: &ApplyContext<'_, '_>,
+    occasion: Occasion,
+) -> Result<Vec<Decider>, ApplyError> {
+    let embedded = context.decisions.embedded.contains(&occasion).then_some(Decider::Embedded);
+    Ok(embedded.into_iter().chain(context.view().decider(occasion)?).collect())
+}
+
+/// Applies the decision of one question. Returns true if it has changed `app_metadata`.
+fn demand(
+    context: &ApplyContext<'_, '_>,
+    question: Question,
+    app_metadata: &mut String,
+) -> Result<bool, Rejection> {
+    let found = context.decisions.obtained.iter().find(|(known, _)| *known == question);
+    match found.map(|(_, decision)| decision) {
+        None => Err(Rejection::DecisionRequired(Box::new(question))),
+        Some(Decision::Deny(message)) => Err(Rejection::DeniedByHook(message.clone())),
+        Some(Decision::Failure) => Err(Rejection::HookFailed),
+        Some(Decision::Allow { patch: None, .. }) => Ok(false),
+        Some(Decision::Allow { patch: Some(patch), allows_failure }) => {
+            match patched(app_metadata, patch) {
+                Some(text) => Ok(std::mem::replace(app_metadata, text) != *app_metadata),
+                None if *allows_failure => Ok(false),
+                None => Err(Rejection::HookFailed),
+            }
+        }
+    }
+}
+
+/// The metadata after a patch; `None` beyond its limit.
+fn patched(metadata: &str, patch: &str) -> Option<String> {
+    let mut value: Value = serde_json::from_str(metadata).ok()?;
+    merge(&mut value, &serde_json::from_str(patch).ok()?);
+    Some(value.to_string()).filter(|text| text.len() <= MAX_METADATA_BYTES)
+}

@@ -1,0 +1,280 @@
+//! A user with one credential of each kind, and the requests that use them.
+
+use janua_base::secret::Purpose;
+use janua_tests::browser::parameter;
+use janua_tests::issuer::{CLIENT, Issuer, PAGE, SECRET};
+use janua_tests::node::answer;
+use janua_tests::oauth_client::{CALLBACK, DEVICE_GRANT, OAuthClient, path};
+use janua_tests::users::PASSWORD;
+use janua_tests::visitor::Visitor;
+use janua_tests::{Authenticator, Node, Response, Session, User};
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use super::row;
+
+/// An owner of an organization, who is in the group that a client admits.
+pub struct Holder {
+    pub user: User,
+    pub group: String,
+    /// Path of the organization.
+    pub organization: String,
+    pub connection: String,
+    pub client: OAuthClient,
+    undo_link: Value,
+}
+
+/// The request that uses a credential.
+pub enum Usage {
+    Post(String, Value),
+    Bearer(String, String),
+    /// A page, and a text that it has only with a valid credential.
+    Page(Box<Visitor>, String, &'static str),
+    /// A grant type, with the name and value of its parameter.
+    Grant(&'static str, &'static str, String),
+    Introspection(String),
+    ClientSecret,
+    Passkey(Box<Authenticator>),
+    DeviceToken(String),
+    ApiKey(String),
+}
+
+impl Usage {
+    /// Returns true if the node accepts the credential, and the response.
+    pub async fn attempt(self, node: &Node, holder: &Holder) -> (bool, Response) {
+        let (api, client, email) = (&node.api, holder.client.at(node), &holder.user.email);
+        let response = match self {
+            Self::Post(path, body) => api.post(&path, body).await,
+            Self::Bearer(path, token) => {
+                answer(api.request(Method::GET, &path).bearer_auth(token)).await
+            }
+            Self::ApiKey(key) => {
+                answer(api.request(Method::GET, "/users").header("X-API-Key", key)).await
+            }
+            Self::Page(mut visitor, path, text) => {
+                visitor.switch_to(node);
+                visitor.go_to(&path).await;
+                return (visitor.page.text.contains(text), visitor.page);
+            }
+            Self::Grant(grant, name, value) => {
+                client
+                    .post(
+                        "token",
+                        &[("grant_type", grant), (name, &value), ("redirect_uri", CALLBACK)],
+                    )
+                    .await
+            }
+            Self::Introspection(token) => {
+                let response = client.post("introspect", &[("token", &token)]).await;
+                return (response.body["active"] == true, response);
+            }
+            Self::ClientSecret => client.post("device_authorization", &[]).await,
+            Self::Passkey(mut key) => {
+                let signed = key.sign(&api.begin_passkey_login(json!({})).await).await;
+                api.complete_passkey_login(signed).await
+            }
+            // A valid token has its own lockout counter.
+            Self::DeviceToken(token) => {
+                while api.login(email, "wrong").await.status == 401 {}
+                let body = json!({ "email": email, "password": "wrong", "deviceToken": token });
+                let response = api.post("/auth/login", body).await;
+                return (response.status == 401, response);
+            }
+        };
+        (response.status < 300 && response.body["data"]["isNewUser"] != true, response)
+    }
+}
+
+/// Requests a reset link, and returns the body that uses it.
+pub async fn reset_link(node: &Node, email: &str) -> Value {
+    node.api.post("/auth/password/forgot", json!({ "email": email })).await.expect_ok(200);
+    json!({ "token": node.mail_to(email).await.token(), "newPassword": "A-second-river-41!" })
+}
+
+fn post(path: &str, body: Value) -> Usage {
+    Usage::Post(path.into(), body)
+}
+
+impl Holder {
+    pub async fn create(
+        node: &Node,
+        issuer: &Issuer,
+        founder: &User,
+        number: usize,
+        is_verified: bool,
+    ) -> Self {
+        let name = format!("holder{number}");
+        let mut user = node.register_verified(&format!("former-{name}")).await;
+        let former = std::mem::replace(&mut user.email, format!("{name}@example.com"));
+        let change = json!({ "email": user.email });
+        user.session.put("/users/me", change).await.expect_ok(200);
+        let confirmation = json!({ "token": node.mail_to(&user.email).await.token() });
+        user.session.post("/auth/verify-email", confirmation).await.expect_ok(200);
+        let undo_link = json!({ "token": node.mail_to(&former).await.token() });
+        let verified = json!({ "emailVerified": is_verified });
+        node.manage(Method::PATCH, &format!("/users/{}", user.id), verified).await.expect_ok(200);
+
+        let create = async |path: &str, body: Value| {
+            node.manage(Method::POST, path, body).await.expect_ok(201)
+        };
+        let group = create("/groups", json!({ "name": name })).await.text_of("id");
+        node.manage(Method::PUT, &format!("/groups/{group}/members/{}", user.id), Value::Null)
+            .await;
+        let organization =
+            format!("/organizations/{}", founder.session.creates_organization(&name).await);
+        create(&format!("{organization}/members"), json!({ "userId": user.id, "role": "owner" }))
+            .await;
+        let oidc = json!({ "type": "oidc", "issuer": issuer.base(), "clientId": CLIENT, "clientSecret": SECRET });
+        let connection = create(&format!("{organization}/connections"), oidc).await.text_of("id");
+        // The groups of an unverified account do not count.
+        let allow = if is_verified {
+            json!({ "groupIds": [group] })
+        } else {
+            json!({ "userIds": [user.id] })
+        };
+        let grants = ["authorization_code", "refresh_token", DEVICE_GRANT];
+        let client = OAuthClient::create(
+            node,
+            json!({ "grantTypes": grants, "access": { "allow": allow } }),
+        )
+        .await;
+        Self { user, group, organization, connection, client, undo_link }
+    }
+
+    /// Issues the credentials. Those whose use ends others come last.
+    pub async fn credentials(&self, node: &Node, issuer: &Issuer) -> Vec<(&'static str, Usage)> {
+        let (Self { user, connection, .. }, api) = (self, &node.api);
+        let claims = json!({ "sub": user.id, "email": format!("upstream-{}", user.email) });
+        for provider in ["acme", connection] {
+            issuer.link(&user.session, provider, &claims).await;
+        }
+        let (passkey, _) = user.session.register_passkey().await;
+        let codes = user.enrol_app().await.backup_codes;
+        let first_factor = async |provider: &str| {
+            let (path, body) = issuer.callback(api, provider, &claims).await;
+            api.post(&path, body).await.expect_ok(200).text_of("tempToken")
+        };
+        let finish = async |token: String, code: usize| {
+            api.send_backup_code(&token, &codes[code]).await.expect_ok(200)
+        };
+        let by_password = finish(user.enter_password().await, 0).await;
+        let by_provider = finish(first_factor("acme").await, 1).await;
+        let by_connection = finish(first_factor(connection).await, 2).await;
+        let mut browser = Visitor::open(node, "/ui/sign-in").await;
+        issuer.sign_in(&mut browser, &claims).await;
+        browser.go_to("/ui/mfa?method=backup_code").await;
+        browser.submit("/ui/mfa", &[("code", &codes[3])]).await;
+        browser.expect_signed_in().await;
+
+        let me = |login: &Response| {
+            Usage::Bearer("/users/me".into(), login.text_of("session.accessToken"))
+        };
+        let refresh = json!({ "refreshToken": by_provider.text_of("session.refreshToken") });
+        let second = json!({ "tempToken": first_factor("acme").await, "method": "backup_code", "code": codes[4] });
+        let code = json!({ "code": issuer.login_code(api, "acme", &claims).await });
+        let (callback, parameters) = issuer.callback(api, "acme", &claims).await;
+        let mut all = vec![
+            ("access token", me(&by_provider)),
+            (row(Purpose::RefreshToken), post("/auth/refresh", refresh)),
+            ("session by the password", me(&by_password)),
+            ("session by the connection", me(&by_connection)),
+        ];
+        all.extend(self.of_browser(node, browser).await);
+        all.extend(self.of_servers(node, &Session::of(api, by_password.data())).await);
+        all.extend([
+            (row(Purpose::TempToken), post("/auth/login/mfa", second)),
+            (row(Purpose::Code), post("/auth/oauth/exchange", code)),
+            (row(Purpose::State), post(&callback, parameters)),
+            ("password", post("/auth/login", json!({ "email": user.email, "password": PASSWORD }))),
+            ("passkey", Usage::Passkey(Box::new(passkey))),
+            (row(Purpose::DeviceToken), Usage::DeviceToken(by_password.text_of("deviceToken"))),
+            (
+                row(Purpose::MagicLink),
+                post("/auth/magic-link/verify", node.magic_link(&user.email).await),
+            ),
+            ("code by email", post("/auth/email-code/verify", node.email_code(&user.email).await)),
+            (
+                row(Purpose::ResetToken),
+                post("/auth/password/reset", reset_link(node, &user.email).await),
+            ),
+            (row(Purpose::EmailToken), post("/auth/verify-email", self.undo_link.clone())),
+        ]);
+        all
+    }
+
+    /// The credentials that a browser holds, or has obtained for applications.
+    async fn of_browser(&self, node: &Node, mut browser: Visitor) -> Vec<(&'static str, Usage)> {
+        let client = &self.client;
+        let online = client.tokens(&mut browser, "openid").await;
+        let offline = client.tokens(&mut browser, "openid offline_access").await;
+        let in_organization = client.tokens(&mut browser, "openid organization").await;
+        let code = client.code(&mut browser, &[("scope", "openid")]).await;
+        let device = client.post("device_authorization", &[("scope", "openid")]).await;
+        browser.go_to(&path("device")).await;
+        browser.submit(&path("device"), &[("user_code", device.member("user_code"))]).await;
+        browser.submit("/ui/authorize", &[("decision", "allow")]).await;
+        let pushed =
+            client.post("par", &[("response_type", "code"), ("redirect_uri", CALLBACK)]).await;
+        let pushed = format!(
+            "{}?client_id={}&request_uri={}",
+            path("authorize"),
+            client.id,
+            pushed.member("request_uri")
+        );
+        let stranger = Box::new(Visitor::open(node, "/ui/sign-in").await);
+        browser.go_to(&format!("/ui/sign-in?redirect_uri={PAGE}")).await;
+        browser.submit("/ui/continue", &[]).await;
+        let transfer = json!({ "code": parameter(&browser.redirect_target().parse().expect("a URL"), "code") });
+        let application = node.api.post("/auth/oauth/exchange", transfer).await.expect_ok(200);
+
+        let refresh = |tokens: &Response| {
+            Usage::Grant("refresh_token", "refresh_token", tokens.member("refresh_token").into())
+        };
+        let access = || online.member("access_token").to_owned();
+        vec![
+            (
+                "session of an application with an SDK",
+                Usage::Bearer("/users/me".into(), application.text_of("session.accessToken")),
+            ),
+            (
+                "cookie of the browser",
+                Usage::Page(Box::new(browser), "/ui/account".into(), "You are signed in as"),
+            ),
+            ("OpenID access token at `/userinfo`", Usage::Bearer(path("userinfo"), access())),
+            ("OpenID access token at `/introspect`", Usage::Introspection(access())),
+            (row(Purpose::ClientRefreshToken), refresh(&online)),
+            ("OpenID refresh token with `offline_access`", refresh(&offline)),
+            (row(Purpose::ClientCode), Usage::Grant("authorization_code", "code", code)),
+            (
+                row(Purpose::DeviceCode),
+                Usage::Grant(DEVICE_GRANT, "device_code", device.member("device_code").into()),
+            ),
+            ("OpenID refresh token for the organization", refresh(&in_organization)),
+            (row(Purpose::PushedRequest), Usage::Page(stranger, pushed, "type=\"password\"")),
+            (row(Purpose::ClientSecret), Usage::ClientSecret),
+        ]
+    }
+
+    /// The credentials that others hold.
+    async fn of_servers(&self, node: &Node, session: &Session) -> Vec<(&'static str, Usage)> {
+        let issue = async |path: &str, body: Value| {
+            session.post(&format!("{}/{path}", self.organization), body).await.expect_ok(201)
+        };
+        let invitee = format!("invited-by-{}", self.user.email);
+        issue("invites", json!({ "email": invitee, "role": "member" })).await;
+        let invitation =
+            json!({ "token": node.mail_to(&invitee).await.token(), "password": PASSWORD });
+        let scim = issue("scim/token", json!({})).await.text_of("token");
+        let link = issue("setup-links", json!({})).await.text_of("url");
+        let link = link[link.find("/ui/").expect("a page")..].to_owned();
+        let stranger = Box::new(Visitor::open(node, "/ui/sign-in").await);
+        let key = json!({ "name": "Backend", "type": "secret", "scopes": ["users:read"] });
+        let key = node.manage(Method::POST, "/api-keys", key).await.text_of("key");
+        vec![
+            (row(Purpose::Invitation), post("/organizations/invites/accept", invitation)),
+            (row(Purpose::ScimToken), Usage::Bearer("/scim/v2/Users".into(), scim)),
+            (row(Purpose::SetupLink), Usage::Page(stranger, link, "issue-scim-token")),
+            (row(Purpose::SecretKey), Usage::ApiKey(key)),
+        ]
+    }
+}
