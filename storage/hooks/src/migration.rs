@@ -5,7 +5,7 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::decision::Decider;
 use janua_state::frame::event::PendingEvent;
 use janua_state::frame::record::{Bound, Record};
-use janua_state::identity::users::{NewUser, UPDATED};
+use janua_state::identity::users::{AccountSource, NewUser, UPDATED};
 use serde::{Deserialize, Serialize};
 
 use crate::{Hook, Point};
@@ -51,7 +51,7 @@ impl Command for MigratePassword {
                 user
             }
             None if self.is_new && !context.contains::<MigratedAddress>(self.digest)? => {
-                self.user.create(context, "password_migration")?
+                self.user.create(context, AccountSource::Server("password_migration"))?
             }
             _ => return Err(Rejection::Stale.into()),
         };

@@ -237,6 +237,7 @@ mod tests {
             sessions: 0,
             owner_verified: false,
             password_removed: false,
+            password_migration: false,
             external_id: None,
             directory_id: None,
             app_metadata: "{}".into(),
