@@ -48,21 +48,6 @@ pub fn token_in(link: &str) -> String {
 }
 
 impl Api {
-    /// Requests a magic link, and returns the body that uses it.
-    pub async fn magic_link(&self, email: &str) -> Value {
-        self.api.post("/auth/magic-link/send", json!({ "email": email })).await.expect_ok(200);
-        json!({ "token": self.mail_to(email).await.token() })
-    }
-
-    /// Requests a code by email, and returns the body that uses it.
-    pub async fn email_code(&self, email: &str) -> Value {
-        let sent =
-            self.api.post("/auth/email-code/send", json!({ "email": email })).await.expect_ok(200);
-        let text = self.mail_to(email).await.text;
-        let code = text.split(|letter: char| !letter.is_ascii_digit()).find(|word| word.len() == 8);
-        json!({ "challenge": sent.text_of("challenge"), "code": code })
-    }
-
     /// Returns the newest mails, newest first, for this operator token.
     pub async fn mails_shown_to(&self, operator: &str) -> Vec<Mail> {
         let request = self.request(Method::GET, "/admin/outbox?limit=100").bearer_auth(operator);
@@ -94,6 +79,21 @@ impl Node {
     /// Returns the newest mails, newest first.
     pub async fn mails(&self) -> Vec<Mail> {
         self.api.mails_shown_to(&self.keys().operator).await
+    }
+
+    /// Requests a magic link, and returns the body that uses it.
+    pub async fn magic_link(&self, email: &str) -> Value {
+        self.api.post("/auth/magic-link/send", json!({ "email": email })).await.expect_ok(200);
+        json!({ "token": self.mail_to(email).await.token() })
+    }
+
+    /// Requests a code by email, and returns the body that uses it.
+    pub async fn email_code(&self, email: &str) -> Value {
+        let sent =
+            self.api.post("/auth/email-code/send", json!({ "email": email })).await.expect_ok(200);
+        let text = self.mail_to(email).await.text;
+        let code = text.split(|letter: char| !letter.is_ascii_digit()).find(|word| word.len() == 8);
+        json!({ "challenge": sent.text_of("challenge"), "code": code })
     }
 
     /// Returns the mails to an address, newest first.
