@@ -1,6 +1,7 @@
 //! Types that a handler can read from a request.
 
 mod form;
+mod strict;
 
 use garde::Validate;
 use serde::de::DeserializeOwned;
@@ -11,6 +12,7 @@ use utoipa::openapi::schema::{Object, Type};
 use utoipa::openapi::{ObjectBuilder, Ref, RefOr, Required, Schema};
 
 pub use self::form::Form;
+pub use self::strict::StrictJson;
 use crate::call::Call;
 use crate::error::Error;
 use crate::{json, validation};

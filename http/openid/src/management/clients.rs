@@ -5,7 +5,7 @@ use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error};
-use janua_http::input::{Empty, Json};
+use janua_http::input::{Empty, StrictJson};
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::serialize;
@@ -93,7 +93,7 @@ async fn list(
 
 async fn create(
     call: Call,
-    Json(body): Json<ClientRequest>,
+    StrictJson(body, _): StrictJson<ClientRequest, Client>,
 ) -> Result<Created<ClientWithSecret>, Error> {
     let mut settings = ClientSettings::default();
     body.changes()?(&mut settings);
@@ -109,7 +109,7 @@ async fn show(call: Call, _: Empty) -> Result<Data<Client>, Error> {
 
 async fn update(
     call: Call,
-    Json(body): Json<ClientRequest>,
+    StrictJson(body, _): StrictJson<ClientRequest, Client>,
 ) -> Result<Data<ClientWithSecret>, Error> {
     let (id, change, resources) = (call.parameter("clientId")?, body.changes()?, body.resources());
     let (client, secret) =

@@ -7,7 +7,7 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Detail, Error, row};
 use janua_http::fields::{FieldValue, RequiredName};
-use janua_http::input::{Empty, Json};
+use janua_http::input::{Empty, StrictJson};
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
@@ -173,7 +173,7 @@ async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Resource
 
 async fn create(
     call: Call,
-    Json(body): Json<CreateResourceServerRequest>,
+    StrictJson(body, _): StrictJson<CreateResourceServerRequest, ResourceServer>,
 ) -> Result<Created<ResourceServer>, Error> {
     let new = NewResourceServer {
         name: body.name.value()?,
@@ -195,7 +195,7 @@ async fn show(call: Call, _: Empty) -> Result<Data<ResourceServer>, Error> {
 
 async fn update(
     call: Call,
-    Json(body): Json<UpdateResourceServerRequest>,
+    StrictJson(body, _): StrictJson<UpdateResourceServerRequest, ResourceServer>,
 ) -> Result<Data<ResourceServer>, Error> {
     let (provider, id) = (provider(&call)?, call.parameter("resourceServerId")?);
     if let Some(identifier) = &body.identifier
