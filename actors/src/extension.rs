@@ -4,7 +4,6 @@
 //! shard and propose commands to it.
 
 use crate::administrators::Administrators;
-use crate::mail::MailType;
 use std::any::Any;
 use std::sync::Arc;
 
@@ -64,11 +63,6 @@ pub trait Extension: Any + Send + Sync {
     /// Continues unfinished work. Each node calls it periodically, when it maintains its tenants.
     fn maintain<'a>(&'a self, _node: &'a Arc<LocalNode>) -> BoxFuture<'a, ()> {
         Box::pin(async {})
-    }
-
-    /// The mails that the extension sends.
-    fn mails(&self) -> &'static [MailType] {
-        &[]
     }
 
     /// The accounts of administrators, if the extension has them.

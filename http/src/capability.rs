@@ -4,12 +4,12 @@ use futures::future::BoxFuture;
 use janua_actors::context::Context;
 use janua_actors::tenant::TenantRef;
 use janua_base::secret::Secret;
+use janua_services::texts::Texts;
 use serde_json::Value;
 
 use crate::call::Call;
 use crate::endpoint::Endpoint;
 use crate::error::Error;
-use crate::language::Language;
 use crate::openapi::Tag;
 
 /// The endpoints of a capability. Routes, protocols, rate limits and the API documents derive from
@@ -40,7 +40,7 @@ pub type SetupLinkSource = fn(&TenantRef, Context) -> BoxFuture<'_, Result<Secre
 pub struct AccountPage {
     pub path: &'static str,
     /// Returns the title in a language.
-    pub title: fn(Language) -> &'static str,
+    pub title: fn(&Texts) -> &str,
 }
 
 impl Capability {

@@ -31,7 +31,6 @@ pub fn register_extensions() {
 /// Returns the actors of the extensions, for the options of the runtime.
 pub fn actors(options: ExtensionOptions) -> Vec<ExtensionFactory> {
     vec![
-        janua_provisioning_actors::extension(),
         janua_console_actors::extension(options.console),
         janua_identity::single_sign_on::extension(),
         janua_webhooks_actors::extension(options.webhooks),

@@ -14,7 +14,6 @@ use janua_actors::administrators::Administrators;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::extension::{Extension, ExtensionFactory};
-use janua_actors::mail::MailType;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::runtime::{LocalNode, Runtime};
 use janua_actors::settings::{Settings, Webauthn};
@@ -72,10 +71,6 @@ impl Extension for Shared {
 
     fn administrators(&self) -> Option<&dyn Administrators> {
         Some(self)
-    }
-
-    fn mails(&self) -> &'static [MailType] {
-        &[links::MAIL]
     }
 
     fn maintain<'a>(&'a self, node: &'a Arc<LocalNode>) -> BoxFuture<'a, ()> {

@@ -6,7 +6,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
-use janua_actors::mail::{MailContent, MailType, Texts};
+use janua_actors::mail::{MailContent, MailKind};
 use janua_actors::outbox::millis;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::runtime::{LocalNode, Runtime};
@@ -33,23 +33,6 @@ use janua_state::frame::outbox::OutgoingMessage;
 use serde::{Deserialize, Serialize};
 
 use super::{Console, Shared};
-
-/// Mail with the setup link of a new administrator.
-pub(crate) const MAIL: MailType = MailType {
-    name: "administrator_link",
-    english: Texts {
-        subject: "You are invited to the console of ",
-        lead: "An administrator has invited you to the admin console. Use this link to choose how you sign in.",
-        button: "Set up your account",
-        otherwise: "If you did not expect this, ignore this email, and give the link to nobody.",
-    },
-    spanish: Texts {
-        subject: "Tienes una invitación a la consola de ",
-        lead: "Un administrador te ha invitado a la consola de administración. Usa este enlace para elegir cómo inicias sesión.",
-        button: "Configurar tu cuenta",
-        otherwise: "Si no esperabas este mensaje, ignóralo y no des el enlace a nadie.",
-    },
-};
 
 /// Lifetime of a link for an account.
 pub(super) const LINK_TTL: Duration = Duration::from_secs(24 * 3600);
@@ -148,7 +131,7 @@ impl Console {
         url: &Secret,
     ) -> Result<OutgoingMessage, RequestError> {
         let content = MailContent {
-            kind: MAIL.kind(),
+            kind: MailKind::Extension("administrator_link".into()),
             to: email.into(),
             name: Some(name.into()),
             link: url.expose().into(),

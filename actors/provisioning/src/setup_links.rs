@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_actors::mail::{MailContent, MailType, Texts};
+use janua_actors::mail::{MailContent, MailKind};
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
@@ -24,23 +24,6 @@ use janua_state::frame::feature_set::{Feature, Features};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::organizations::Organization;
 use janua_state::identity::single_sign_on::{Connection, Domain, TestLogin};
-
-/// Mail with a link that sets up the single sign-on of an organization.
-pub(crate) const MAIL: MailType = MailType {
-    name: "setup_link",
-    english: Texts {
-        subject: "Set up single sign-on for ",
-        lead: "You were asked to connect your company's identity provider. The page shows each step. The link is valid for seven days, until you have finished. You can pass it on to a colleague who manages the identity provider or the DNS.",
-        button: "Set up single sign-on",
-        otherwise: "Share this link only with people you trust. If you did not expect it, ignore this email.",
-    },
-    spanish: Texts {
-        subject: "Configura el inicio de sesión único de ",
-        lead: "Te han pedido que conectes el proveedor de identidad de tu empresa. La página muestra cada paso. El enlace es válido durante siete días, hasta que termines. Puedes enviarlo a quien administra el proveedor de identidad o el DNS.",
-        button: "Configurar el inicio de sesión único",
-        otherwise: "Si no esperabas este mensaje, ignóralo y no des el enlace a desconocidos.",
-    },
-};
 
 /// Validity of a setup link.
 const TTL: Duration = Duration::from_secs(7 * 24 * 3600);
@@ -111,7 +94,7 @@ impl<'a> SetupLinks<'a> {
             let mail = match email {
                 Some(email) => {
                     let content = MailContent {
-                        kind: MAIL.kind(),
+                        kind: MailKind::Extension("setup_link".into()),
                         to: email.as_str().into(),
                         name: None,
                         link,

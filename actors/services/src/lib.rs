@@ -1,4 +1,4 @@
-//! Services that the actors use: password hashing, and clients of other servers.
+//! Services that the actors use: password hashing, texts, and clients of other servers.
 //!
 //! No service reads or changes replicated state. Each has its own settings and its own error type.
 //! Services with limited capacity share it among parties through the pools in [`fair`].
@@ -13,5 +13,6 @@ pub mod hashing;
 pub mod jwt;
 pub mod outbound;
 pub mod smtp;
+pub mod texts;
 pub mod trace;
 pub mod upstream;

@@ -13,7 +13,7 @@ use crate::error::RequestError;
 use crate::outbox::millis;
 use crate::tenant::TenantRef;
 
-/// Purpose of a mail.
+/// Purpose of a mail. Its texts have the keys `mail.NAME.subject`, `lead`, `button` and `otherwise`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum MailKind {
@@ -42,8 +42,18 @@ pub enum MailKind {
     MfaReset,
     /// Notice to an owner that the last certificate of a SAML connection expires soon.
     CertificateExpiring,
-    /// A [`MailType`](super::MailType) of an extension, by its name.
+    /// A mail of an extension, by its name.
     Extension(String),
+}
+
+impl MailKind {
+    /// Returns the name, such as `password_reset`.
+    pub fn name(&self) -> String {
+        match self {
+            Self::Extension(name) => name.clone(),
+            _ => serde_json::json!(self).as_str().unwrap_or_default().into(),
+        }
+    }
 }
 
 /// Content of a mail in the outbox. It is rendered when it is sent, in the tenant's

@@ -10,7 +10,6 @@ mod render;
 mod sample;
 pub(crate) mod status;
 pub(crate) mod stored;
-mod texts;
 
 use janua_base::ids::TenantId;
 use janua_services::smtp::{Relay, is_sender, sender_domain};
@@ -25,7 +24,6 @@ pub use render::sender_text;
 pub(crate) use status::MailHealth;
 pub use status::{MailFailure, MailStatus};
 pub use stored::StoredMail;
-pub use texts::{MailType, Texts};
 
 use crate::error::{Detail, RequestError};
 use crate::runtime::LocalNode;

@@ -1,10 +1,10 @@
 //! Rendering of the mails that the state machine writes: lists of things that have ended.
 
+use janua_services::texts::{Texts, fill};
 use janua_state::frame::notice::{Item, Notice, NoticeKind};
 
 use super::message::{MailContent, MailKind};
 use super::render::{Rendered, is_harmless, render_with_list};
-use super::texts::Language;
 use crate::error::RequestError;
 use crate::settings::Settings;
 use crate::tenant::TenantRef;
@@ -26,51 +26,38 @@ impl TenantRef {
         let link = self.link(page, &[("tenant", self.id().as_str())]);
         let to = notice.to.clone();
         let message = MailContent { kind, to, name: None, link, valid_ms: None, invitation: None };
-        render_with_list(
-            message,
-            &lines(notice, Language::of(&settings.mail.locale)),
-            settings,
-            &[],
-        )
+        let t = settings.texts.select([settings.mail.locale.as_str()]);
+        render_with_list(message, &lines(notice, &t), settings)
     }
 }
 
 /// Returns one line for each item. A stranger may have named the organization, so its id replaces a suspicious name.
-fn lines(notice: &Notice, language: Language) -> Vec<String> {
+fn lines(notice: &Notice, t: &Texts) -> Vec<String> {
     let mut lines = Vec::new();
     for section in &notice.sections {
         let is_shown = is_harmless(&section.name) && !section.name.contains('\n');
         let name = if is_shown { section.name.clone() } else { section.organization.to_string() };
-        lines.extend(section.items.iter().map(|item| format!("{name}: {}", text(item, language))));
+        lines.extend(section.items.iter().map(|item| format!("{name}: {}", text(item, t))));
     }
     if notice.has_more {
-        lines.push(match language {
-            Language::English => {
-                "Further entries are in the audit log of each organization.".into()
-            }
-            Language::Spanish => "Hay más entradas en el registro de cada organización.".into(),
-        });
+        lines.push(t.mail.item_more.clone());
     }
     lines
 }
 
-fn text(item: &Item, language: Language) -> String {
-    match (language, item) {
-        (Language::English, Item::Invitation(email)) => format!("invitation of {email} revoked"),
-        (Language::Spanish, Item::Invitation(email)) => format!("invitación de {email} revocada"),
-        (Language::English, Item::SetupLink) => "setup link revoked".into(),
-        (Language::Spanish, Item::SetupLink) => "enlace de configuración revocado".into(),
-        (Language::English, Item::ScimToken) => "SCIM token revoked".into(),
-        (Language::Spanish, Item::ScimToken) => "token de SCIM revocado".into(),
-        (Language::English, Item::Text { english, .. }) => english.clone(),
-        (Language::Spanish, Item::Text { spanish, .. }) => spanish.clone(),
-        (Language::English, Item::Connection(id)) => format!("connection {id} disabled"),
-        (Language::Spanish, Item::Connection(id)) => format!("conexión {id} desactivada"),
-        (Language::English, Item::Certificate { connection, expires }) => {
-            format!("the certificate of connection {connection} expires at {expires}")
+fn text(item: &Item, t: &Texts) -> String {
+    match item {
+        Item::Invitation(email) => fill(&t.mail.item_invitation, "email", email),
+        Item::SetupLink => t.mail.item_setup_link.clone(),
+        Item::ScimToken => t.mail.item_scim_token.clone(),
+        Item::Text { key, id, user } => {
+            let user = user.map(|user| user.to_string()).unwrap_or_default();
+            fill(&fill(t.get(key).unwrap_or("{id}"), "id", id), "user", &user)
         }
-        (Language::Spanish, Item::Certificate { connection, expires }) => {
-            format!("el certificado de la conexión {connection} caduca el {expires}")
+        Item::Connection(id) => fill(&t.mail.item_connection, "id", &id.to_string()),
+        Item::Certificate { connection, expires } => {
+            let text = fill(&t.mail.item_certificate, "id", &connection.to_string());
+            fill(&text, "time", &expires.to_string())
         }
     }
 }

@@ -2,15 +2,12 @@
 //!
 //! The templates escape text from users. A name is used only if it cannot be anything but a name.
 
-use std::sync::Arc;
-
 use askama::Template;
+use janua_services::texts::{MailTexts, Texts, count, fill};
 use janua_state::identity::users::User;
 
 use super::message::MailContent;
-use super::texts::{Language, Texts};
 use crate::error::RequestError;
-use crate::extension::Extension;
 use crate::settings::Settings;
 use crate::theme::Colour;
 
@@ -47,7 +44,8 @@ struct Parts<'a> {
     brand: String,
     greeting: String,
     lead: String,
-    texts: Texts,
+    button: String,
+    otherwise: String,
     organization: Option<&'a str>,
     message: Option<&'a str>,
     list: &'a [String],
@@ -59,7 +57,7 @@ struct Parts<'a> {
 #[template(path = "mail.html")]
 struct Html<'a> {
     mail: &'a Parts<'a>,
-    language: Language,
+    t: &'a Texts,
     subject: &'a str,
     /// URLs of the logo in light and in dark mode.
     logos: Option<(&'a str, &'a str)>,
@@ -73,12 +71,8 @@ struct Text<'a> {
 }
 
 /// Renders a message.
-pub fn render(
-    message: MailContent,
-    settings: &Settings,
-    extensions: &[Arc<dyn Extension>],
-) -> Result<Rendered, RequestError> {
-    render_with_list(message, &[], settings, extensions)
+pub fn render(message: MailContent, settings: &Settings) -> Result<Rendered, RequestError> {
+    render_with_list(message, &[], settings)
 }
 
 /// Renders a message with a list behind its introduction.
@@ -86,30 +80,40 @@ pub(super) fn render_with_list(
     message: MailContent,
     list: &[String],
     settings: &Settings,
-    extensions: &[Arc<dyn Extension>],
 ) -> Result<Rendered, RequestError> {
-    let language = Language::of(&settings.mail.locale);
-    let texts = language.texts(&message.kind, extensions);
-    let texts = texts.ok_or_else(|| RequestError::unavailable("a mail of an unknown type"))?;
+    let t = &*settings.texts.select([settings.mail.locale.as_str()]);
+    let brand = on_one_line(or(&settings.mail.brand, BRAND));
+    let kind = message.kind.name();
+    let part = |name: &str| match t.get(&format!("mail.{kind}.{name}")) {
+        Some(text) => Ok(fill(text, "brand", &brand)),
+        None => Err(RequestError::unavailable(format!("no text mail.{kind}.{name}"))),
+    };
     let invitation = message.invitation.as_ref();
     let sender = invitation.and_then(|invitation| invitation.sender.as_deref());
     let organization = invitation.map(|invitation| invitation.organization.as_str());
     let words = invitation.and_then(|invitation| invitation.message.as_deref());
     let mail = &Parts {
-        brand: on_one_line(or(&settings.mail.brand, BRAND)),
-        greeting: language.greeting(message.name.as_deref().filter(|name| is_plainly_a_name(name))),
-        lead: sender.map_or_else(|| texts.lead.into(), |sender| language.invited_by(sender)),
-        texts,
+        brand: brand.clone(),
+        greeting: match message.name.as_deref().filter(|name| is_plainly_a_name(name)) {
+            Some(name) => fill(&t.mail.greeting, "name", name),
+            None => t.mail.greeting_unnamed.clone(),
+        },
+        lead: match sender {
+            Some(sender) => fill(&t.mail.invited_by, "name", sender),
+            None => part("lead")?,
+        },
+        button: part("button")?,
+        otherwise: part("otherwise")?,
         organization: organization.filter(|name| is_harmless(name)),
         message: words.filter(|words| is_harmless(words)),
         list,
         link: &message.link,
-        validity: message.valid_ms.map(|valid| language.validity(valid)),
+        validity: message.valid_ms.map(|valid| validity(&t.mail, valid)),
     };
-    let subject = mail.texts.subject(&mail.brand);
+    let subject = on_one_line(&part("subject")?);
     let (logos, colour) = (settings.branding.logos(), settings.branding.colour());
     let colour = colour.unwrap_or(Colour::DEFAULT);
-    let html = Html { mail, language, subject: &subject, logos, colour }.render();
+    let html = Html { mail, t, subject: &subject, logos, colour }.render();
     let text = Text { mail }.render();
     let broken = |error: askama::Error| RequestError::unavailable(format!("a template: {error}"));
     Ok(Rendered {
@@ -132,6 +136,16 @@ pub fn sender_text(user: &User) -> Option<String> {
         (Some(name), Some(email)) => Some(format!("{name} ({email})")),
         (name, email) => name.or(email),
     }
+}
+
+/// Returns the sentence about the validity of a link.
+fn validity(t: &MailTexts, milliseconds: u64) -> String {
+    let duration = match (milliseconds / 60_000).max(1) as usize {
+        minutes @ 4320.. => count(&t.days, minutes / 1440),
+        minutes @ 120.. => count(&t.hours, minutes / 60),
+        minutes => count(&t.minutes, minutes),
+    };
+    fill(&t.validity, "duration", &duration)
 }
 
 fn or<'a>(text: &'a str, otherwise: &'a str) -> &'a str {
@@ -188,7 +202,7 @@ mod tests {
         let text = InvitationText { organization, sender: None, message: words };
         let message =
             MailContent { kind: MailKind::Invitation, invitation: Some(text), ..message("Ann") };
-        let mail = render(message, &Settings::default(), &[]).expect("it renders");
+        let mail = render(message, &Settings::default()).expect("it renders");
         format!("{}{}", mail.text, mail.html)
     }
 
@@ -209,13 +223,39 @@ mod tests {
         let mail =
             Mail { from: "a@b.cd".into(), locale: "es-MX".into(), brand: "Ñandú & Co".into() };
         let settings = Settings { mail, ..Settings::default() };
-        let mail = render(message("José"), &settings, &[]).expect("it renders");
+        let mail = render(message("José"), &settings).expect("it renders");
         assert_eq!(mail.subject, "Verifica tu correo electrónico para Ñandú & Co");
         assert!(mail.text.starts_with("Hola, José:\n\n"), "{}", mail.text);
         assert!(mail.text.contains("\nhttps://a.example/ui/verify?token=evt_1_x&redirect_uri=b\n"));
         assert!(mail.text.contains("60 minutos") && mail.text.contains("Ñandú & Co"));
         assert!(mail.html.contains("<html lang=\"es\">") && mail.html.contains("Ñandú &#38; Co"));
         assert!(mail.html.contains("redirect_uri=b\""), "{}", mail.html);
+    }
+
+    #[test]
+    fn every_kind_of_mail_has_its_texts() {
+        // The error lists the names of all kinds.
+        let error = serde_json::from_value::<MailKind>("".into()).expect_err("no kind").to_string();
+        let names = error.split('`').filter_map(|name| serde_json::from_value(name.into()).ok());
+        let kinds: Vec<MailKind> = names.collect();
+        assert!(kinds.contains(&MailKind::Invitation), "{error}");
+        for kind in kinds {
+            render(MailContent { kind, ..message("Ann") }, &Settings::default()).expect("texts");
+        }
+    }
+
+    #[test]
+    fn a_duration_is_written_in_its_largest_unit() {
+        for (tag, minutes, text) in [
+            ("en", 15, "The link works once, for 15 minutes."),
+            ("en", 60, "for 60 minutes."),
+            ("en", 48 * 60, "for 48 hours."),
+            ("en", 7 * 24 * 60, "for 7 days."),
+            ("es", 1, " 1 minuto."),
+        ] {
+            let t = Settings::default().texts.select([tag]);
+            assert!(validity(&t.mail, minutes * 60_000).ends_with(text), "{text}");
+        }
     }
 
     #[test]
@@ -229,12 +269,11 @@ mod tests {
             " ",
             &"A".repeat(61),
         ] {
-            let mail = render(message(name), &Settings::default(), &[]).expect("it renders");
+            let mail = render(message(name), &Settings::default()).expect("it renders");
             assert!(mail.text.starts_with("Hello,\n"), "{name:?} gave {}", mail.text);
             assert!(!mail.html.contains(name) || name == " ", "{name:?}");
         }
-        let mail =
-            render(message("Mary-Jane O'Neill"), &Settings::default(), &[]).expect("it renders");
+        let mail = render(message("Mary-Jane O'Neill"), &Settings::default()).expect("it renders");
         assert!(mail.text.starts_with("Hello Mary-Jane O'Neill,\n"));
         assert!(mail.html.contains("O&#39;Neill"), "{}", mail.html);
     }
@@ -243,7 +282,7 @@ mod tests {
     fn a_brand_is_escaped_and_stays_on_one_line() {
         let mail = Mail { brand: "<b>A</b>\r\nBcc: x@y.z".into(), ..Mail::default() };
         let settings = Settings { mail, ..Settings::default() };
-        let mail = render(message("A"), &settings, &[]).expect("it renders");
+        let mail = render(message("A"), &settings).expect("it renders");
         assert!(!mail.subject.contains(['\r', '\n']), "{:?}", mail.subject);
         assert!(!mail.html.contains("<b>"), "{}", mail.html);
     }

@@ -20,6 +20,6 @@ impl TenantRef {
             valid_ms: Some(millis(ttl)),
             invitation: None,
         };
-        Ok(render(content, settings, &[])?.html)
+        Ok(render(content, settings)?.html)
     }
 }

@@ -187,6 +187,6 @@ impl TenantRef {
             return self.render_notice(notice, &cached.settings);
         }
         let content: MailContent = outbox::decrypt(&cached.key, mail)?;
-        render(content, &cached.settings, self.node().extensions())
+        render(content, &cached.settings)
     }
 }

@@ -5,6 +5,7 @@ use std::cmp;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use janua_services::texts::Catalogue;
 use janua_state::frame::capability::registry;
 use janua_state::frame::feature_set::Feature;
 pub use janua_state::frame::merge_patch::merge;
@@ -110,6 +111,9 @@ pub struct Settings {
     pub mail: Mail,
     /// Appearance of hosted pages and mails.
     pub branding: Branding,
+    /// Texts of hosted pages and mails. The tenant's own ones have separate records.
+    #[serde(skip)]
+    pub texts: Catalogue,
     /// Delivery of text messages.
     pub sms: Sms,
     /// Retention of audit events in days; 0 keeps them for ever.
@@ -252,6 +256,7 @@ impl Default for Settings {
             sections: Sections::default(),
             mail: Mail::default(),
             branding: Branding::default(),
+            texts: Catalogue::default(),
             sms: Sms::default(),
             audit_retention_days: DEFAULT_RETENTION_DAYS,
         }

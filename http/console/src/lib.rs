@@ -12,7 +12,6 @@ mod preview;
 mod protocol;
 mod setup;
 mod sign_in;
-mod texts;
 
 use janua_http::capability::Capability;
 

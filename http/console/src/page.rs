@@ -10,18 +10,17 @@ use janua_actors::session::{LoggedIn, MAX_COOKIE_LIFETIME};
 use janua_http::call::Call;
 use janua_http::caller::ConsoleCookie;
 use janua_http::error::{Code, Error};
-use janua_http::language::Language;
+use janua_http::language;
 use janua_http::output::Raw;
 use janua_pages::form;
 use janua_pages::form_errors::{FormErrors, minutes};
 use janua_pages::frame::Frame;
 use janua_pages::hosted_flow::parameter;
 use janua_pages::page::{html, see_other};
-use janua_pages::texts::fill;
+use janua_pages::texts::{Catalogue, fill};
 use url::form_urlencoded;
 
 use crate::assets::Bundle;
-use crate::texts::Texts;
 
 /// Lifetime of a form in seconds.
 const FORM_TTL: u64 = 12 * 3600;
@@ -30,7 +29,6 @@ const FORM_TTL: u64 = 12 * 3600;
 pub struct Page {
     /// Language, form token and errors, for the parts of the hosted pages.
     pub frame: Frame,
-    pub t: &'static Texts,
     /// Address of the console, relative to this page.
     pub root: String,
     /// Directory of the static files, relative to the console.
@@ -38,21 +36,22 @@ pub struct Page {
     /// Query or fragment of the console's view that follows the login.
     view: String,
     /// The language that the visitor has chosen.
-    chosen: Option<Language>,
+    chosen: Option<String>,
     has_cookie: bool,
 }
 
 impl Page {
     /// Creates a page without a form.
     pub fn new(query: &str, headers: &HeaderMap) -> Self {
-        let chosen = parameter(query, "lang").and_then(|tag| Language::of_tag(&tag));
-        let language = Language::of(chosen, headers, "");
+        let catalogue = Catalogue::default();
+        let chosen =
+            parameter(query, "lang").and_then(|tag| Some(catalogue.find(&tag)?.tag.clone()));
+        let texts = language::select(&catalogue, chosen.as_deref(), headers, "");
         let is_view = |view: &String| {
             view.starts_with(['?', '#']) && view.bytes().all(|byte| byte.is_ascii_graphic())
         };
         Self {
-            frame: Frame::plain(language),
-            t: Texts::of(language),
+            frame: Frame::plain(texts),
             root: "./".into(),
             assets: Bundle::for_page().directory(),
             view: parameter(query, "return").filter(is_view).unwrap_or_default(),
@@ -83,7 +82,7 @@ impl Page {
     /// Returns the address of another page, with the language and the view of this one.
     pub fn to(&self, name: &str) -> String {
         let mut query = form_urlencoded::Serializer::new(String::new());
-        query.extend_pairs(self.chosen.map(|language| ("lang", language.tag())));
+        query.extend_pairs(self.chosen.as_ref().map(|tag| ("lang", tag)));
         query.extend_pairs(Some(("return", &self.view)).filter(|_| !self.view.is_empty()));
         let query = query.finish();
         let separator = if query.is_empty() { "" } else { "?" };
@@ -108,10 +107,10 @@ impl Page {
         self.frame.form_errors = match error.code() {
             // The texts of the hosted pages suggest a password reset, which administrators do not have.
             Code::AccountLocked => {
-                FormErrors::general(fill(self.t.locked, "number", &minutes(&error)))
+                FormErrors::general(fill(&self.frame.t.console.locked, "number", &minutes(&error)))
             }
             Code::EmailAlreadyExists => {
-                FormErrors::field(self.frame.t, "email", self.t.email_taken)
+                FormErrors::field(&self.frame.t, "email", &self.frame.t.console.email_taken)
             }
             _ => FormErrors::explain(error, &self.frame)?,
         };
@@ -124,7 +123,7 @@ impl Page {
         if status.is_server_error() || error.code() == Code::EmailAlreadyExists {
             return self.add_error(error);
         }
-        self.frame.form_errors = FormErrors::general(self.frame.t.passkey_failed);
+        self.frame.form_errors = FormErrors::general(&self.frame.t.passkey_failed);
         Ok(status)
     }
 

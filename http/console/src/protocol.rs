@@ -65,7 +65,7 @@ fn error_page(
     let mut page = Page::new(request.uri.query().unwrap_or_default(), &request.headers);
     let depth = request.uri.path().matches('/').count();
     page.root.push_str(&"../".repeat(depth.saturating_sub(2)));
-    let (code, t) = (error.code(), page.frame.t);
+    let (code, t) = (error.code(), &page.frame.t);
     if code == Code::ReauthenticationRequired {
         return see_other(&page.to_reauthentication());
     }
@@ -75,12 +75,15 @@ fn error_page(
     }
     let general = form_errors::text(error, &page.frame);
     let (title, text) = match code {
-        Code::InvalidToken | Code::TokenUsed => (page.t.link_ended_title, page.t.link_ended),
-        Code::ResourceNotFound => (t.problem_title, t.not_found),
-        Code::ServiceUnavailable => (t.problem_title, t.unavailable),
-        Code::InternalError => (t.problem_title, t.broken),
-        Code::InsufficientPermissions => (t.problem_title, t.stale_form),
-        _ => (t.problem_title, general.as_deref().unwrap_or(t.bad_request)),
+        Code::InvalidToken | Code::TokenUsed => (
+            page.frame.t.console.link_ended_title.as_str(),
+            page.frame.t.console.link_ended.as_str(),
+        ),
+        Code::ResourceNotFound => (t.problem_title.as_str(), t.not_found.as_str()),
+        Code::ServiceUnavailable => (t.problem_title.as_str(), t.unavailable.as_str()),
+        Code::InternalError => (t.problem_title.as_str(), t.broken.as_str()),
+        Code::InsufficientPermissions => (t.problem_title.as_str(), t.stale_form.as_str()),
+        _ => (t.problem_title.as_str(), general.as_deref().unwrap_or(&t.bad_request)),
     };
     let problem = Problem { page: &page, title, text };
     let mut response = html(code.status(), &page.frame, &problem)?;

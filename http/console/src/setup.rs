@@ -47,20 +47,20 @@ struct Setup<'a> {
 }
 
 impl Setup<'_> {
-    fn title(&self) -> &'static str {
+    fn title(&self) -> &str {
         self.texts().0
     }
 
-    fn lead(&self) -> &'static str {
+    fn lead(&self) -> &str {
         self.texts().1
     }
 
-    fn texts(&self) -> (&'static str, &'static str) {
-        let t = self.page.t;
+    fn texts(&self) -> (&str, &str) {
+        let t = &self.page.frame.t.console;
         match self.target {
-            SetupTarget { email: None, .. } => (t.first_title, t.first_lead),
-            SetupTarget { is_active: false, .. } => (t.invited_title, t.invited_lead),
-            SetupTarget { is_active: true, .. } => (t.recovery_title, t.recovery_lead),
+            SetupTarget { email: None, .. } => (&t.first_title, &t.first_lead),
+            SetupTarget { is_active: false, .. } => (&t.invited_title, &t.invited_lead),
+            SetupTarget { is_active: true, .. } => (&t.recovery_title, &t.recovery_lead),
         }
     }
 }

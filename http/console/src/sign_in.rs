@@ -107,7 +107,7 @@ async fn with_code(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Erro
         Ok(logged_in) => page.enter(&call, logged_in),
         // The login has expired or had too many wrong codes.
         Err(error) if matches!(error.code(), Code::InvalidToken | Code::TokenUsed) => {
-            page.frame.form_errors = FormErrors::general(page.t.login_expired);
+            page.frame.form_errors = FormErrors::general(&page.frame.t.console.login_expired);
             render(&page, &call, error.code().status(), "")
         }
         Err(error) => {

@@ -14,7 +14,7 @@ pub struct ConnectionRow {
     pub issuer: String,
     pub is_enabled: bool,
     /// Each warning, with the time that follows its text.
-    pub warnings: Vec<(&'static str, Option<Time>)>,
+    pub warnings: Vec<(String, Option<Time>)>,
     /// Reason and message of the last rejected response, and its time.
     pub failure: Option<(String, Time)>,
 }
@@ -22,11 +22,11 @@ pub struct ConnectionRow {
 impl ConnectionRow {
     /// Describes a connection in the language of the page.
     pub fn of(page: &Page, connection: &Connection) -> Self {
-        let (t, saml) = (page.frame.t, connection.saml());
+        let (t, saml) = (&page.frame.t, connection.saml());
         let warning = |warning| match warning {
-            Warning::MetadataUnavailable => (t.connection_unavailable, None),
-            Warning::CertificateExpiring(at) => (t.connection_expiring, Some(Time(at))),
-            Warning::CertificateExpired(at) => (t.connection_expired, Some(Time(at))),
+            Warning::MetadataUnavailable => (t.connection_unavailable.clone(), None),
+            Warning::CertificateExpiring(at) => (t.connection_expiring.clone(), Some(Time(at))),
+            Warning::CertificateExpired(at) => (t.connection_expired.clone(), Some(Time(at))),
         };
         let failure = |Failure { reason, message, at }| (format!("{reason}: {message}"), Time(at));
         Self {

@@ -6,7 +6,7 @@ use janua_actors::redirect::NOT_LISTED;
 use janua_actors::unlisted;
 use janua_http::endpoint::{Access, Endpoint};
 use janua_http::error::{Code, Error};
-use janua_http::language::Language;
+use janua_http::language;
 use janua_http::output::Response;
 use janua_http::request_head::RequestHead;
 use janua_state::frame::command::Rejection;
@@ -15,6 +15,7 @@ use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::notice::{Anchor, Notice};
 use super::page::{OPENER_POLICY, html, see_other};
+use super::texts::Catalogue;
 use super::{PREFIX, form_errors};
 
 /// Maximum length of a query that the link to the login page repeats.
@@ -23,7 +24,8 @@ const MAX_QUERY_BYTES: usize = 4096;
 /// A person who requested a page with a browser.
 #[derive(Debug)]
 pub struct ErrorPage {
-    language: Language,
+    /// Tags of the languages that the person prefers.
+    languages: Vec<String>,
     sign_in: String,
     needs_session: bool,
     /// Query of the request.
@@ -49,15 +51,16 @@ impl ErrorPage {
             || endpoint.is_some_and(|endpoint| endpoint.consumes_token)
             || !request.uri.path().starts_with(PREFIX);
         let whole_query = query.to_owned();
-        let chosen = parameter(query, "lang").and_then(|tag| Language::of_tag(&tag));
+        let chosen = parameter(query, "lang");
         // The link to the login page keeps the parameters of the flow, but no token or code.
         let keeps_flow = endpoint.is_none_or(|endpoint| !endpoint.consumes_token);
         let query = Some(query).filter(|query| !query.is_empty() && !query.contains("token="));
         let query = query.filter(|query| keeps_flow && query.len() <= MAX_QUERY_BYTES);
         let sign_in = query.map_or("/ui/sign-in".into(), |query| format!("/ui/sign-in?{query}"));
-        let language = Language::of(chosen, &request.headers, "");
+        let accepted = language::accepted(&request.headers).into_iter().map(str::to_owned);
+        let languages = chosen.into_iter().chain(accepted).collect();
         let needs_session = endpoint.is_some_and(|endpoint| endpoint.access == Access::Session);
-        Some(Self { language, sign_in, needs_session, query: whole_query, may_be_pending })
+        Some(Self { languages, sign_in, needs_session, query: whole_query, may_be_pending })
     }
 
     /// Creates the error page. If the page requires a session and the browser has none of this
@@ -80,21 +83,22 @@ impl ErrorPage {
     }
 
     fn page(&self, error: &Error) -> Result<Response, Error> {
-        let frame = Frame::plain(self.language);
-        let t = frame.t;
+        let frame =
+            Frame::plain(Catalogue::default().select(self.languages.iter().map(String::as_str)));
+        let t = &frame.t;
         let is_missing = matches!(
             error.code(),
             Code::ResourceNotFound | Code::OrganizationNotFound | Code::MethodNotAllowed
         );
-        let title = if is_missing { t.not_found_title } else { t.problem_title };
+        let title = if is_missing { &t.not_found_title } else { &t.problem_title };
         let text = match error.code() {
-            _ if is_missing => t.not_found.into(),
-            Code::ServiceUnavailable => t.unavailable.into(),
-            Code::InternalError => t.broken.into(),
-            _ if error.is(&Rejection::RestrictedSession) => t.restricted_lead.into(),
-            Code::InsufficientPermissions => t.stale_form.into(),
-            Code::AccountSuspended => t.not_allowed.into(),
-            _ => form_errors::text(error, &frame).unwrap_or_else(|| t.bad_request.into()),
+            _ if is_missing => t.not_found.clone(),
+            Code::ServiceUnavailable => t.unavailable.clone(),
+            Code::InternalError => t.broken.clone(),
+            _ if error.is(&Rejection::RestrictedSession) => t.restricted_lead.clone(),
+            Code::InsufficientPermissions => t.stale_form.clone(),
+            Code::AccountSuspended => t.not_allowed.clone(),
+            _ => form_errors::text(error, &frame).unwrap_or_else(|| t.bad_request.clone()),
         };
         // If the query itself caused the error, a link with the same query would fail too.
         let address = if error.code() == Code::InsufficientPermissions {
@@ -106,18 +110,18 @@ impl ErrorPage {
             // The page of linked accounts offers the connections of the user's organizations.
             Code::SsoRequired if self.needs_session => Anchor {
                 address: self.sign_in.replacen("/ui/sign-in", "/ui/identities", 1),
-                label: t.continue_.into(),
+                label: t.continue_.clone(),
             },
             // The account page offers a logout beyond the rate limit.
             Code::RateLimitExceeded if self.needs_session => Anchor {
                 address: self.sign_in.replacen("/ui/sign-in", "/ui/account", 1),
-                label: t.continue_.into(),
+                label: t.continue_.clone(),
             },
-            _ => Anchor { address: address.into(), label: t.start_again.into() },
+            _ => Anchor { address: address.into(), label: t.start_again.clone() },
         };
         let page = match self.unlisted_address(error) {
-            Some(address) => Notice::new(&frame, t.unlisted_title, [t.unlisted_lead])
-                .with_value(address, t.unlisted_hint),
+            Some(address) => Notice::new(&frame, &t.unlisted_title, [&t.unlisted_lead])
+                .with_value(address, &t.unlisted_hint),
             None => Notice::new(&frame, title, [text]).with(link),
         };
         let page = page.with_icon("alert");

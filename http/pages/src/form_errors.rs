@@ -44,18 +44,18 @@ impl FormErrors {
     /// correct it.
     pub fn explain(error: Error, frame: &Frame) -> Result<Self, Error> {
         if let Some(text) = text(&error, frame) {
-            return Ok(match error.code().form_text().and_then(|form_text| form_text.field) {
-                Some(field) => Self::in_fields(frame.t, vec![(field, text)]),
+            return Ok(match error.code().form_field() {
+                Some(field) => Self::in_fields(&frame.t, vec![(field, text)]),
                 None => Self::general(text),
             });
         }
         let fields: Vec<_> =
             error.details().iter().filter_map(|detail| in_field(detail, frame)).collect();
-        if fields.is_empty() { Err(error) } else { Ok(Self::in_fields(frame.t, fields)) }
+        if fields.is_empty() { Err(error) } else { Ok(Self::in_fields(&frame.t, fields)) }
     }
 
     fn in_fields(t: &Texts, fields: Vec<(&'static str, String)>) -> Self {
-        Self { summary: Some(t.fault_summary.into()), fields }
+        Self { summary: Some(t.fault_summary.clone()), fields }
     }
 }
 
@@ -63,9 +63,9 @@ impl FormErrors {
 pub fn text(error: &Error, frame: &Frame) -> Option<String> {
     if error.code() == Code::InvalidCredentials && frame.hides_accounts {
         // Every visitor sees this text, so it reveals nothing about a single address.
-        return Some(frame.t.credentials_hidden.into());
+        return Some(frame.t.credentials_hidden.clone());
     }
-    let text = frame.branded(error.code().form_text()?.in_language(frame.language));
+    let text = frame.branded(error.code().form_text(&frame.t)?);
     Some(fill(&text, "number", &minutes(error)))
 }
 
@@ -76,46 +76,46 @@ pub fn minutes(error: &Error) -> String {
 
 /// Returns the form field that a detail concerns, and its text.
 fn in_field(detail: &Detail, frame: &Frame) -> Option<(&'static str, String)> {
-    let t = frame.t;
+    let t = &frame.t;
     let (field, text) = match (detail.field.as_str(), detail.problem) {
-        ("email", Problem::Missing) => ("email", t.email_missing),
-        ("email", _) => ("email", t.email_invalid),
-        ("password", Problem::Missing) => ("password", t.password_missing),
+        ("email", Problem::Missing) => ("email", t.email_missing.as_str()),
+        ("email", _) => ("email", t.email_invalid.as_str()),
+        ("password", Problem::Missing) => ("password", t.password_missing.as_str()),
         ("password", Problem::TooShort) => {
             let min_length = frame.min_password_length.to_string();
-            return Some(("password", fill(t.password_short, "number", &min_length)));
+            return Some(("password", fill(&t.password_short, "number", &min_length)));
         }
         ("password", Problem::TooLong) => {
             return Some((
                 "password",
-                fill(t.password_long, "number", &MAX_PASSWORD_LENGTH.to_string()),
+                fill(&t.password_long, "number", &MAX_PASSWORD_LENGTH.to_string()),
             ));
         }
-        ("password", Problem::Invalid) => ("password", t.password_guessable),
-        ("currentPassword", _) => ("currentPassword", t.password_missing),
-        ("confirmation", _) => ("confirmation", t.delete_unconfirmed),
-        ("phoneNumber", _) => ("phoneNumber", t.phone_invalid),
-        ("avatar", _) => ("avatar", t.avatar_invalid),
-        ("firstName", _) => ("firstName", t.name_invalid),
-        ("lastName", _) => ("lastName", t.name_invalid),
-        ("name", Problem::Missing) => ("name", t.setup_required),
-        ("name", _) => ("name", t.name_invalid),
-        ("permissions", _) => ("permissions", t.role_permissions_invalid),
-        ("allowedDomains", _) => ("allowedDomains", t.setup_domain_invalid),
-        ("allowedIpRanges", _) => ("allowedIpRanges", t.settings_range_invalid),
-        ("sessionTimeout", _) => ("sessionTimeout", t.settings_timeout_invalid),
-        ("domain", _) => ("domain", t.setup_domain_invalid),
-        ("issuer", Problem::Missing) => ("issuer", t.setup_required),
-        ("issuer", _) => ("issuer", t.setup_issuer_invalid),
-        ("metadataUrl", Problem::Missing) => ("metadataUrl", t.setup_required),
+        ("password", Problem::Invalid) => ("password", t.password_guessable.as_str()),
+        ("currentPassword", _) => ("currentPassword", t.password_missing.as_str()),
+        ("confirmation", _) => ("confirmation", t.delete_unconfirmed.as_str()),
+        ("phoneNumber", _) => ("phoneNumber", t.phone_invalid.as_str()),
+        ("avatar", _) => ("avatar", t.avatar_invalid.as_str()),
+        ("firstName", _) => ("firstName", t.name_invalid.as_str()),
+        ("lastName", _) => ("lastName", t.name_invalid.as_str()),
+        ("name", Problem::Missing) => ("name", t.setup_required.as_str()),
+        ("name", _) => ("name", t.name_invalid.as_str()),
+        ("permissions", _) => ("permissions", t.role_permissions_invalid.as_str()),
+        ("allowedDomains", _) => ("allowedDomains", t.setup_domain_invalid.as_str()),
+        ("allowedIpRanges", _) => ("allowedIpRanges", t.settings_range_invalid.as_str()),
+        ("sessionTimeout", _) => ("sessionTimeout", t.settings_timeout_invalid.as_str()),
+        ("domain", _) => ("domain", t.setup_domain_invalid.as_str()),
+        ("issuer", Problem::Missing) => ("issuer", t.setup_required.as_str()),
+        ("issuer", _) => ("issuer", t.setup_issuer_invalid.as_str()),
+        ("metadataUrl", Problem::Missing) => ("metadataUrl", t.setup_required.as_str()),
         (name @ ("metadataUrl" | "metadataXml"), _) => {
             let field = if name == "metadataUrl" { "metadataUrl" } else { "metadataXml" };
-            return Some((field, fill(t.setup_metadata_invalid, "rule", &detail.message)));
+            return Some((field, fill(&t.setup_metadata_invalid, "rule", &detail.message)));
         }
-        ("groupsClaim", _) => ("groupsClaim", t.setup_groups_claim_invalid),
-        ("clientId", _) => ("clientId", t.setup_required),
-        ("code", Problem::Missing) => ("code", t.code_missing),
-        ("code", _) => ("code", Code::InvalidMfaCode.form_text()?.in_language(frame.language)),
+        ("groupsClaim", _) => ("groupsClaim", t.setup_groups_claim_invalid.as_str()),
+        ("clientId", _) => ("clientId", t.setup_required.as_str()),
+        ("code", Problem::Missing) => ("code", t.code_missing.as_str()),
+        ("code", _) => ("code", t.error.invalid_mfa_code.as_str()),
         _ => return None,
     };
     Some((field, text.into()))
@@ -125,12 +125,12 @@ fn in_field(detail: &Detail, frame: &Frame) -> Option<(&'static str, String)> {
 mod tests {
     use std::time::Duration;
 
-    use janua_http::language::Language;
-
     use super::*;
+    use crate::texts::Catalogue;
 
     fn explain(error: Error) -> FormErrors {
-        let frame = Frame { min_password_length: 8, ..Frame::plain(Language::English) };
+        let frame =
+            Frame { min_password_length: 8, ..Frame::plain(Catalogue::default().select(["en"])) };
         FormErrors::explain(error, &frame).expect("a form can show it")
     }
 

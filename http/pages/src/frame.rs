@@ -2,9 +2,9 @@
 //! and errors.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use janua_actors::settings::{Registration, Settings};
-use janua_http::language::Language;
 use url::Url;
 
 use super::account::navigation::Entry;
@@ -14,7 +14,7 @@ use super::hosted_flow::HostedFlow;
 use super::icons::Icon;
 use super::notice::Anchor;
 use super::person::Person;
-use super::texts::{Texts, fill};
+use super::texts::{Catalogue, Texts, fill};
 
 /// Branding of a tenant's pages.
 #[derive(Debug, Default)]
@@ -43,11 +43,11 @@ pub struct PageBranding {
 
 /// An entry of the language menu.
 #[derive(Debug)]
-pub struct Choice {
+pub struct Choice<'a> {
     /// BCP 47 tag of the language.
-    pub tag: &'static str,
+    pub tag: &'a str,
     /// Name of the language in the language itself.
-    pub name: &'static str,
+    pub name: &'a str,
     /// Address of the page in this language.
     pub address: String,
     /// True for the language of the current page.
@@ -72,9 +72,9 @@ fn origin_of(url: &str) -> Option<String> {
 /// Data that every page template receives.
 pub struct Frame {
     /// Texts of the page.
-    pub t: &'static Texts,
-    /// Language of the texts.
-    pub language: Language,
+    pub t: Arc<Texts>,
+    /// Languages of the tenant.
+    pub catalogue: Catalogue,
     pub branding: PageBranding,
     /// Parameters of the flow that the page belongs to.
     pub flow: HostedFlow,
@@ -130,10 +130,10 @@ impl PageBranding {
 
 impl Frame {
     /// Creates the data of a page without a tenant and without a form.
-    pub fn plain(language: Language) -> Self {
+    pub fn plain(t: Arc<Texts>) -> Self {
         Self {
-            t: Texts::of(language),
-            language,
+            t,
+            catalogue: Catalogue::default(),
             branding: PageBranding::plain("Janua".into()),
             flow: HostedFlow::default(),
             path: None,
@@ -152,7 +152,7 @@ impl Frame {
     }
 
     /// Creates the data of a tenant's page without a form.
-    pub fn of(settings: &Settings, language: Language) -> Self {
+    pub fn of(settings: &Settings, t: Arc<Texts>) -> Self {
         let origins = settings.webauthn.origins.iter().filter_map(|origin| origin_of(origin));
         Self {
             branding: PageBranding::of(settings),
@@ -160,7 +160,8 @@ impl Frame {
             registration_is_open: settings.registration == Registration::Open,
             hides_accounts: settings.hide_existing_accounts,
             passkey_origins: origins.collect::<Vec<_>>().join(" "),
-            ..Self::plain(language)
+            catalogue: settings.texts.clone(),
+            ..Self::plain(t)
         }
     }
 
@@ -198,14 +199,14 @@ impl Frame {
     }
 
     /// Returns the entries of the language menu.
-    pub fn languages(&self) -> Vec<Choice> {
-        let choice = |language: Language| Choice {
-            tag: language.tag(),
-            name: language.name(),
-            address: self.flow.in_language(self.path.unwrap_or_default(), language),
-            is_chosen: language == self.language,
-        };
-        Language::ALL.map(choice).into()
+    pub fn languages(&self) -> Vec<Choice<'_>> {
+        let choices = self.catalogue.languages().iter().map(|texts| Choice {
+            tag: &texts.tag,
+            name: &texts.language_name,
+            address: self.flow.in_language(self.path.unwrap_or_default(), &texts.tag),
+            is_chosen: texts.tag == self.t.tag,
+        });
+        choices.collect()
     }
 
     /// Returns the address of the login page that explains the need for a recent login, and returns to this page.
@@ -226,6 +227,6 @@ impl Frame {
 
     /// Returns the requirements for a password.
     pub fn password_hint(&self) -> String {
-        fill(self.t.password_hint, "number", &self.min_password_length.to_string())
+        fill(&self.t.password_hint, "number", &self.min_password_length.to_string())
     }
 }

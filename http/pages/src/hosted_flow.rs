@@ -12,7 +12,6 @@ use janua_base::pkce::Challenge;
 use janua_base::secret::Secret;
 use janua_http::error::{Detail, Error};
 use janua_http::fields;
-use janua_http::language::Language;
 use url::{Url, form_urlencoded};
 
 use super::PREFIX;
@@ -44,7 +43,7 @@ pub struct HostedFlow {
     /// PKCE code challenge for the exchange of the code (RFC 7636).
     pub challenge: Option<Challenge>,
     /// The language that the visitor has chosen.
-    pub language: Option<Language>,
+    pub language: Option<String>,
     /// The identity provider that a page concerns.
     pub provider: Option<String>,
     /// Path of the hosted page that requires a recent login. The visitor returns to it after the login.
@@ -98,7 +97,9 @@ impl HostedFlow {
             application: listed("application")?,
             state,
             challenge: challenge(query)?,
-            language: parameter(query, "lang").and_then(|tag| Language::of_tag(&tag)),
+            language: parameter(query, "lang").and_then(|tags| {
+                Some(tags.split(' ').find_map(|tag| settings.texts.find(tag))?.tag.clone())
+            }),
             provider: parameter(query, "provider").filter(|name| fields::is_provider_name(name)),
             return_page: parameter(query, "return_page").filter(|path| is_page(path)),
             return_to: short("return_to", MAX_TEXT_LENGTH)
@@ -125,7 +126,7 @@ impl HostedFlow {
 
     /// Returns the address of another page in the same flow.
     pub fn to(&self, path: &str) -> String {
-        self.address(path, self.language)
+        self.address(path, self.language.as_deref())
     }
 
     /// Returns the address of another page with an additional parameter, such as `done=1`.
@@ -136,7 +137,7 @@ impl HostedFlow {
     }
 
     /// Returns the address of a page in another language.
-    pub fn in_language(&self, path: &str, language: Language) -> String {
+    pub fn in_language(&self, path: &str, language: &str) -> String {
         self.address(path, Some(language))
     }
 
@@ -155,7 +156,7 @@ impl HostedFlow {
             challenge: self.challenge,
             return_to: self.return_to.clone(),
             pending: self.pending.clone(),
-            language: self.language.map(|language| language.tag().to_owned()),
+            language: self.language.clone(),
             ..PostLoginRedirect::default()
         }
     }
@@ -205,7 +206,7 @@ impl HostedFlow {
         self.to("").trim_start_matches('?').to_owned()
     }
 
-    fn address(&self, path: &str, language: Option<Language>) -> String {
+    fn address(&self, path: &str, language: Option<&str>) -> String {
         let mut query = form_urlencoded::Serializer::new(String::new());
         if let Some(tenant) = &self.tenant {
             query.append_pair("tenant", tenant.as_str());
@@ -224,7 +225,7 @@ impl HostedFlow {
             query.append_pair("code_challenge_method", Challenge::METHOD);
         }
         if let Some(language) = language {
-            query.append_pair("lang", language.tag());
+            query.append_pair("lang", language);
         }
         if self.reauthenticate {
             query.append_pair("reauthenticate", "1");

@@ -226,9 +226,10 @@ async fn find(page: &Page, token: &Secret) -> Result<Option<ReceivedInvitation>,
 }
 
 fn ended(page: &Page, call: &Call) -> Result<Raw, Error> {
-    let (frame, t) = (&page.frame, page.frame.t);
-    let link = Anchor { address: frame.flow.to("/ui/account"), label: t.account_title.into() };
-    let notice = Notice::new(frame, t.invitation_ended_title, [t.invitation_ended_lead]).with(link);
+    let (frame, t) = (&page.frame, &page.frame.t);
+    let link = Anchor { address: frame.flow.to("/ui/account"), label: t.account_title.clone() };
+    let notice =
+        Notice::new(frame, &t.invitation_ended_title, [&t.invitation_ended_lead]).with(link);
     let Raw(mut response) = page.show(StatusCode::OK, &notice)?;
     if Cookie::Invitation.of(&call.app, &call.headers).is_some() {
         Cookie::Invitation.clear(&call.app, &mut response);
@@ -243,7 +244,7 @@ async fn render(
     received: &ReceivedInvitation,
     form: &InvitationForm,
 ) -> Result<Raw, Error> {
-    let (frame, t) = (&page.frame, page.frame.t);
+    let (frame, t) = (&page.frame, &page.frame.t);
     let ReceivedInvitation { invitation, organization, role, sender, has_account, requires_sso } =
         received;
     let session = page.session(call).await?;
@@ -252,19 +253,19 @@ async fn render(
     let registers = !has_account && frame.registration_is_open && !requires_sso;
     let hint = match current {
         _ if accepts => String::new(),
-        Some(current) => fill(t.invitation_other_account, "email", current),
-        None if *has_account => t.invitation_has_account.into(),
-        None if registers => t.invitation_register_lead.into(),
-        None if *requires_sso => t.invitation_sso.into(),
-        None => frame.branded(t.closed_lead),
+        Some(current) => fill(&t.invitation_other_account, "email", current),
+        None if *has_account => t.invitation_has_account.clone(),
+        None if registers => t.invitation_register_lead.clone(),
+        None if *requires_sso => t.invitation_sso.clone(),
+        None => frame.branded(&t.closed_lead),
     };
-    let lead = fill(t.invitation_lead, "role", role_title(t, invitation.role, role));
+    let lead = fill(&t.invitation_lead, "role", role_title(t, invitation.role, role));
     let template = InvitationPage {
         page: frame,
         token: &form.token,
-        title: fill(t.invitation_title, "organization", &organization.name),
+        title: fill(&t.invitation_title, "organization", &organization.name),
         lead: fill(&lead, "email", &invitation.email),
-        sender: sender.as_ref().map(|sender| fill(t.invitation_sender, "name", sender)),
+        sender: sender.as_ref().map(|sender| fill(&t.invitation_sender, "name", sender)),
         message: invitation.message.as_deref().unwrap_or_default(),
         hint,
         accepts,
@@ -276,12 +277,12 @@ async fn render(
 }
 
 /// Returns the display name of a role in the visitor's language. A custom role has only its own `name`.
-pub fn role_title<'a>(t: &Texts, role: RoleId, name: &'a str) -> &'a str {
+pub fn role_title<'a>(t: &'a Texts, role: RoleId, name: &'a str) -> &'a str {
     match role {
-        RoleId::System(SystemRole::Owner) => t.role_owner,
-        RoleId::System(SystemRole::Admin) => t.role_admin,
-        RoleId::System(SystemRole::Member) => t.role_member,
-        RoleId::System(SystemRole::Viewer) => t.role_viewer,
+        RoleId::System(SystemRole::Owner) => t.role_owner.as_str(),
+        RoleId::System(SystemRole::Admin) => t.role_admin.as_str(),
+        RoleId::System(SystemRole::Member) => t.role_member.as_str(),
+        RoleId::System(SystemRole::Viewer) => t.role_viewer.as_str(),
         RoleId::Custom(_) => name,
     }
 }

@@ -39,12 +39,12 @@ pub mod person;
 mod protocol;
 pub mod sign_in;
 mod sign_up;
-pub mod texts;
 pub mod time;
 pub mod upstream;
 mod verify;
 
 use janua_http::capability::Capability;
+pub use janua_services::texts;
 
 pub use self::protocol::PageProtocol;
 

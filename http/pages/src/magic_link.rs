@@ -84,29 +84,29 @@ async fn follow(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
 }
 
 fn show_address_form(page: &Page, status: StatusCode, email: &str) -> Result<Raw, Error> {
-    let t = page.frame.t;
+    let t = &page.frame.t;
     let template = AddressPage {
         page: &page.frame,
-        title: t.magic_link_title,
-        lead: t.magic_link_lead,
+        title: &t.magic_link_title,
+        lead: &t.magic_link_lead,
         action: SEND,
-        submit: t.magic_link_send,
+        submit: &t.magic_link_send,
         email,
     };
     page.show(status, &template)
 }
 
 fn confirm(page: &Page, status: StatusCode, token: &str) -> Result<Raw, Error> {
-    let t = page.frame.t;
+    let t = &page.frame.t;
     // The sender of the request has chosen the target, and may be a stranger.
     let lead =
-        page.frame.flow.receiver().map(|host| fill(t.magic_link_confirm_target, "host", &host));
+        page.frame.flow.receiver().map(|host| fill(&t.magic_link_confirm_target, "host", &host));
     let confirm = Confirm {
         page: &page.frame,
-        title: page.frame.branded(t.magic_link_confirm_title),
-        lead: lead.as_deref().unwrap_or(t.magic_link_confirm_lead),
+        title: page.frame.branded(&t.magic_link_confirm_title),
+        lead: lead.as_deref().unwrap_or(&t.magic_link_confirm_lead),
         action: PATH,
-        submit: t.magic_link_confirm,
+        submit: &t.magic_link_confirm,
         again: PATH,
         token,
         registered: "",

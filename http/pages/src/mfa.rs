@@ -125,7 +125,7 @@ async fn answer(call: Call, Form(form): Form<SecondFactorForm>) -> Result<Raw, E
                 SecondFactor::Passkey => passkeys::add_passkey_error(&mut page, error)?,
                 // A new password does not remove this lock.
                 _ if error.code() == Code::AccountLocked => {
-                    let text = fill(page.frame.t.codes_locked, "number", &minutes(&error));
+                    let text = fill(&page.frame.t.codes_locked, "number", &minutes(&error));
                     page.frame.form_errors = FormErrors::general(text);
                     error.code().status()
                 }
@@ -186,12 +186,12 @@ async fn render(
     pending: &Pending,
     method: SecondFactor,
 ) -> Result<Raw, Error> {
-    let t = page.frame.t;
+    let t = &page.frame.t;
     let others = pending.methods.iter().filter(|other| **other != method).map(|other| {
         let label = match other {
-            SecondFactor::Totp => t.mfa_use_totp,
-            SecondFactor::BackupCode => t.mfa_use_backup,
-            SecondFactor::Passkey => t.mfa_use_passkey,
+            SecondFactor::Totp => t.mfa_use_totp.as_str(),
+            SecondFactor::BackupCode => t.mfa_use_backup.as_str(),
+            SecondFactor::Passkey => t.mfa_use_passkey.as_str(),
         };
         let address = page.frame.flow.with(PATH, &format!("method={}", other.name()));
         Anchor { address, label: label.into() }

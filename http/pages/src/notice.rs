@@ -82,47 +82,47 @@ pub fn endpoints() -> Vec<Endpoint> {
 async fn done(call: Call, _: Empty) -> Result<Raw, Error> {
     let mut page = Page::of(&call, "/ui/sign-in").await?;
     page.frame.path = None;
-    let (frame, t) = (&page.frame, page.frame.t);
-    let sign_in = || Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.into() };
+    let (frame, t) = (&page.frame, &page.frame.t);
+    let sign_in = || Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.clone() };
     // Without a session, the account page redirects to the login page.
     let next = || match frame.flow.redirect {
         Some(_) => sign_in(),
-        None => Anchor { address: frame.flow.next_page(), label: t.continue_.into() },
+        None => Anchor { address: frame.flow.next_page(), label: t.continue_.clone() },
     };
     let notice = match call.parameters.get("what") {
         Some("mail-sent") => {
-            Notice::new(frame, t.mail_sent_title, [t.mail_sent_lead, t.mail_sent_hint])
+            Notice::new(frame, &t.mail_sent_title, [&t.mail_sent_lead, &t.mail_sent_hint])
                 .with_back_link()
         }
         Some("check-mail") => {
-            Notice::new(frame, t.check_mail_title, [t.check_mail_lead]).with_back_link()
+            Notice::new(frame, &t.check_mail_title, [&t.check_mail_lead]).with_back_link()
         }
         Some("reset") => {
-            Notice::new(frame, t.reset_done_title, [t.reset_done_lead]).with(sign_in())
+            Notice::new(frame, &t.reset_done_title, [&t.reset_done_lead]).with(sign_in())
         }
-        Some("verified") => Notice::new(frame, t.verified_title, [t.verified_lead]).with(next()),
+        Some("verified") => Notice::new(frame, &t.verified_title, [&t.verified_lead]).with(next()),
         Some("address-changed") => {
-            Notice::new(frame, t.changed_title, [t.changed_lead]).with(next())
+            Notice::new(frame, &t.changed_title, [&t.changed_lead]).with(next())
         }
         Some("address-restored") => {
             let address = frame.flow.to("/ui/forgot");
-            let link = Anchor { address, label: t.reset_title.into() };
-            Notice::new(frame, t.undone_title, [t.undone_lead]).with(link)
+            let link = Anchor { address, label: t.reset_title.clone() };
+            Notice::new(frame, &t.undone_title, [&t.undone_lead]).with(link)
         }
         Some("signed-out") => {
-            Notice::new(frame, t.signed_out_title, [t.signed_out_lead]).with(sign_in())
+            Notice::new(frame, &t.signed_out_title, [&t.signed_out_lead]).with(sign_in())
         }
         Some("deleted") => Notice {
-            link: frame.application(t.application_back),
-            ..Notice::new(frame, t.deleted_title, [t.signed_out_lead])
+            link: frame.application(&t.application_back),
+            ..Notice::new(frame, &t.deleted_title, [&t.signed_out_lead])
         },
-        Some("setup") => Notice::new(frame, t.setup_done_title, [t.setup_done_lead]),
-        Some("setup-saved") => Notice::new(frame, t.setup_saved_title, [t.setup_saved_lead]),
+        Some("setup") => Notice::new(frame, &t.setup_done_title, [&t.setup_done_lead]),
+        Some("setup-saved") => Notice::new(frame, &t.setup_saved_title, [&t.setup_saved_lead]),
         Some("setup-directory") => {
-            Notice::new(frame, t.setup_saved_title, [t.setup_directory_lead])
+            Notice::new(frame, &t.setup_saved_title, [&t.setup_directory_lead])
         }
         Some("expired") => {
-            Notice::new(frame, t.mfa_expired_title, [t.mfa_expired_lead]).with(sign_in())
+            Notice::new(frame, &t.mfa_expired_title, [&t.mfa_expired_lead]).with(sign_in())
         }
         _ => return Err(Error::not_found()),
     };

@@ -125,8 +125,8 @@ impl Page {
             .issue_transfer_code(&call.context(), user, session, challenge)
             .await?;
         let end = self.frame.flow.end(&code).ok_or_else(Error::internal)?;
-        let t = self.frame.t;
-        self.redirect_to_site(t.leaving_title, t.leaving_lead, redirect.as_str(), end)
+        let t = &self.frame.t;
+        self.redirect_to_site(&t.leaving_title, &t.leaving_lead, redirect.as_str(), end)
     }
 
     /// Redirects the browser to another site. The response is a page with an immediate refresh,
@@ -139,12 +139,12 @@ impl Page {
         site: &str,
         address: String,
     ) -> Result<Raw, Error> {
-        let t = self.frame.t;
+        let t = &self.frame.t;
         let url = Url::parse(site).ok();
         // The URL of a native application may have a scheme and no host.
         let host = url.as_ref().map_or("", |url| url.host_str().unwrap_or(url.scheme()));
         let refresh = HeaderValue::try_from(format!("0;url={address}"));
-        let link = Anchor { address, label: t.continue_.into() };
+        let link = Anchor { address, label: t.continue_.clone() };
         let lead = fill(lead, "host", host);
         let page = Notice::new(&self.frame, title, [lead]).with(link);
         let Raw(mut response) = self.show(StatusCode::OK, &page)?;

@@ -17,7 +17,7 @@ use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_http::app::App;
 use janua_http::call::Call;
 use janua_http::error::{Code, Error};
-use janua_http::language::Language;
+use janua_http::language;
 use janua_http::output::{Raw, Response};
 use janua_state::frame::command::Rejection;
 
@@ -119,20 +119,20 @@ impl Page {
         let mut flow = HostedFlow::of(flow, &settings, &call.app.settings.public_url)?;
         let is_default = call.app.settings.default_tenant.as_ref() == Some(owner.id());
         flow.tenant = Some(owner.id().clone()).filter(|_| !is_default);
-        let language = Language::of(flow.language, &call.headers, &settings.mail.locale);
+        let chosen = flow.language.as_deref();
+        let texts = language::select(&settings.texts, chosen, &call.headers, &settings.mail.locale);
         let cookie = Cookie::Form.of(&call.app, &call.headers);
         let has_cookie = cookie.is_some();
         let draw = || URL_SAFE_NO_PAD.encode(call.app.services.clock.random::<32>());
         let session = call.session().ok();
-        let navigation =
-            session.map(|caller| navigation::entries(&call.app, caller, language, path));
+        let navigation = session.map(|caller| navigation::entries(&call.app, caller, &texts, path));
         let frame = Frame {
             flow,
             path,
             form_token: cookie.unwrap_or_else(draw),
             visitor: session.map(|caller| Person::visitor(&caller.active.user.profile)),
             navigation: navigation.unwrap_or_default(),
-            ..Frame::of(&settings, language)
+            ..Frame::of(&settings, texts)
         };
         Ok(Self { owner, frame, app: call.app.clone(), has_cookie })
     }
@@ -279,7 +279,8 @@ pub fn html(
     let headers = response.headers_mut();
     headers.reserve(20);
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/html; charset=utf-8"));
-    headers.insert(CONTENT_LANGUAGE, HeaderValue::from_static(frame.language.tag()));
+    let language = HeaderValue::from_str(&frame.t.tag).map_err(|_| Error::internal())?;
+    headers.insert(CONTENT_LANGUAGE, language);
     headers.insert(OPENER_POLICY, HeaderValue::from_static("same-origin"));
     let images: String =
         frame.image_origins().iter().flat_map(|origin| [" ", origin.as_str()]).collect();

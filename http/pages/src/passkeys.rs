@@ -76,7 +76,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 #[template(path = "passkeys.html")]
 struct PasskeysPage<'a> {
     page: &'a Frame,
-    done: Option<&'static str>,
+    done: Option<&'a str>,
     known: Vec<PasskeyRow>,
 }
 
@@ -154,12 +154,12 @@ async fn log_in(call: Call, Form(form): Form<CredentialForm>) -> Result<Raw, Err
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
-    let t = page.frame.t;
+    let t = &page.frame.t;
     let done = parameter(&call.query, "done");
     let done = done.map(|done| match done.as_str() {
-        "renamed" => t.passkey_renamed,
-        "removed" => t.passkey_removed,
-        _ => t.passkey_added,
+        "renamed" => t.passkey_renamed.as_str(),
+        "removed" => t.passkey_removed.as_str(),
+        _ => t.passkey_added.as_str(),
     });
     render(&page, &call, StatusCode::OK, done).await
 }
@@ -248,7 +248,7 @@ pub fn add_passkey_error(page: &mut Page, error: Error) -> Result<StatusCode, Er
         | Code::RateLimitExceeded
         | Code::AccountSuspended
         | Code::EmailNotVerified => FormErrors::explain(error, &page.frame)?,
-        _ => FormErrors::general(page.frame.t.passkey_failed),
+        _ => FormErrors::general(&page.frame.t.passkey_failed),
     };
     Ok(status)
 }
@@ -257,7 +257,7 @@ async fn render(
     page: &Page,
     call: &Call,
     status: StatusCode,
-    done: Option<&'static str>,
+    done: Option<&str>,
 ) -> Result<Raw, Error> {
     let caller = call.session()?;
     let row = |passkey: Passkey| PasskeyRow {

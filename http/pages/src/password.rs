@@ -44,8 +44,8 @@ pub fn endpoints() -> Vec<Endpoint> {
 #[template(path = "password.html")]
 struct PasswordPage<'a> {
     page: &'a Frame,
-    title: &'static str,
-    lead: &'static str,
+    title: &'a str,
+    lead: &'a str,
     has_password: bool,
 }
 
@@ -111,12 +111,12 @@ fn render(
     status: StatusCode,
     removed: bool,
 ) -> Result<Raw, Error> {
-    let t = page.frame.t;
+    let t = &page.frame.t;
     let has_password = caller.active.user.password.is_some();
     let (title, lead) = match (has_password, removed) {
-        (true, _) => (t.password_change_title, t.password_change_lead),
+        (true, _) => (&t.password_change_title, &t.password_change_lead),
         (false, true) => return page.show(status, &PasswordRemoved { page: &page.frame }),
-        (false, false) => (t.password_title, t.password_lead),
+        (false, false) => (&t.password_title, &t.password_lead),
     };
     page.show(status, &PasswordPage { page: &page.frame, title, lead, has_password })
 }

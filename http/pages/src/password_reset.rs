@@ -113,13 +113,13 @@ async fn set(page: &Page, call: &Call, form: &ResetForm) -> Result<(), Error> {
 }
 
 fn show_address_form(page: &Page, status: StatusCode, email: &str) -> Result<Raw, Error> {
-    let t = page.frame.t;
+    let t = &page.frame.t;
     let template = AddressPage {
         page: &page.frame,
-        title: t.forgot_title,
-        lead: t.forgot_lead,
+        title: &t.forgot_title,
+        lead: &t.forgot_lead,
         action: FORGOT,
-        submit: t.forgot_send,
+        submit: &t.forgot_send,
         email,
     };
     page.show(status, &template)

@@ -13,7 +13,6 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::{Email, FieldValue, Password};
 use janua_http::input::{self, Empty, Form};
-use janua_http::language::Language;
 use janua_http::output::Raw;
 use janua_identity::mfa::LoginResult;
 use janua_identity::passwords::{Credentials, Passwords};
@@ -148,10 +147,10 @@ pub async fn render(
     let has_target = page.frame.flow.redirect.is_some() || page.frame.flow.return_to.is_some();
     let signed_in = if has_target && !is_repeated { page.session(call).await? } else { None };
     let signed_in = signed_in.map(|caller| {
-        fill(page.frame.t.sign_in_continue, "email", &caller.active.user.profile.email)
+        fill(&page.frame.t.sign_in_continue, "email", &caller.active.user.profile.email)
     });
-    let (frame, t) = (&page.frame, page.frame.t);
-    let lead = if is_first { frame.branded(t.sign_in_lead) } else { t.sign_in_again.into() };
+    let (frame, t) = (&page.frame, &page.frame.t);
+    let lead = if is_first { frame.branded(&t.sign_in_lead) } else { t.sign_in_again.clone() };
     page.show(status, &SignIn { page: frame, lead, email, signed_in, providers })
 }
 
@@ -164,12 +163,12 @@ pub async fn preview(
     scheme: Option<&'static str>,
 ) -> Result<String, Error> {
     let mut page = Page::of_tenant(call, tenant, "", None).await?;
-    let language = language.and_then(Language::of_tag).unwrap_or(page.frame.language);
+    let texts = settings.texts.select(language.into_iter().chain([page.frame.t.tag.as_str()]));
     let theme = settings.branding.colour().map(Colour::style_sheet).unwrap_or_default();
     let preview_style = Some(format!("{STYLE_SHEET}{theme}"));
-    page.frame = Frame { scheme, preview_style, ..Frame::of(settings, language) };
+    page.frame = Frame { scheme, preview_style, ..Frame::of(settings, texts) };
     let (frame, providers) = (&page.frame, provider_buttons(&page).await?);
-    let lead = frame.branded(frame.t.sign_in_lead);
+    let lead = frame.branded(&frame.t.sign_in_lead);
     let template = SignIn { page: frame, lead, email: "", signed_in: None, providers };
     template.render().map_err(|_| Error::internal())
 }

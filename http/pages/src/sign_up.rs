@@ -91,12 +91,12 @@ async fn register(page: &Page, call: &Call, form: &SignUpForm) -> Result<Registe
 }
 
 async fn render(page: &Page, status: StatusCode, fields: &SignUpForm) -> Result<Raw, Error> {
-    let (frame, t) = (&page.frame, page.frame.t);
+    let (frame, t) = (&page.frame, &page.frame.t);
     if frame.registration_is_open {
         let providers = provider_buttons(page).await?;
         return page.show(status, &SignUp { page: frame, providers, fields });
     }
-    let sign_in = Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.into() };
-    let notice = Notice::new(frame, t.closed_title, [frame.branded(t.closed_lead)]);
+    let sign_in = Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.clone() };
+    let notice = Notice::new(frame, &t.closed_title, [frame.branded(&t.closed_lead)]);
     page.show(status, &notice.with(sign_in))
 }

@@ -94,7 +94,7 @@ impl ProviderButton {
 /// Returns a login button for each provider that the tenant has enabled.
 pub async fn provider_buttons(page: &Page) -> Result<Vec<ProviderButton>, Error> {
     let providers = UpstreamLogins::of(&page.owner).providers().await?;
-    let label = page.frame.t.provider_sign_in;
+    let label = &page.frame.t.provider_sign_in;
     let enabled = providers.iter().filter(|provider| provider.enabled);
     Ok(enabled.map(|provider| ProviderButton::new(page, provider, label, "/ui/provider")).collect())
 }
@@ -161,9 +161,13 @@ pub async fn redirect_to_connection(
 
 /// Redirects the browser to a provider, and stores the cookie of the flow.
 pub fn redirect_to_provider(page: &Page, call: &Call, started: &StartedFlow) -> Result<Raw, Error> {
-    let (t, site) = (page.frame.t, &started.location);
-    let left =
-        page.redirect_to_site(t.departing_title, t.departing_lead, site, started.location.clone());
+    let (t, site) = (&page.frame.t, &started.location);
+    let left = page.redirect_to_site(
+        &t.departing_title,
+        &t.departing_lead,
+        site,
+        started.location.clone(),
+    );
     let Raw(mut response) = left?;
     response
         .headers_mut()
@@ -244,17 +248,17 @@ fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
     if error != Code::AccountLinkRequired.as_str() {
         page.frame.flow.provider = None;
     }
-    let (frame, t) = (&page.frame, page.frame.t);
-    let sign_in = Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.into() };
+    let (frame, t) = (&page.frame, &page.frame.t);
+    let sign_in = Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.clone() };
     let (title, lead) = match error {
-        "account_link_required" => (t.link_required_title, t.link_required_lead),
-        "email_not_verified" => (t.check_mail_title, t.check_mail_lead),
-        "identity_already_linked" => (t.problem_title, t.provider_taken),
-        "account_suspended" => (t.problem_title, t.not_allowed),
-        "insufficient_permissions" => (t.closed_title, t.closed_lead),
-        "email_domain_not_allowed" => (t.problem_title, t.address_rejected),
-        "access_denied" => (t.problem_title, t.provider_denied),
-        _ => (t.problem_title, t.provider_failed),
+        "account_link_required" => (&t.link_required_title, &t.link_required_lead),
+        "email_not_verified" => (&t.check_mail_title, &t.check_mail_lead),
+        "identity_already_linked" => (&t.problem_title, &t.provider_taken),
+        "account_suspended" => (&t.problem_title, &t.not_allowed),
+        "insufficient_permissions" => (&t.closed_title, &t.closed_lead),
+        "email_domain_not_allowed" => (&t.problem_title, &t.address_rejected),
+        "access_denied" => (&t.problem_title, &t.provider_denied),
+        _ => (&t.problem_title, &t.provider_failed),
     };
     let notice = Notice::new(frame, title, [frame.branded(lead)]).with(sign_in);
     page.show(StatusCode::OK, &notice)
@@ -262,12 +266,12 @@ fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, LINK).await?;
-    let (t, name) = (page.frame.t, name(&page, &call).await?);
+    let (t, name) = (&page.frame.t, name(&page, &call).await?);
     let email = &call.session()?.active.user.profile.email;
     let consent = Consent {
         page: &page.frame,
-        title: fill(t.link_title, "provider", &name),
-        lead: fill(&fill(t.link_lead, "provider", &name), "email", email),
+        title: fill(&t.link_title, "provider", &name),
+        lead: fill(&fill(&t.link_lead, "provider", &name), "email", email),
     };
     page.show(StatusCode::OK, &consent)
 }

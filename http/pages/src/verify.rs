@@ -87,7 +87,7 @@ async fn verify(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
         (_, Some(caller)) => TokenHolder::Session(caller),
         (_, None) => TokenHolder::Nothing,
     };
-    let (token, t) = (Secret::given(&form.token), page.frame.t);
+    let (token, t) = (Secret::given(&form.token), &page.frame.t.clone());
     match EmailVerification::of(&page.owner).confirm(&call.context(), &token, holder).await {
         Ok(Confirmation::Verified) => page.go_to("/ui/done/verified").map(Raw),
         Ok(Confirmation::Changed) => {
@@ -97,12 +97,12 @@ async fn verify(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
         }
         Ok(Confirmation::Restored) => page.go_to("/ui/done/address-restored").map(Raw),
         Err(RequestError::Rejected(Rejection::InvalidCredentials, _)) => {
-            page.frame.form_errors = FormErrors::field(t, "password", t.password_wrong);
+            page.frame.form_errors = FormErrors::field(t, "password", &t.password_wrong);
             render(&page, &call, StatusCode::UNAUTHORIZED, &form).await
         }
         Err(RequestError::Rejected(Rejection::AuthenticationRequired, _)) => {
             if account_to_prove(&page, &call, &form).await?.is_some() {
-                page.frame.form_errors = FormErrors::field(t, "password", t.password_missing);
+                page.frame.form_errors = FormErrors::field(t, "password", &t.password_missing);
                 return render(&page, &call, StatusCode::UNAUTHORIZED, &form).await;
             }
             let current = session.as_ref().map(|caller| caller.active.user.profile.email.as_str());
@@ -123,14 +123,15 @@ fn ask_for_login(
     token: &str,
     current: Option<&str>,
 ) -> Result<Raw, Error> {
-    let (frame, t) = (&page.frame, page.frame.t);
+    let (frame, t) = (&page.frame, &page.frame.t);
     let flow = HostedFlow { return_page: Some(PATH.into()), ..frame.flow.clone() };
-    let link = Anchor { address: flow.to("/ui/sign-in"), label: t.sign_in.into() };
+    let link = Anchor { address: flow.to("/ui/sign-in"), label: t.sign_in.clone() };
     let lead = match current {
-        Some(current) => fill(t.change_other_account, "email", current),
-        None => t.change_sign_in.into(),
+        Some(current) => fill(&t.change_other_account, "email", current),
+        None => t.change_sign_in.clone(),
     };
-    let notice = Notice::new(frame, t.change_title, [lead.as_str(), t.change_not_you]).with(link);
+    let notice =
+        Notice::new(frame, &t.change_title, [lead.as_str(), t.change_not_you.as_str()]).with(link);
     let Raw(mut response) = page.show(status, &notice)?;
     // The query is untrusted, and a cookie has attributes.
     if token.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte)) {
@@ -166,11 +167,11 @@ async fn render(
         let (email, has_password) = (&user.profile.email, user.password.is_some());
         return page.show(status, &PasswordPage { page: &page.frame, token, email, has_password });
     }
-    let t = page.frame.t;
+    let t = &page.frame.t;
     let (title, lead, submit) = match change.as_str() {
-        NEW => (t.change_title, t.change_lead, t.change_submit),
-        "undo" => (t.undo_title, t.undo_lead, t.undo_submit),
-        _ => (t.verify_title, t.verify_lead, t.verify_submit),
+        NEW => (&t.change_title, &t.change_lead, &t.change_submit),
+        "undo" => (&t.undo_title, &t.undo_lead, &t.undo_submit),
+        _ => (&t.verify_title, &t.verify_lead, &t.verify_submit),
     };
     let confirm = Confirm {
         page: &page.frame,

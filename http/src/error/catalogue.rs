@@ -30,29 +30,21 @@ catalogue! {
     /// A password, a passkey or the code of a provider is wrong.
     InvalidCredentials(InvalidCredentials) = row(S::UNAUTHORIZED, "invalid_credentials",
         "Invalid credentials")
-        .form(None,
-            "Invalid email address or password.",
-            "Dirección de correo o contraseña incorrecta.");
+        .form(None);
     /// The token or key is unknown, expired, revoked or another tenant's.
     InvalidToken(InvalidToken) = row(S::UNAUTHORIZED, "invalid_token",
         "The token is unknown, expired or revoked")
         .rejects_token()
-        .form(None,
-            "The link is invalid or has expired. Ask for a new one.",
-            "El enlace no es válido o ha caducado. Pide uno nuevo.");
+        .form(None);
     /// The single-use token has been used.
     TokenUsed(TokenUsed) = row(S::UNAUTHORIZED, "token_used",
         "The token was used before; request a new one")
         .rejects_token()
-        .form(None,
-            "The link was used before. Ask for a new one.",
-            "El enlace ya se ha usado. Pide uno nuevo.");
+        .form(None);
     /// The code of a second factor is wrong.
     InvalidMfaCode(InvalidMfaCode) = row(S::UNAUTHORIZED, "invalid_mfa_code",
         "Invalid code; enter a new one")
-        .form(Some("code"),
-            "Invalid code. Enter a new one.",
-            "Código incorrecto. Introduce uno nuevo.");
+        .form(Some("code"));
     /// The session was revoked.
     SessionRevoked(SessionRevoked) = row(S::UNAUTHORIZED, "session_revoked",
         "The session was revoked; sign in again")
@@ -69,27 +61,19 @@ catalogue! {
     /// The tenant has not granted the feature to the organization.
     FeatureNotEnabled(FeatureNotEnabled) = row(S::FORBIDDEN, "feature_not_enabled",
         "The organization does not have this feature; a server can add it to the field features")
-        .form(None,
-            "This feature is not enabled for your organization. Ask the support team to enable it.",
-            "Esta función no está activada para tu organización. Pide al equipo de soporte que la active.");
+        .form(None);
     /// The session has no second factor, and the action requires one.
     MfaRequired(MfaRequired) = row(S::FORBIDDEN, "mfa_required",
         "This action requires a second factor; sign in with one first")
-        .form(None,
-            "Your organization requires a second factor. Sign in with one.",
-            "Tu organización exige un segundo factor. Entra con uno.");
+        .form(None);
     /// Members of an organization of the user must sign in by single sign-on.
     SsoRequired(SsoRequired) = row(S::FORBIDDEN, "sso_required",
         "Your organization requires single sign-on; sign in with its identity provider")
-        .form(None,
-            "Your organization requires single sign-on. Sign in with its identity provider.",
-            "Tu organización exige el inicio de sesión único. Entra con su proveedor de identidad.");
+        .form(None);
     /// The organization does not allow the client's address.
     IpNotAllowed(IpNotAllowed) = row(S::FORBIDDEN, "ip_not_allowed",
         "The organization does not allow your IP address; use its network, or ask an owner")
-        .form(None,
-            "The organization does not allow your IP address. Use its network, or ask an owner.",
-            "La organización no permite tu dirección IP. Usa su red o pregunta a un propietario.");
+        .form(None);
     /// The key, the token and the header name different tenants.
     TenantMismatch() = row(S::FORBIDDEN, "tenant_mismatch",
         "API key, access token and X-Tenant-ID must name the same tenant");
@@ -97,21 +81,15 @@ catalogue! {
     ReauthenticationRequired(ReauthenticationRequired, OldConsoleLogin, SessionTimedOut) = row(
         S::FORBIDDEN, "reauthentication_required",
         "This action requires a recent login; send the password, or sign in again")
-        .form(None,
-            "Sign in again to continue.",
-            "Vuelve a iniciar sesión para continuar.");
+        .form(None);
     /// The tenant requires an owner-verified address for a login.
     EmailNotVerified(EmailNotVerified) = row(S::FORBIDDEN, "email_not_verified",
         "The email address is not verified; open the link that was sent to it, then sign in again")
-        .form(None,
-            "Verify your email address to sign in. We sent you a link.",
-            "Verifica tu correo electrónico para iniciar sesión. Te hemos enviado un enlace.");
+        .form(None);
     /// An administrator has suspended the account.
     AccountSuspended(AccountSuspended) = row(S::FORBIDDEN, "account_suspended",
         "The account is suspended; ask an administrator")
-        .form(None,
-            "The account is suspended. Contact the administrator of {brand}.",
-            "La cuenta está suspendida. Pregunta a quien administra {brand}.");
+        .form(None);
     /// A hook has denied the registration or login.
     DeniedByHook(DeniedByHook) = row(S::FORBIDDEN, "denied_by_hook",
         "The application has denied this; contact its support");
@@ -127,9 +105,7 @@ catalogue! {
     /// Another user already has the email address.
     EmailAlreadyExists(EmailAlreadyExists) = row(S::CONFLICT, "email_already_exists",
         "An account with this email address already exists")
-        .form(Some("email"),
-            "An account with this address exists already. Sign in, or reset the password.",
-            "Ya existe una cuenta con esta dirección. Inicia sesión o restablece la contraseña.");
+        .form(Some("email"));
     /// The email address has an account, whose owner must link the provider.
     AccountLinkRequired(AccountLinkRequired) = row(S::CONFLICT, "account_link_required",
         "An account with this email address already exists; sign in to it and link the provider there");
@@ -139,51 +115,37 @@ catalogue! {
     /// The user is a member of the organization already.
     MemberAlreadyExists(MemberAlreadyExists) = row(S::CONFLICT, "member_already_exists",
         "The user is a member of the organization already")
-        .form(Some("email"),
-            "Somebody with this address is a member already.",
-            "Alguien con esta dirección ya es miembro.");
+        .form(Some("email"));
     /// The organization has its maximum number of members.
     MemberLimitReached(MemberLimitReached) = row(S::CONFLICT, "member_limit_reached",
         "The organization has its maximum number of members; remove one, or raise maxMembers")
-        .form(None,
-            "The organization has its maximum number of members. Ask its administrator.",
-            "La organización tiene su número máximo de miembros. Pregunta a quien la administra.");
+        .form(None);
     /// The records of the organization or tenant would exceed its storage quota.
     QuotaExceeded(QuotaExceeded, TenantQuotaExceeded) = row(S::CONFLICT, "quota_exceeded",
         "The organization has used its storage quota; delete some of its data, or raise storageQuota")
-        .form(None,
-            "The storage quota is used up. Ask your administrator.",
-            "La cuota de almacenamiento está agotada. Pregunta a tu administrador.");
+        .form(None);
     /// Another organization has the external id.
     ExternalIdTaken(ExternalIdTaken) = row(S::CONFLICT, "external_id_taken",
         "Another organization has this externalId; find it with GET /organizations?externalId=");
     /// The organization would have no owner.
     LastOwner(LastOwner, OwnerNotDeletable, LastOperator) = row(S::CONFLICT, "last_owner",
         "The organization needs an owner; make another member the owner first")
-        .form(None,
-            "The organization needs an owner. Make another member the owner first.",
-            "La organización necesita un propietario. Haz propietario a otro miembro primero.");
+        .form(None);
     /// The directory of the organization manages the membership, the email address and the account.
     MemberProvisioned(ProvisionedMember) = row(S::CONFLICT, "member_provisioned",
         "The directory of the organization manages your membership and your account; ask its administrator")
-        .form(None,
-            "Your organization manages your membership and your account. Ask its administrator for this change.",
-            "Tu organización gestiona tu pertenencia y tu cuenta. Pide este cambio a quien la administra.");
+        .form(None);
     /// Another organization has verified the domain.
     DomainTaken(DomainTaken) = row(S::CONFLICT, "domain_taken",
         "Another organization has verified the domain; remove it there first")
-        .form(Some("domain"),
-            "Another organization uses this domain already. Contact the sender of the link.",
-            "Otra organización ya usa este dominio. Pregunta a quien te ha enviado el enlace.");
+        .form(Some("domain"));
     /// The permission is defined already.
     PermissionAlreadyExists(PermissionAlreadyExists) = row(S::CONFLICT, "permission_already_exists",
         "The permission is defined already; choose another id");
     /// The name is that of a system role.
     RoleNameReserved(RoleNameReserved) = row(S::CONFLICT, "role_name_reserved",
         "The names owner, admin, member and viewer belong to system roles; choose another one")
-        .form(Some("name"),
-            "A system role has this name. Choose another one.",
-            "Un rol del sistema tiene este nombre. Elige otro.");
+        .form(Some("name"));
     /// Backups are encrypted to another recovery key, or to none.
     RecoveryKeyConflict(RecoveryKeyConflict) = row(S::CONFLICT, "recovery_key_conflict",
         "Backups are encrypted to another recovery key, or no key is set yet");
@@ -193,9 +155,7 @@ catalogue! {
     /// The login method is the last one of the user.
     LastLoginMethod(LastLoginMethod) = row(S::CONFLICT, "last_login_method",
         "This is the last way to sign in; add another one before you remove it")
-        .form(None,
-            "This is your last way to sign in. Add another one first.",
-            "Es tu última forma de iniciar sesión. Añade otra antes.");
+        .form(None);
     /// The idempotency key was used for another request.
     IdempotencyConflict(IdempotencyConflict) = row(S::CONFLICT, "idempotency_conflict",
         "The Idempotency-Key was used for another request; send a new one");
@@ -211,15 +171,11 @@ catalogue! {
     /// The organization does not accept email addresses of the domain.
     EmailDomainNotAllowed(DomainNotAllowed, AddressNotManaged, UnverifiedDomain) = row(S::UNPROCESSABLE_ENTITY, "email_domain_not_allowed",
         "The organization does not accept email addresses of this domain; see its allowedDomains")
-        .form(Some("email"),
-            "The organization does not accept addresses of this domain.",
-            "La organización no acepta direcciones de este dominio.");
+        .form(Some("email"));
     /// The TXT record that verifies a domain was not found.
     DomainNotVerified(DomainNotVerified) = row(S::UNPROCESSABLE_ENTITY, "domain_not_verified",
         "The TXT record was not found; create it with txtName and txtValue, and try again after some minutes")
-        .form(Some("domain"),
-            "The TXT record was not found. A new record can take some minutes, sometimes hours. Try again later.",
-            "No se ha encontrado el registro TXT. Un registro nuevo puede tardar minutos, a veces horas. Inténtalo más tarde.");
+        .form(Some("domain"));
     /// The provider sent no email address, and an account requires one.
     EmailRequired(EmailRequired) = row(S::UNPROCESSABLE_ENTITY, "email_required",
         "The provider sent no email address; allow it to, or sign up another way");
@@ -231,23 +187,17 @@ catalogue! {
     PasswordBreached(PasswordBreached) = row(S::UNPROCESSABLE_ENTITY, "password_breached",
         "This password appeared in a data breach; choose another one")
         .sample(Sample::Detail("password", "appeared in a data breach"))
-        .form(Some("password"),
-            "This password appeared in a data breach. Choose another one.",
-            "Esta contraseña apareció en una filtración de datos. Elige otra.");
+        .form(Some("password"));
     /// Too many failed attempts.
     AccountLocked(AccountLocked) = row(S::LOCKED, "account_locked",
         "Too many failed attempts; wait, or reset the password")
         .sample(Sample::RetryAfter(900))
-        .form(None,
-            "Too many failed attempts. Try again in {number} min, or reset the password.",
-            "Demasiados intentos fallidos. Inténtalo de nuevo en {number} min o restablece la contraseña.");
+        .form(None);
     /// Too many requests.
     RateLimitExceeded(LimitReached) = row(S::TOO_MANY_REQUESTS, "rate_limit_exceeded",
         "Too many requests. Please try again later.")
         .sample(Sample::RetryAfter(60))
-        .form(None,
-            "Too many attempts. Wait a little, then try again.",
-            "Demasiados intentos. Espera un poco e inténtalo de nuevo.");
+        .form(None);
     /// A bug, or damaged data.
     InternalError() = row(S::INTERNAL_SERVER_ERROR, "internal_error",
         "Internal error; the request id helps the operator to find the cause");
@@ -263,9 +213,7 @@ catalogue! {
     /// The disk of a node has only its reserve left.
     InsufficientStorage(InsufficientStorage) = row(S::INSUFFICIENT_STORAGE, "insufficient_storage",
         "The server has no disk space for this change; the operator finds the disk with janua cluster status")
-        .form(None,
-            "The server has no storage space for this at the moment. Try again later.",
-            "El servidor no tiene espacio para esto en este momento. Inténtalo más tarde.");
+        .form(None);
 }
 
 /// Returns the message of a rejection that shares its code with others, if it has its own.

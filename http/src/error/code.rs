@@ -1,9 +1,9 @@
 //! Row type of the error catalogue, and the functions that read it.
 
 use http::StatusCode;
+use janua_services::texts::Texts;
 
 use super::Code;
-use crate::language::Language;
 
 /// Declaration of an error code: a row of the catalogue, or of an extension.
 #[derive(Debug, PartialEq, Eq, Hash)]
@@ -13,7 +13,8 @@ pub struct Row {
     message: &'static str,
     rejects_token: bool,
     sample: Option<Sample>,
-    form: Option<FormText>,
+    is_for_forms: bool,
+    field: Option<&'static str>,
 }
 
 /// Example of an error part that only some codes have, for the OpenAPI document.
@@ -25,29 +26,17 @@ pub enum Sample {
     RetryAfter(u64),
 }
 
-/// Text for a form of a hosted page. The placeholder `{brand}` is the product's name. `{number}` is
-/// the number of minutes until the next attempt is accepted.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub struct FormText {
-    /// The form field that the text concerns, if there is one.
-    pub field: Option<&'static str>,
-    english: &'static str,
-    spanish: &'static str,
-}
-
-impl FormText {
-    /// Returns the text in one language.
-    pub const fn in_language(self, language: Language) -> &'static str {
-        match language {
-            Language::English => self.english,
-            Language::Spanish => self.spanish,
-        }
-    }
-}
-
 /// Creates a row with the columns that every code has.
 pub const fn row(status: StatusCode, code: &'static str, message: &'static str) -> Row {
-    Row { status, code, message, rejects_token: false, sample: None, form: None }
+    Row {
+        status,
+        code,
+        message,
+        rejects_token: false,
+        sample: None,
+        is_for_forms: false,
+        field: None,
+    }
 }
 
 impl Row {
@@ -61,14 +50,12 @@ impl Row {
         Self { sample: Some(sample), ..self }
     }
 
-    /// Adds the text for forms. A code without one is shown on a separate page.
-    pub const fn form(
-        self,
-        field: Option<&'static str>,
-        english: &'static str,
-        spanish: &'static str,
-    ) -> Self {
-        Self { form: Some(FormText { field, english, spanish }), ..self }
+    /// Lets forms show the error, perhaps beside a field. Other codes are shown on a separate page.
+    ///
+    /// The key of the text is `error.CODE`. Its placeholder `{brand}` is the product's name. `{number}` is the number
+    /// of minutes until the next attempt is accepted.
+    pub const fn form(self, field: Option<&'static str>) -> Self {
+        Self { is_for_forms: true, field, ..self }
     }
 }
 
@@ -129,8 +116,14 @@ impl Code {
     }
 
     /// Returns the text for forms, if a form can show the error.
-    pub const fn form_text(self) -> Option<FormText> {
-        self.row().form
+    pub fn form_text(self, texts: &Texts) -> Option<&str> {
+        let text = || texts.get(&format!("error.{}", self.as_str())).unwrap_or(self.message());
+        self.row().is_for_forms.then(text)
+    }
+
+    /// Returns the field of a form that the error concerns.
+    pub const fn form_field(self) -> Option<&'static str> {
+        self.row().field
     }
 
     /// Returns the `WWW-Authenticate` header of a 401 (RFC 6750 §3).

@@ -1,9 +1,9 @@
 //! Tests that the catalogue is complete and that its errors become correct responses.
 
 use http::StatusCode;
+use janua_services::texts::Catalogue;
 
 use super::*;
-use crate::language::Language;
 
 #[test]
 fn no_two_codes_share_a_name() {
@@ -35,17 +35,10 @@ fn retry_after_is_rounded_up_and_never_zero() {
 }
 
 #[test]
-fn form_texts_have_the_same_values_in_every_language() {
-    let values = |text: &str| {
-        let mut names: Vec<_> =
-            text.split('{').skip(1).map(|rest| rest.split('}').next().map(str::to_owned)).collect();
-        names.sort_unstable();
-        names
-    };
-    for text in Code::ALL.iter().filter_map(|code| code.form_text()) {
-        let [english, other] = Language::ALL.map(|language| text.in_language(language));
-        assert_ne!(english, other);
-        assert_eq!(values(english), values(other), "{english}");
+fn exactly_the_errors_of_forms_have_a_text() {
+    let texts = Catalogue::default().select(["en"]);
+    for code in Code::ALL {
+        assert_eq!(code.form_text(&texts), texts.get(&format!("error.{}", code.as_str())));
     }
 }
 

@@ -16,8 +16,9 @@ pub(crate) fn list_authored(view: &View<'_>, author: &Member) -> Result<Vec<Item
     let all = Webhook::of(view, Some(author.organization))?;
     let authored = all.iter().filter(|one| one.author == Some(author.user));
     let items = authored.map(|one| Item::Text {
-        english: format!("webhook {}, set up by {}", one.id, author.user),
-        spanish: format!("webhook {}, configurado por {}", one.id, author.user),
+        key: "mail.item_webhook_author".into(),
+        id: one.id.to_string(),
+        user: one.author,
     });
     Ok(items.collect())
 }
@@ -35,8 +36,9 @@ pub(crate) fn disable_authored(
             return Ok(false);
         }
         disabled.push(Item::Text {
-            english: format!("webhook {} disabled", webhook.id),
-            spanish: format!("webhook {} desactivado", webhook.id),
+            key: "mail.item_webhook".into(),
+            id: webhook.id.to_string(),
+            user: None,
         });
         webhook.disable(context)?;
     }

@@ -275,8 +275,8 @@ fn the_first_proof_of_an_address_disables_the_webhooks_of_its_account() {
     let event = event.expect("an event");
     assert_eq!((event.organization, event.ip_address), (Some(org(1)), None));
     let mail = world.notices().pop().expect("a mail");
-    let line = format!("webhook {} disabled", WebhookId::new(1, 1));
-    assert!(matches!(&*mail.sections[0].items, [Item::Text { english, .. }] if *english == line));
+    let (key, id) = ("mail.item_webhook".into(), WebhookId::new(1, 1).to_string());
+    assert_eq!(mail.sections[0].items, [Item::Text { key, id, user: None }]);
 }
 
 #[test]

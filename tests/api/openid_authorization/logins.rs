@@ -91,7 +91,7 @@ async fn only_the_user_of_the_hint_receives_a_code() {
 async fn hints_fill_the_address_and_select_the_language() {
     let (_node, notes, alice, mut tab) = scene(json!({ "firstParty": false })).await;
     tab.0.forget();
-    tab.open(&notes.address(&[("login_hint", &alice.email), ("ui_locales", "de es-MX en")])).await;
+    tab.open(&notes.address(&[("login_hint", &alice.email), ("ui_locales", "nl es-MX en")])).await;
     tab.0.expect_text(&format!("value=\"{}\"", alice.email));
     assert_eq!(tab.page().header("content-language"), "es");
     tab.sign_in(&alice).await;

@@ -14,12 +14,12 @@ use janua_pages::account::ignore_missing;
 use janua_pages::frame::Frame;
 use janua_pages::hosted_flow::parameter;
 use janua_pages::page::Page;
+use janua_pages::texts::OpenidTexts;
 use janua_pages::time::Time;
 use janua_state::frame::pagination::PageRequest;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::texts::Texts;
 use super::views::publisher;
 use crate::protocol;
 
@@ -27,7 +27,7 @@ const PATH: &str = "/ui/applications";
 
 /// The entry of the page in the navigation of the account.
 pub(super) const NAVIGATION: AccountPage =
-    AccountPage { path: PATH, title: |language| Texts::of(language).applications_title };
+    AccountPage { path: PATH, title: |t| &t.openid.applications_title };
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -43,8 +43,8 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 #[template(path = "applications.html")]
 struct Applications<'a> {
     page: &'a Frame,
-    t: &'static Texts,
-    done: Option<&'static str>,
+    t: &'a OpenidTexts,
+    done: Option<&'a str>,
     applications: Vec<Application>,
 }
 
@@ -76,8 +76,8 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let grants = protocol::provider(&call)?.grants_of_user(user, &PageRequest::all()).await?;
     let mut applications: Vec<_> = grants.items.into_iter().map(Application::of).collect();
     applications.sort_by_key(|application| std::cmp::Reverse(application.last_used));
-    let t = Texts::of(page.frame.language);
-    let done = parameter(&call.query, "done").map(|_| t.application_revoked);
+    let t = &page.frame.t.openid;
+    let done = parameter(&call.query, "done").map(|_| t.application_revoked.as_str());
     page.show(StatusCode::OK, &Applications { page: &page.frame, t, done, applications })
 }
 
@@ -101,8 +101,11 @@ impl Application {
         }
     }
 
-    fn scopes_in_words<'a>(&'a self, t: &'a Texts) -> Vec<&'a str> {
-        self.scopes.iter().map(|scope| t.scope(scope).unwrap_or(scope.as_str())).collect()
+    fn scopes_in_words<'a>(&'a self, t: &'a OpenidTexts) -> Vec<&'a str> {
+        self.scopes
+            .iter()
+            .map(|scope| super::views::scope_text(t, scope).unwrap_or(scope.as_str()))
+            .collect()
     }
 
     fn initial(&self) -> String {

@@ -19,10 +19,9 @@ use janua_openid_state::{Client, ClientId};
 use janua_pages::frame::Frame;
 use janua_pages::hosted_flow::receiver_of;
 use janua_pages::page::{Page, see_other};
-use janua_pages::texts::fill;
+use janua_pages::texts::{OpenidTexts, fill};
 use serde::{Deserialize, Serialize};
 
-use super::texts::Texts;
 use super::{DecisionForm, views};
 use crate::protocol;
 
@@ -70,7 +69,7 @@ impl Pending for Departure {
 #[template(path = "form_post.html")]
 struct FormPost<'a> {
     page: &'a Frame,
-    t: &'static Texts,
+    t: &'a OpenidTexts,
     lead: String,
     action: &'a str,
     fields: &'a [(String, String)],
@@ -80,7 +79,7 @@ struct FormPost<'a> {
 #[template(path = "leave.html")]
 struct Question<'a> {
     page: &'a Frame,
-    t: &'static Texts,
+    t: &'a OpenidTexts,
     title: String,
 }
 
@@ -146,8 +145,8 @@ impl Departure {
             return page.go_to(PATH).map(Raw);
         }
         page.frame.path = Some(PATH);
-        let t = Texts::of(page.frame.language);
-        let title = fill(t.leave_title, "host", &self.host());
+        let t = &page.frame.t.openid;
+        let title = fill(&t.leave_title, "host", &self.host());
         views::show(&page, StatusCode::OK, &Question { page: &page.frame, t, title })
     }
 
@@ -161,16 +160,16 @@ impl Departure {
         match arrival {
             Arrival::Navigation | Arrival::ForeignForm => see_other(&url).map(Raw),
             Arrival::HostedForm | Arrival::Decision => {
-                let title = Texts::of(page.frame.language).leaving_title;
-                page.redirect_to_site(title, page.frame.t.leaving_lead, &self.uri, url)
+                let title = &page.frame.t.openid.leaving_title;
+                page.redirect_to_site(title, &page.frame.t.leaving_lead, &self.uri, url)
             }
         }
     }
 
     /// Responds with a form that submits itself (OAuth 2.0 Form Post Response Mode).
     fn post(&self, page: &Page) -> Result<Raw, Error> {
-        let (frame, t) = (&page.frame, Texts::of(page.frame.language));
-        let lead = fill(frame.t.leaving_lead, "host", &self.host());
+        let (frame, t) = (&page.frame, &page.frame.t.openid);
+        let lead = fill(&frame.t.leaving_lead, "host", &self.host());
         let template = FormPost { page: frame, t, lead, action: &self.uri, fields: &self.fields };
         let Raw(mut response) = views::show_without_form(page, StatusCode::OK, &template)?;
         // Browsers apply `form-action` also to the redirects with which the client continues.
@@ -191,8 +190,8 @@ async fn decide(call: Call, Form(form): Form<DecisionForm>) -> Result<Raw, Error
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
     page.frame.path = None;
     if form.decision != "allow" {
-        let t = Texts::of(page.frame.language);
-        return views::result(&page, "shield", t.leave_denied_title, t.close_page);
+        let t = &page.frame.t.openid;
+        return views::result(&page, "shield", &t.leave_denied_title, &t.close_page);
     }
     resume(&call, page, Arrival::Decision).await
 }

@@ -13,12 +13,12 @@ use janua_pages::form_errors::FormErrors;
 use janua_pages::frame::Frame;
 use janua_pages::hosted_flow::parameter;
 use janua_pages::page::Page;
+use janua_pages::texts::OpenidTexts;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::departure::Arrival;
 use super::interaction::Interaction;
-use super::texts::Texts;
 use super::{first_page, views};
 use crate::protocol;
 
@@ -41,7 +41,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 #[template(path = "device.html")]
 struct DevicePage<'a> {
     page: &'a Frame,
-    t: &'static Texts,
+    t: &'a OpenidTexts,
     action: String,
     user_code: &'a str,
 }
@@ -99,8 +99,8 @@ async fn enter(call: &Call, page: Page, user_code: &str) -> Result<Raw, Error> {
 }
 
 fn reject(mut page: Page, user_code: &str) -> Result<Raw, Error> {
-    let text = Texts::of(page.frame.language).device_code_wrong;
-    page.frame.form_errors = FormErrors::field(page.frame.t, "user_code", text);
+    let text = &page.frame.t.openid.device_code_wrong;
+    page.frame.form_errors = FormErrors::field(&page.frame.t, "user_code", text);
     render(page, StatusCode::BAD_REQUEST, &format!("{user_code:.MAX_REPEATED_LETTERS$}"))
 }
 
@@ -109,9 +109,5 @@ fn render(mut page: Page, status: StatusCode, user_code: &str) -> Result<Raw, Er
     page.frame.path = Some("");
     let frame = &page.frame;
     let action = frame.flow.to(&PATH.replace("{tenantId}", page.owner.id().as_str()));
-    views::show(
-        &page,
-        status,
-        &DevicePage { page: frame, t: Texts::of(frame.language), action, user_code },
-    )
+    views::show(&page, status, &DevicePage { page: frame, t: &frame.t.openid, action, user_code })
 }

@@ -22,7 +22,6 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::departure::{Arrival, Departure};
-use super::texts::Texts;
 use super::views::{self, Subject};
 use crate::authorization_parameters::invalid;
 use crate::protocol;
@@ -234,8 +233,8 @@ impl Interaction<'_> {
         match code {
             Some(code) => self.respond(Ok(code)).await,
             None => {
-                let t = Texts::of(self.page.frame.language);
-                views::result(&self.page, "check", t.device_done_title, t.device_done_lead)
+                let t = &self.page.frame.t.openid;
+                views::result(&self.page, "check", &t.device_done_title, &t.device_done_lead)
             }
         }
     }
@@ -258,10 +257,10 @@ impl Interaction<'_> {
             return views::expired(&self.page);
         };
         let context = self.call.context().for_step().in_session(caller.user(), caller.session());
-        let t = Texts::of(self.page.frame.language);
+        let t = &self.page.frame.t.openid;
         match self.provider.deny_device(&context, user_code).await {
             Ok(()) => {
-                views::result(&self.page, "shield", t.device_denied_title, t.device_denied_lead)
+                views::result(&self.page, "shield", &t.device_denied_title, &t.device_denied_lead)
             }
             Err(RequestError::Rejected(Rejection::InvalidToken, _)) => views::expired(&self.page),
             Err(error) => Err(error.into()),

@@ -16,11 +16,10 @@ use janua_pages::cookies::Cookie;
 use janua_pages::frame::Frame;
 use janua_pages::notice::{Anchor, Notice};
 use janua_pages::page::Page;
-use janua_pages::texts::fill;
+use janua_pages::texts::{OpenidTexts, fill};
 use serde::{Deserialize, Serialize};
 
 use super::departure::{Arrival, Departure};
-use super::texts::Texts;
 use super::views::{self, Subject};
 use super::{DecisionForm, FormText, first_page};
 use crate::parameters::Parameters;
@@ -76,7 +75,7 @@ impl Pending for LogoutRequest {
 #[template(path = "logout.html")]
 struct Question<'a> {
     page: &'a Frame,
-    t: &'static Texts,
+    t: &'a OpenidTexts,
     lead: String,
     departure: Option<&'a Departure>,
 }
@@ -176,8 +175,8 @@ async fn decide(call: Call, Form(form): Form<DecisionForm>) -> Result<Raw, Error
     page.frame.path = None;
     let Some(request) = pending(&call, &page).await? else { return views::expired(&page) };
     if form.decision != "allow" {
-        let t = Texts::of(page.frame.language);
-        return views::result(&page, "user", t.logout_kept_title, t.close_page);
+        let t = &page.frame.t.openid;
+        return views::result(&page, "user", &t.logout_kept_title, &t.close_page);
     }
     let caller = page.session(&call).await?;
     log_out(&call, page, request, caller, Arrival::Decision).await
@@ -201,8 +200,8 @@ async fn advance(
         return log_out(call, page, request, caller, Arrival::Navigation).await;
     };
     page.frame.path = Some(PATH);
-    let (frame, t) = (&page.frame, Texts::of(page.frame.language));
-    let lead = fill(&frame.branded(t.logout_lead), "email", &other.active.user.profile.email);
+    let (frame, t) = (&page.frame, &page.frame.t.openid);
+    let lead = fill(&frame.branded(&t.logout_lead), "email", &other.active.user.profile.email);
     let departure = match &request.destination {
         Destination::Client(departure) => Some(departure),
         Destination::Page | Destination::Rejected => None,
@@ -235,13 +234,13 @@ async fn log_out(
 /// Shows the page that confirms the logout.
 fn confirm(page: &mut Page, is_rejected: bool) -> Result<Raw, Error> {
     page.frame.flow.pending = None;
-    let (frame, t) = (&page.frame, page.frame.t);
-    let own = Texts::of(frame.language);
-    let lead = if is_rejected { own.logout_address_rejected } else { t.signed_out_lead };
-    let link = Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.into() };
+    let (frame, t) = (&page.frame, &page.frame.t);
+    let own = &frame.t.openid;
+    let lead = if is_rejected { &own.logout_address_rejected } else { &t.signed_out_lead };
+    let link = Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.clone() };
     views::show(
         page,
         StatusCode::OK,
-        &Notice::new(frame, t.signed_out_title, [lead]).with(link).with_icon("check"),
+        &Notice::new(frame, &t.signed_out_title, [lead]).with(link).with_icon("check"),
     )
 }

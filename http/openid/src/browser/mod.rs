@@ -9,7 +9,6 @@ mod departure;
 mod device;
 mod interaction;
 mod logout;
-mod texts;
 mod views;
 
 use garde::Validate;
@@ -23,7 +22,6 @@ use janua_http::capability::Capability;
 use janua_http::endpoint::Endpoint;
 use janua_http::error::Error;
 use janua_http::input::{FORM, Input, Schemas};
-use janua_http::language::Language;
 use janua_http::output::Response;
 use janua_http::protocol::Protocol;
 use janua_http::request_head::RequestHead;
@@ -124,7 +122,7 @@ impl Input for FormText {
 async fn first_page(call: &Call, parameters: &str) -> Result<Page, Error> {
     let tags = parameter(parameters, "ui_locales").or_else(|| parameter(parameters, "lang"));
     let flow = HostedFlow {
-        language: tags.and_then(|tags| tags.split(' ').find_map(Language::of_tag)),
+        language: tags,
         login_hint: parameter(parameters, "login_hint"),
         ..HostedFlow::default()
     };

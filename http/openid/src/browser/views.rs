@@ -6,17 +6,16 @@ use http::header::SET_COOKIE;
 use janua_http::error::Error;
 use janua_http::output::Raw;
 use janua_openid_actors::{OAuthError, Step, Target, shorten};
-use janua_openid_state::{Client, ResourceServer, Source};
+use janua_openid_state::{Client, ResourceServer, Source, scopes};
 use janua_pages::frame::Frame;
 use janua_pages::hosted_flow::{HostedFlow, parameter, receiver_of};
 use janua_pages::notice::{Anchor, Notice};
 use janua_pages::page::{OPENER_POLICY, Page};
 use janua_pages::person::Person;
-use janua_pages::texts::fill;
+use janua_pages::texts::{OpenidTexts, fill};
 use janua_state::identity::organizations::Organization;
 
 use super::interaction::Interaction;
-use super::texts::Texts;
 
 /// The values of a rejected request that its page shows.
 #[derive(Default)]
@@ -30,7 +29,7 @@ pub(super) struct Subject {
 #[template(path = "request_problem.html")]
 struct Problem<'a> {
     page: &'a Frame,
-    t: &'static Texts,
+    t: &'a OpenidTexts,
     subject: Subject,
     code: &'a str,
     reason: &'a str,
@@ -48,7 +47,7 @@ struct Visitor {
 #[template(path = "consent.html")]
 struct Consent<'a> {
     page: &'a Frame,
-    t: &'static Texts,
+    t: &'a OpenidTexts,
     visitor: Visitor,
     client: &'a Client,
     logo: Option<&'a str>,
@@ -67,7 +66,7 @@ struct Consent<'a> {
 #[template(path = "select_organization.html")]
 struct SelectOrganization<'a> {
     page: &'a Frame,
-    t: &'static Texts,
+    t: &'a OpenidTexts,
     visitor: Visitor,
     lead: String,
     organizations: Vec<Organization>,
@@ -78,7 +77,7 @@ struct SelectOrganization<'a> {
 #[template(path = "requirement.html")]
 struct Requirement<'a> {
     page: &'a Frame,
-    t: &'static Texts,
+    t: &'a OpenidTexts,
     visitor: Visitor,
     title: &'a str,
     lead: String,
@@ -97,14 +96,14 @@ pub(super) async fn step(interaction: Interaction<'_>, step: Step) -> Result<Raw
         _ => {}
     }
     let (page, visitor) = (&interaction.page, Visitor::of(&interaction)?);
-    let (frame, t) = (&page.frame, Texts::of(page.frame.language));
+    let (frame, t) = (&page.frame, &page.frame.t.openid);
     let of_client = |text| fill(text, "client", &interaction.client.settings.name);
     let link = |address, label: &str| Anchor { address, label: label.into() };
     let mut template = Requirement {
         page: frame,
         t,
-        title: t.verify_title,
-        lead: of_client(t.verify_lead),
+        title: &t.verify_title,
+        lead: of_client(&t.verify_lead),
         done: None,
         verify: None,
         links: Vec::new(),
@@ -112,28 +111,28 @@ pub(super) async fn step(interaction: Interaction<'_>, step: Step) -> Result<Raw
     };
     match step {
         Step::SelectOrganization(organizations) => {
-            let (visitor, lead) = (template.visitor, of_client(t.organization_lead));
+            let (visitor, lead) = (template.visitor, of_client(&t.organization_lead));
             let template = SelectOrganization { page: frame, t, visitor, lead, organizations };
             return show(page, StatusCode::OK, &template);
         }
         Step::SetUpSecondFactor(name) => {
             (template.title, template.lead) =
-                (t.mfa_title, fill(t.mfa_lead, "organization", &name));
+                (t.mfa_title.as_str(), fill(&t.mfa_lead, "organization", &name));
             template.links = vec![
-                link(frame.flow.to("/ui/authenticator"), t.mfa_set_up),
-                link(frame.sign_in_again(), t.mfa_passkey),
+                link(frame.flow.to("/ui/authenticator"), &t.mfa_set_up),
+                link(frame.sign_in_again(), &t.mfa_passkey),
             ];
         }
         Step::SingleSignOn(name) => {
             (template.title, template.lead) =
-                (t.sso_title, fill(t.sso_lead, "organization", &name));
-            template.links = vec![link(frame.flow.to("/ui/identities"), frame.t.continue_)];
+                (t.sso_title.as_str(), fill(&t.sso_lead, "organization", &name));
+            template.links = vec![link(frame.flow.to("/ui/identities"), &frame.t.continue_)];
         }
         _ => {
             let is_sent = parameter(&interaction.call.query, "sent").is_some();
-            template.done = is_sent.then_some(t.verify_sent);
-            template.verify = Some(if is_sent { t.verify_send_again } else { t.verify_send });
-            template.links = vec![link(frame.flow.next_page(), t.verify_continue)];
+            template.done = is_sent.then_some(t.verify_sent.as_str());
+            template.verify = Some(if is_sent { &t.verify_send_again } else { &t.verify_send });
+            template.links = vec![link(frame.flow.next_page(), &t.verify_continue)];
         }
     }
     show(page, StatusCode::OK, &template)
@@ -151,11 +150,11 @@ async fn consent(
     };
     let logo = client.settings.logo_url.as_deref().filter(|_| !client.is_self_registered());
     page.frame.images.extend(logo.map(str::to_owned));
-    let t = Texts::of(page.frame.language);
+    let t = &page.frame.t.openid;
     let details = [
-        (t.consent_resource, resource.as_ref().map(|resource| resource.name.clone())),
-        (t.consent_organization, organization.map(|it| it.name.clone())),
-        (t.consent_publisher, publisher(client)),
+        (t.consent_resource.as_str(), resource.as_ref().map(|resource| resource.name.clone())),
+        (t.consent_organization.as_str(), organization.map(|it| it.name.clone())),
+        (t.consent_publisher.as_str(), publisher(client)),
     ];
     let template = Consent {
         page: &page.frame,
@@ -163,7 +162,7 @@ async fn consent(
         visitor,
         client,
         logo,
-        title: fill(t.consent_title, "client", &client.settings.name),
+        title: fill(&t.consent_title, "client", &client.settings.name),
         recipient: request.callback().map(|callback| receiver_of(&callback.redirect_uri)),
         user_code: match &request.target {
             Target::Device { user_code } => Some(user_code),
@@ -190,9 +189,13 @@ pub(super) fn publisher(client: &Client) -> Option<String> {
 }
 
 /// Returns the description of a scope, else its name.
-fn describe<'a>(t: &Texts, resource: Option<&'a ResourceServer>, name: &'a str) -> &'a str {
+fn describe<'a>(
+    t: &'a OpenidTexts,
+    resource: Option<&'a ResourceServer>,
+    name: &'a str,
+) -> &'a str {
     let defined = resource.and_then(|resource| resource.description_of(name));
-    t.scope(name).or(defined).unwrap_or(name)
+    scope_text(t, name).or(defined).unwrap_or(name)
 }
 
 impl Visitor {
@@ -213,7 +216,7 @@ pub(super) fn problem(page: &Page, mut subject: Subject, error: OAuthError) -> R
         OAuthError::Rejected(code, reason) => (code, reason),
         OAuthError::Request(error) => return Err(error.into()),
     };
-    let (frame, t) = (&page.frame, Texts::of(page.frame.language));
+    let (frame, t) = (&page.frame, &page.frame.t.openid);
     for text in [&mut subject.client_id, &mut subject.redirect_uri].into_iter().flatten() {
         shorten(text);
     }
@@ -223,11 +226,11 @@ pub(super) fn problem(page: &Page, mut subject: Subject, error: OAuthError) -> R
 
 /// Shows the page for a request that is no longer pending.
 pub(super) fn expired(page: &Page) -> Result<Raw, Error> {
-    let t = Texts::of(page.frame.language);
+    let t = &page.frame.t.openid;
     show(
         page,
         StatusCode::BAD_REQUEST,
-        &Notice::new(&page.frame, t.expired_title, [t.expired_lead]).with_icon("clock"),
+        &Notice::new(&page.frame, &t.expired_title, [&t.expired_lead]).with_icon("clock"),
     )
 }
 
@@ -262,4 +265,18 @@ pub(super) fn show_without_form(
     let Raw(mut response) = show(page, status, template)?;
     response.headers_mut().remove(SET_COOKIE);
     Ok(Raw(response))
+}
+
+/// Returns the description of a standard scope.
+pub(super) fn scope_text<'a>(t: &'a OpenidTexts, name: &str) -> Option<&'a str> {
+    match name {
+        scopes::OPENID => Some(&t.scope_openid),
+        scopes::PROFILE => Some(&t.scope_profile),
+        scopes::EMAIL => Some(&t.scope_email),
+        scopes::PHONE => Some(&t.scope_phone),
+        scopes::OFFLINE_ACCESS => Some(&t.scope_offline_access),
+        scopes::ORGANIZATION => Some(&t.scope_organization),
+        scopes::GROUPS => Some(&t.scope_groups),
+        _ => None,
+    }
 }

@@ -43,7 +43,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 #[template(path = "authenticator.html")]
 struct Authenticator<'a> {
     page: &'a Frame,
-    done: Option<&'static str>,
+    done: Option<&'a str>,
     has_password: bool,
     /// Text about the active app; empty if there is none.
     active: String,
@@ -141,10 +141,10 @@ async fn render(
     let factors = Mfa::of(&caller.tenant).factors(caller).await?;
     let active = factors
         .totp
-        .map(|_| fill(page.frame.t.app_on, "number", &factors.backup_codes.to_string()));
+        .map(|_| fill(&page.frame.t.app_on, "number", &factors.backup_codes.to_string()));
     let template = Authenticator {
         page: &page.frame,
-        done: parameter(&call.query, "done").map(|_| page.frame.t.app_removed),
+        done: parameter(&call.query, "done").map(|_| page.frame.t.app_removed.as_str()),
         has_password: caller.active.user.password.is_some(),
         active: active.unwrap_or_default(),
         is_enrolling,

@@ -40,8 +40,8 @@ impl Page {
         if error.code() != Code::InvalidCredentials {
             return self.add_error(error);
         }
-        let t = self.frame.t;
-        self.frame.form_errors = FormErrors::field(t, FIELD, t.password_wrong);
+        let t = &self.frame.t;
+        self.frame.form_errors = FormErrors::field(t, FIELD, &t.password_wrong);
         Ok(error.code().status())
     }
 }

@@ -39,7 +39,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 #[template(path = "identities.html")]
 struct Identities<'a> {
     page: &'a Frame,
-    done: Option<&'static str>,
+    done: Option<&'a str>,
     identities: Vec<IdentityRow>,
     /// Forms that link further providers, or sign in with the connection of an organization.
     links: Vec<ProviderButton>,
@@ -65,7 +65,7 @@ pub struct IdentityForm {
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
-    let done = parameter(&call.query, "done").map(|_| page.frame.t.identity_unlinked);
+    let done = parameter(&call.query, "done").map(|_| page.frame.t.identity_unlinked.as_str());
     render(&page, &call, StatusCode::OK, done).await
 }
 
@@ -88,27 +88,28 @@ async fn render(
     page: &Page,
     call: &Call,
     status: StatusCode,
-    done: Option<&'static str>,
+    done: Option<&str>,
 ) -> Result<Raw, Error> {
-    let (caller, t) = (call.session()?, page.frame.t);
+    let (caller, t) = (call.session()?, &page.frame.t);
     let providers = crate::upstream::linkable(page, call).await?;
     let identities = UpstreamLogins::of(&caller.tenant).identities(caller).await?;
     let is_linked = |id: &str| identities.iter().any(|one| one.account.provider == id);
     let links = providers.iter().filter(|provider| provider.enabled && !is_linked(&provider.id));
-    let links = links.map(|provider| ProviderButton::new(page, provider, t.link_title, "/ui/link"));
+    let links =
+        links.map(|provider| ProviderButton::new(page, provider, &t.link_title, "/ui/link"));
     let mut links: Vec<_> = links.collect();
     // The login page does not offer the connection of a guest, because the address does not lead to it.
     let connections = providers.iter().filter(|one| one.id.parse::<ConnectionId>().is_ok());
     let linked = connections.filter(|one| is_linked(&one.id));
     links.extend(
-        linked.map(|one| ProviderButton::new(page, one, t.provider_sign_in, "/ui/provider")),
+        linked.map(|one| ProviderButton::new(page, one, &t.provider_sign_in, "/ui/provider")),
     );
     let row = |Identity { account, .. }: Identity| IdentityRow {
         // The connection of a former organization is not among the providers.
         name: providers
             .iter()
             .find(|provider| provider.id == account.provider)
-            .map_or(t.settings_connect.into(), |provider| provider.name.clone()),
+            .map_or(t.settings_connect.clone(), |provider| provider.name.clone()),
         icon: Icon::of_provider(&account.provider),
         provider: account.provider,
         email: account.email.unwrap_or_default(),

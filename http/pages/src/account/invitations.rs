@@ -35,7 +35,7 @@ pub(super) struct InvitationRow {
 
 /// Reads the requested page.
 pub(super) async fn list(page: &Page, call: &Call) -> Result<InvitationList, Error> {
-    let (caller, t) = (call.session()?, page.frame.t);
+    let (caller, t) = (call.session()?, &page.frame.t);
     let cursor = parameter(&call.query, "invitations").and_then(|cursor| cursor.parse().ok());
     let request = PageRequest { cursor, offset: 0, limit: LIMIT };
     let found = Invitations::of(&caller.tenant).list_received(caller, request).await?;
@@ -65,7 +65,7 @@ pub(super) async fn accept(mut page: Page, call: &Call, form: &AccountForm) -> R
         Err(error) => Error::from(error),
     };
     let text = match error.code() {
-        Code::ResourceNotFound => Some(page.frame.t.invitation_ended_title.to_owned()),
+        Code::ResourceNotFound => Some(page.frame.t.invitation_ended_title.clone()),
         _ => form_errors::text(&error, &page.frame),
     };
     let Some(text) = text else { return Err(error) };

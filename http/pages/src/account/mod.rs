@@ -77,21 +77,21 @@ pub fn endpoints() -> Vec<Endpoint> {
 struct Account<'a> {
     page: &'a Frame,
     lead: String,
-    done: Option<&'static str>,
+    done: Option<&'a str>,
     /// True if the address is verified.
     is_verified: bool,
-    methods: [MethodRow; 4],
+    methods: [MethodRow<'a>; 4],
     invitations: invitations::InvitationList,
     sessions: Vec<sessions::SessionRow>,
 }
 
 /// A login method, with the link to its page.
-struct MethodRow {
+struct MethodRow<'a> {
     path: &'static str,
     /// Name of the icon.
     icon: &'static str,
-    title: &'static str,
-    hint: &'static str,
+    title: &'a str,
+    hint: &'a str,
     /// State of the method; `None` if the user does not have it.
     state: Option<String>,
 }
@@ -143,14 +143,14 @@ async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Err
     if let Some(organization) = caller.active.restriction {
         return show_restricted(page, organization);
     }
-    let (frame, t, user) = (&page.frame, page.frame.t, &caller.active.user);
+    let (frame, t, user) = (&page.frame, &page.frame.t, &caller.active.user);
     let done = parameter(&call.query, "done").filter(|_| !frame.has_errors());
     let done = done.and_then(|what| match what.as_str() {
-        "linked" => Some(t.link_done),
-        "joined" => Some(t.invitation_done),
-        "password" => Some(t.password_changed),
-        "ended" => Some(t.session_ended),
-        "ended-others" => Some(t.sessions_ended),
+        "linked" => Some(t.link_done.as_str()),
+        "joined" => Some(t.invitation_done.as_str()),
+        "password" => Some(t.password_changed.as_str()),
+        "ended" => Some(t.session_ended.as_str()),
+        "ended-others" => Some(t.sessions_ended.as_str()),
         _ => None,
     });
     if let Err(error) = call.require_within_limit() {
@@ -158,7 +158,7 @@ async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Err
     }
     let account = Account {
         page: frame,
-        lead: fill(t.account_lead, "email", &user.profile.email),
+        lead: fill(&t.account_lead, "email", &user.profile.email),
         done,
         is_verified: user.profile.email_verified,
         methods: methods(caller, t).await?,
@@ -169,20 +169,20 @@ async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Err
 }
 
 /// Reads the state of each login method.
-async fn methods(caller: &SessionCaller, t: &Texts) -> Result<[MethodRow; 4], Error> {
+async fn methods<'a>(caller: &SessionCaller, t: &'a Texts) -> Result<[MethodRow<'a>; 4], Error> {
     let factors = Mfa::of(&caller.tenant).factors(caller).await?;
     let identities = UpstreamLogins::of(&caller.tenant).identities(caller).await?.len();
-    let password = caller.active.user.password.as_ref().map(|_| t.state_set.to_owned());
-    let app = factors.totp.map(|_| t.state_on.to_owned());
+    let password = caller.active.user.password.as_ref().map(|_| t.state_set.clone());
+    let app = factors.totp.map(|_| t.state_on.clone());
     let counted = |text, number: usize| (number > 0).then(|| count(text, number));
     let row = |path, icon, title, hint, state| MethodRow { path, icon, title, hint, state };
-    let passkeys = counted(t.passkey_count, factors.passkeys);
-    let identities = counted(t.identity_count, identities);
+    let passkeys = counted(&t.passkey_count, factors.passkeys);
+    let identities = counted(&t.identity_count, identities);
     Ok([
-        row("/ui/password", "lock", t.password, t.password_summary, password),
-        row(authenticator::PATH, "phone", t.app_title, t.app_summary, app),
-        row("/ui/passkeys", "key", t.passkeys_title, t.passkeys_summary, passkeys),
-        row(identities::PATH, "link", t.identities_title, t.identities_lead, identities),
+        row("/ui/password", "lock", &t.password, &t.password_summary, password),
+        row(authenticator::PATH, "phone", &t.app_title, &t.app_summary, app),
+        row("/ui/passkeys", "key", &t.passkeys_title, &t.passkeys_summary, passkeys),
+        row(identities::PATH, "link", &t.identities_title, &t.identities_lead, identities),
     ])
 }
 

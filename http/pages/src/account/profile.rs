@@ -141,16 +141,16 @@ async fn render(
     status: StatusCode,
     form: ProfileForm,
 ) -> Result<Raw, Error> {
-    let (t, profile) = (page.frame.t, &call.session()?.active.user.profile);
+    let (t, profile) = (&page.frame.t, &call.session()?.active.user.profile);
     let done = parameter(&call.query, "done").filter(|_| !page.frame.has_errors());
     let pending = profile.pending_email(call.app.services.clock.now());
     let done = done.and_then(|done| match done.as_str() {
-        "saved" => Some(t.profile_saved.into()),
-        "email" => pending.map(|email| fill(t.email_sent, "email", email)),
-        "verification" => Some(fill(t.email_sent, "email", &profile.email)),
-        "unchanged" => Some(t.email_unchanged.into()),
-        "phone" => Some(t.phone_sent.into()),
-        "phone-verified" => Some(t.phone_verified.into()),
+        "saved" => Some(t.profile_saved.clone()),
+        "email" => pending.map(|email| fill(&t.email_sent, "email", email)),
+        "verification" => Some(fill(&t.email_sent, "email", &profile.email)),
+        "unchanged" => Some(t.email_unchanged.clone()),
+        "phone" => Some(t.phone_sent.clone()),
+        "phone-verified" => Some(t.phone_verified.clone()),
         _ => None,
     });
     let unverified = pending.or(Some(&*profile.email).filter(|_| !profile.email_verified));
@@ -159,7 +159,7 @@ async fn render(
         page: &page.frame,
         done,
         unverified: unverified
-            .map(|email| fill(t.email_pending, "email", email))
+            .map(|email| fill(&t.email_pending, "email", email))
             .unwrap_or_default(),
         email: &profile.email,
         verifies_email: !profile.email_verified,

@@ -47,14 +47,14 @@ impl SessionRow {
         let (icon, application) = match &session.holder {
             Holder::Browser(_) if user_agent.contains("Mobile") => ("phone", None),
             Holder::Browser(_) => ("monitor", None),
-            Holder::Client => ("terminal", Some(t.session_direct.into())),
-            Holder::Application { .. } => ("grid", Some(t.application_session.into())),
+            Holder::Client => ("terminal", Some(t.session_direct.clone())),
+            Holder::Application { .. } => ("grid", Some(t.application_session.clone())),
             Holder::Offline { client_name, .. } => ("grid", Some(client_name.clone())),
         };
         Self {
             id: session.id.to_string(),
             icon,
-            device: device_name(user_agent).unwrap_or_else(|| t.unknown_device.into()),
+            device: device_name(user_agent).unwrap_or_else(|| t.unknown_device.clone()),
             application,
             address: session.origin.ip_address.clone(),
             created: Time(session.created),

@@ -142,7 +142,7 @@ impl OrganizationForm for MemberForm {
         let roles = Roles::of(&page.owner).list(id).await?;
         let is_further =
             |role: &Choice| role.id != member.role && matches!(role.id, RoleId::Custom(_));
-        let further = choices(&roles, frame.t).into_iter().filter(is_further);
+        let further = choices(&roles, &frame.t).into_iter().filter(is_further);
         let further = further
             .map(|role| FurtherRole { is_held: member.further_roles.contains(&role.id), role })
             .filter(|_| selected.allows(WRITE_ROLES));
@@ -153,9 +153,9 @@ impl OrganizationForm for MemberForm {
         let permissions = permissions::checkboxes(selected, chosen).await?;
         let person = Person::other(&user.profile);
         let done = selected.done().and_then(|done| match done.as_str() {
-            "save" => Some(frame.t.member_saved),
-            "assign" => Some(frame.t.member_role_assigned),
-            "unassign" => Some(frame.t.member_role_unassigned),
+            "save" => Some(frame.t.member_saved.as_str()),
+            "assign" => Some(frame.t.member_role_assigned.as_str()),
+            "unassign" => Some(frame.t.member_role_unassigned.as_str()),
             _ => None,
         });
         let template = MemberPage {
@@ -171,7 +171,7 @@ impl OrganizationForm for MemberForm {
             permissions,
             further_roles,
             can_transfer: selected.allows(DELETE),
-            roles: choices(&roles, frame.t),
+            roles: choices(&roles, &frame.t),
         };
         page.show(status, &template)
     }

@@ -172,7 +172,7 @@ impl OrganizationForm for MembersForm {
 
     async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
         let (page, id) = (&selected.page, selected.organization.id);
-        let (frame, t, query) = (&page.frame, page.frame.t, &selected.call.query);
+        let (frame, t, query) = (&page.frame, &page.frame.t, &selected.call.query);
         let roles = Roles::of(&page.owner).list(id).await?;
         let search = parameter(query, "search").unwrap_or_default();
         let search: String = search.chars().take(MAX_SEARCH_LENGTH).collect();
@@ -234,18 +234,18 @@ impl OrganizationForm for MembersForm {
 
 /// Returns the message about the change that the page follows. The query has only ids, so a link cannot choose the text.
 async fn confirmation(selected: &Selected) -> Result<Option<String>, Error> {
-    let (tenant, t) = (&selected.page.owner, selected.page.frame.t);
+    let (tenant, t) = (&selected.page.owner, &selected.page.frame.t);
     let (organization, query) = (&selected.organization, &selected.call.query);
     Ok(match selected.done().as_deref() {
-        Some("created") => Some(fill(t.organization_created, "name", &organization.name)),
-        Some("revoked") => Some(t.invitation_revoked.into()),
-        Some("removed") => Some(t.member_removed.into()),
+        Some("created") => Some(fill(&t.organization_created, "name", &organization.name)),
+        Some("revoked") => Some(t.invitation_revoked.clone()),
+        Some("removed") => Some(t.member_removed.clone()),
         Some("sent") if selected.allows(WRITE_INVITATIONS) => {
             let Some(Ok(id)) = parameter(query, "sent").map(|id| id.parse()) else {
                 return Ok(None);
             };
             let invitation = Invitations::of(tenant).get(organization.id, id).await?;
-            invitation.map(|invitation| fill(t.invitation_sent, "email", &invitation.email))
+            invitation.map(|invitation| fill(&t.invitation_sent, "email", &invitation.email))
         }
         Some("transferred") if selected.allows(READ) => {
             let Some(Ok(id)) = parameter(query, "user").map(|id| id.parse()) else {
@@ -253,7 +253,7 @@ async fn confirmation(selected: &Selected) -> Result<Option<String>, Error> {
             };
             let owner =
                 Person::other(&Members::of(tenant).get(organization.id, id).await?.user.profile);
-            Some(fill(t.member_transferred, "name", owner.title()))
+            Some(fill(&t.member_transferred, "name", owner.title()))
         }
         _ => None,
     })

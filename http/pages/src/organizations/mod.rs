@@ -40,7 +40,7 @@ use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::invitation::role_title;
 use super::page::{Page, see_other};
-use super::texts::{Texts, count};
+use super::texts::count;
 
 /// Path of the list.
 const PATH: &str = "/ui/organizations";
@@ -74,7 +74,7 @@ fn organization_page(endpoint: Endpoint) -> Endpoint {
 #[template(path = "organizations.html")]
 struct OrganizationsPage<'a> {
     page: &'a Frame,
-    done: Option<&'static str>,
+    done: Option<&'a str>,
     organizations: Vec<OrganizationRow>,
     /// True if the tenant lets users create organizations.
     creates: bool,
@@ -109,11 +109,11 @@ pub struct OrganizationsForm {
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
-    let t = page.frame.t;
+    let t = &page.frame.t;
     let done = parameter(&call.query, "done").map(|done| match done.as_str() {
-        "left" => t.organization_left,
-        "deleted" => t.organization_deleted,
-        _ => t.organization_selected,
+        "left" => t.organization_left.as_str(),
+        "deleted" => t.organization_deleted.as_str(),
+        _ => t.organization_selected.as_str(),
     });
     render(&page, &call, StatusCode::OK, done, "").await
 }
@@ -161,10 +161,10 @@ async fn render(
     page: &Page,
     call: &Call,
     status: StatusCode,
-    done: Option<&'static str>,
+    done: Option<&str>,
     new: &str,
 ) -> Result<Raw, Error> {
-    let (caller, t) = (call.session()?, page.frame.t);
+    let (caller, t) = (call.session()?, &page.frame.t);
     let found = memberships(call).await?;
     let is_only = found.len() == 1;
     let mut organizations = Vec::new();
@@ -179,7 +179,7 @@ async fn render(
             id: id.to_string(),
             name: info.organization.name,
             role,
-            members: count(t.organization_members, info.member_count as usize),
+            members: count(&t.organization_members, info.member_count as usize),
             address: page.frame.flow.with(members::PATH, &format!("organization={id}")),
             is_selected: is_only || caller.active.session.organization == Some(id),
         });
@@ -206,7 +206,7 @@ fn organization_id(text: &str) -> Result<OrganizationId, Error> {
 /// Adds an error to the page. A missing permission is shown above the form.
 fn add_error(page: &mut Page, error: Error) -> Result<StatusCode, Error> {
     if error.code() == Code::InsufficientPermissions {
-        page.frame.form_errors = FormErrors::general(page.frame.t.not_allowed);
+        page.frame.form_errors = FormErrors::general(&page.frame.t.not_allowed);
         return Ok(error.code().status());
     }
     page.add_error(error)
@@ -302,7 +302,7 @@ struct Selected {
 
 /// A link to another page of the same organization.
 struct Tab {
-    label: &'static str,
+    label: String,
     address: String,
     is_current: bool,
 }
@@ -351,16 +351,16 @@ impl Selected {
 
     /// Returns the links to the pages of the organization.
     fn tabs(&self, current: &str) -> Vec<Tab> {
-        let t: &'static Texts = self.page.frame.t;
-        let tab = |(path, label): (&str, &'static str)| Tab {
-            label,
+        let t = &self.page.frame.t;
+        let tab = |(path, label): (&str, &str)| Tab {
+            label: label.into(),
             address: self.address(path, ""),
             is_current: path == current,
         };
         let pages = [
-            (members::PATH, t.members_title),
-            (roles::PATH, t.roles_title),
-            (settings::PATH, t.organization_settings),
+            (members::PATH, t.members_title.as_str()),
+            (roles::PATH, t.roles_title.as_str()),
+            (settings::PATH, t.organization_settings.as_str()),
         ];
         pages.map(tab).into()
     }

@@ -72,7 +72,7 @@ pub(super) fn parse(text: &str) -> Result<Permissions, Error> {
 ///
 /// Invariant: each permission in `chosen` has one too, also a wildcard. Otherwise saving the form would remove it.
 pub(super) async fn checkboxes(selected: &Selected, chosen: &str) -> Result<Vec<Resource>, Error> {
-    let t = selected.page.frame.t;
+    let t = &selected.page.frame.t;
     let chosen = entries(chosen);
     let chosen = chosen.iter().filter_map(|one| Permission::parse_any(one).ok());
     let chosen: Vec<_> = chosen.take(MAX_CHOSEN).collect();
@@ -91,7 +91,7 @@ pub(super) async fn checkboxes(selected: &Selected, chosen: &str) -> Result<Vec<
 pub(super) fn listed(t: &Texts, mut permissions: Vec<Permission>) -> Vec<Resource> {
     permissions.sort_by_key(|permission| {
         let (resource, action) = parts(permission);
-        (position(t.permission_resources, resource), position(t.permission_actions, action))
+        (position(&t.permission_resources, resource), position(&t.permission_actions, action))
     });
     grouped(t, &permissions, &[])
 }
@@ -101,10 +101,10 @@ fn grouped(t: &Texts, permissions: &[Permission], chosen: &[Permission]) -> Vec<
     let mut resources: Vec<Resource> = Vec::new();
     for permission in permissions {
         let (resource, action) = parts(permission);
-        let title = translated(t.permission_resources, resource);
+        let title = translated(&t.permission_resources, resource);
         let action = Action {
             permission: permission.to_string(),
-            label: translated(t.permission_actions, action),
+            label: translated(&t.permission_actions, action),
             is_checked: chosen.contains(permission),
         };
         match resources.iter_mut().find(|known| known.title == title) {

@@ -140,7 +140,7 @@ impl OrganizationForm for RoleForm {
     }
 
     async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
-        let (page, t) = (&selected.page, selected.page.frame.t);
+        let (page, t) = (&selected.page, &selected.page.frame.t);
         let id = selected.organization.id;
         let changes_roles = selected.allows(WRITE);
         let roles =
@@ -148,9 +148,9 @@ impl OrganizationForm for RoleForm {
         let changed = parameter(&selected.call.query, "changed").and_then(|id| id.parse().ok());
         let changed = roles.iter().find(|role| Some(role.id) == changed);
         let done = match (selected.done().as_deref(), changed) {
-            (Some("created"), Some(role)) => Some(fill(t.role_created, "name", &role.name)),
-            (Some("saved"), Some(role)) => Some(fill(t.role_saved, "name", &role.name)),
-            (Some("deleted"), _) => Some(t.role_deleted.into()),
+            (Some("created"), Some(role)) => Some(fill(&t.role_created, "name", &role.name)),
+            (Some("saved"), Some(role)) => Some(fill(&t.role_saved, "name", &role.name)),
+            (Some("deleted"), _) => Some(t.role_deleted.clone()),
             _ => None,
         };
         let permissions = permissions::checkboxes(selected, &self.permissions).await?;
@@ -158,13 +158,13 @@ impl OrganizationForm for RoleForm {
             let is_custom = matches!(role.id, RoleId::Custom(_));
             let edit = || selected.address(PATH, &format!("&role={}", role.id));
             let is_limited = !role.permissions.contains(&Permission::ALL);
-            let permission_count = count(t.role_permission_count, role.permissions.len());
+            let permission_count = count(&t.role_permission_count, role.permissions.len());
             RoleRow {
                 id: role.id.to_string(),
                 title: role_title(t, role.id, &role.name).to_owned(),
                 // Those of system roles exist only in English.
                 description: if is_custom { role.description } else { String::new() },
-                members: count(t.organization_members, role.member_count as usize),
+                members: count(&t.organization_members, role.member_count as usize),
                 permission_count: is_limited.then_some(permission_count),
                 resources: permissions::listed(t, role.permissions),
                 is_system: !is_custom,

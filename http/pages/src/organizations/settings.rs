@@ -52,7 +52,7 @@ struct OrganizationSettings<'a> {
     tabs: Vec<Tab>,
     name: &'a str,
     organization: String,
-    done: Option<&'static str>,
+    done: Option<&'a str>,
     changes_settings: bool,
     is_owner: bool,
     /// True if the organization has a feature that a setup link sets up.
@@ -192,7 +192,7 @@ impl<'a> OrganizationSettings<'a> {
             tabs: selected.tabs(PATH),
             name: &selected.organization.name,
             organization: selected.organization.id.to_string(),
-            done: selected.done().map(|_| selected.page.frame.t.settings_saved),
+            done: selected.done().map(|_| selected.page.frame.t.settings_saved.as_str()),
             changes_settings: selected.allows(WRITE),
             is_owner: selected.is_owner,
             creates_links: features.allows(Features::WITH_DOMAINS),

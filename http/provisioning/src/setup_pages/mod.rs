@@ -6,7 +6,6 @@
 
 mod rows;
 mod steps;
-mod texts;
 mod update;
 
 use askama::Template;
@@ -31,7 +30,7 @@ use janua_pages::frame::Frame;
 use janua_pages::hosted_flow::parameter;
 use janua_pages::notice::Notice;
 use janua_pages::page::Page;
-use janua_pages::texts::fill;
+use janua_pages::texts::{SetupTexts, fill};
 use janua_pages::upstream::redirect_to_provider;
 use janua_pages::{PageProtocol, form_errors};
 use janua_provisioning_actors::scim::{GRACE, SERVICE_PATH, ScimTokens};
@@ -44,7 +43,6 @@ use utoipa::ToSchema;
 
 use self::rows::{DomainRow, RequestRow, TestRow};
 use self::steps::{Progress, Step};
-use self::texts::SetupTexts;
 
 /// Lifetime of the cookie with the token, in seconds.
 const COOKIE_TTL: u64 = 3600;
@@ -77,8 +75,8 @@ fn endpoints() -> Vec<Endpoint> {
 #[template(path = "setup.html")]
 struct SetupPage<'a> {
     page: &'a Frame,
-    t: &'static SetupTexts,
-    title: &'static str,
+    t: &'a SetupTexts,
+    title: &'a str,
     offers_sso: bool,
     offers_scim: bool,
     steps: Vec<Progress>,
@@ -86,7 +84,7 @@ struct SetupPage<'a> {
     step: &'static str,
     token: &'a str,
     lead: String,
-    done: Option<&'static str>,
+    done: Option<&'a str>,
     domains: Vec<DomainRow>,
     /// The domain that the form adds.
     domain: &'a str,
@@ -278,8 +276,8 @@ async fn find(page: &Page, token: &Secret) -> Result<Option<Setup>, Error> {
 }
 
 fn ended(page: &Page) -> Result<Raw, Error> {
-    let (frame, t) = (&page.frame, SetupTexts::of(page.frame.language));
-    page.show(StatusCode::OK, &Notice::new(frame, t.ended_title, [t.ended_lead]))
+    let (frame, t) = (&page.frame, &page.frame.t.setup);
+    page.show(StatusCode::OK, &Notice::new(frame, &t.ended_title, [&t.ended_lead]))
 }
 
 /// Returns the form with the present connection.
@@ -305,19 +303,20 @@ fn render(
     form: &SetupForm,
     view: View,
 ) -> Result<Raw, Error> {
-    let (frame, t) = (&page.frame, SetupTexts::of(page.frame.language));
+    let (frame, t) = (&page.frame, &page.frame.t.setup);
     if !setup.features.allows(Features::WITH_DOMAINS) {
         let text = form_errors::text(&Code::FeatureNotEnabled.into(), frame).unwrap_or_default();
         return page
-            .show(StatusCode::FORBIDDEN, &Notice::new(frame, t.unavailable_title, [&*text]));
+            .show(StatusCode::FORBIDDEN, &Notice::new(frame, &t.unavailable_title, [&*text]));
     }
     let offers_sso = setup.features.allows(Feature::Sso);
-    let (title, lead) = if offers_sso { (t.title, t.lead) } else { (t.scim_title, t.scim_lead) };
+    let (title, lead) =
+        if offers_sso { (&t.title, &t.lead) } else { (&t.scim_title, &t.scim_lead) };
     let done = view.done.and_then(|action| match action.as_str() {
-        "add-domain" => Some(t.domain_added),
-        "verify-domain" => Some(t.domain_verified),
-        "remove-domain" => Some(t.domain_removed),
-        "connect" => Some(t.connection_saved),
+        "add-domain" => Some(t.domain_added.as_str()),
+        "verify-domain" => Some(t.domain_verified.as_str()),
+        "remove-domain" => Some(t.domain_removed.as_str()),
+        "connect" => Some(t.connection_saved.as_str()),
         _ => None,
     });
     let connection = setup.connection.as_ref();

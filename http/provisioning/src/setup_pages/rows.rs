@@ -1,11 +1,9 @@
 //! Entries of the lists on the setup page.
 
-use janua_pages::texts::fill;
+use janua_pages::texts::{SetupTexts, fill};
 use janua_pages::time::Time;
 use janua_provisioning_state::scim::ScimClientRequest;
 use janua_state::identity::single_sign_on::{TestLogin, TestResult};
-
-use super::texts::SetupTexts;
 
 /// A domain, with the record that verifies it.
 pub(super) struct DomainRow {
@@ -50,10 +48,10 @@ impl TestRow {
         let email = test.email.as_deref().unwrap_or("–");
         let (text, reason) = match &test.result {
             TestResult::Accepted(role) => {
-                (fill(t.test_accepted, "role", &role.name()), String::new())
+                (fill(&t.test_accepted, "role", &role.name()), String::new())
             }
-            TestResult::AddressRejected => (t.test_address.into(), String::new()),
-            TestResult::Failed(reason) => (t.test_failed.into(), reason.clone()),
+            TestResult::AddressRejected => (t.test_address.clone(), String::new()),
+            TestResult::Failed(reason) => (t.test_failed.clone(), reason.clone()),
         };
         Self {
             text: fill(&text, "email", email),

@@ -2,11 +2,10 @@
 //!
 //! The page contains the forms of all steps and shows one. The script can then change the step without losing input.
 
+use janua_pages::texts::SetupTexts;
 use janua_provisioning_actors::setup_links::Setup;
 use janua_state::frame::feature_set::Feature;
 use janua_state::identity::single_sign_on::TestResult;
-
-use super::texts::SetupTexts;
 
 /// A step of the setup.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,7 +21,7 @@ pub(super) enum Step {
 pub(super) struct Progress {
     /// Value of the parameter `step`.
     pub(super) name: &'static str,
-    pub(super) title: &'static str,
+    pub(super) title: String,
     pub(super) is_complete: bool,
 }
 
@@ -94,10 +93,10 @@ pub(super) fn progress(setup: &Setup, t: &SetupTexts) -> Vec<Progress> {
         .map(|step| Progress {
             name: step.name(),
             title: match step {
-                Step::Domain => t.step_domain,
-                Step::Provider => t.step_provider,
-                Step::Directory => t.step_directory,
-                Step::Test => t.step_test,
+                Step::Domain => t.step_domain.clone(),
+                Step::Provider => t.step_provider.clone(),
+                Step::Directory => t.step_directory.clone(),
+                Step::Test => t.step_test.clone(),
             },
             is_complete: step.is_complete(setup),
         })

@@ -2,7 +2,7 @@
 //!
 //! Decision: they contain no secret and are not encrypted, because `apply` has no key.
 
-use janua_base::ids::{ConnectionId, OrganizationId};
+use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -29,10 +29,11 @@ pub enum Item {
     SetupLink,
     /// The token of a directory.
     ScimToken,
-    /// Any other thing, as its line of the mail in each language.
+    /// Any other thing: the key of its text, and the values of the placeholders.
     Text {
-        english: String,
-        spanish: String,
+        key: String,
+        id: String,
+        user: Option<UserId>,
     },
     /// A connection to an identity provider.
     Connection(ConnectionId),

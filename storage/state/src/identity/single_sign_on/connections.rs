@@ -344,8 +344,9 @@ pub(super) fn list_authored(view: &View<'_>, author: &Member) -> Result<Vec<Item
     let all = view.connections_of(author.organization)?;
     let authored = all.iter().filter(|one| one.author == Some(author.user));
     let items = authored.map(|one| Item::Text {
-        english: format!("connection {}, set up by {}", one.id, author.user),
-        spanish: format!("conexión {}, configurada por {}", one.id, author.user),
+        key: "mail.item_connection_author".into(),
+        id: one.id.to_string(),
+        user: one.author,
     });
     Ok(items.collect())
 }
