@@ -35,6 +35,11 @@ fn every_page_performs_its_actions() {
 }
 
 #[test]
+fn an_administrator_sets_the_policy_by_clicking() {
+    pass("policy.test.mjs");
+}
+
+#[test]
 fn the_console_reports_lost_nodes_and_recovers() {
     pass("cluster.test.mjs");
 }

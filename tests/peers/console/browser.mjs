@@ -119,11 +119,11 @@ export class Visitor {
     return this.page.locator('section', { has: this.page.getByRole('heading', { name: title, exact: true }) });
   }
 
-  /** Fills fields by their labels. `true` checks a box or a radio button. */
+  /** Fills fields by their labels. A boolean sets a box or a radio button. */
   async fill(scope, values) {
     for (const [label, value] of Object.entries(values)) {
       const field = scope.getByLabel(label).first();
-      if (value === true) await field.check();
+      if (typeof value === 'boolean') await field.setChecked(value);
       else if (value.option) await field.selectOption({ label: value.option });
       else await field.fill(value);
     }

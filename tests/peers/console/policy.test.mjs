@@ -1,0 +1,162 @@
+/** Everyday tasks, by clicking only. The API only prepares users and verifies results. */
+
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { cpSync, mkdirSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import test, { after, afterEach } from 'node:test';
+
+import { launch, Visitor } from './browser.mjs';
+import { freePort, Node, PASSWORD, until } from './server.mjs';
+import { ROOT } from './texts.mjs';
+
+const node = await Node.start();
+const browser = await launch();
+after(() => browser.close());
+const visitor = await Visitor.signIn(browser, node);
+const { page, dialog } = visitor;
+afterEach(() => assert.deepEqual(visitor.errors.splice(0), []));
+
+/** Creates a tenant, and opens its overview. */
+async function start(slug) {
+  const tenant = await node.createTenant(slug, slug);
+  await visitor.open(`${tenant.id}/overview`);
+  const post = (path) => async (email, password = PASSWORD) =>
+    (await tenant.send(`POST /auth/${path}`, { email, password })).json();
+  return { ...tenant, register: post('register'), logIn: post('login') };
+}
+
+async function follow(...names) {
+  for (const name of names) await page.getByRole('link', { name, exact: true }).first().click();
+}
+
+async function save(title, values) {
+  const card = visitor.card(title);
+  await visitor.fill(card, values);
+  await visitor.button('Save', card).click();
+  await card.locator('form[aria-busy=false] footer button.plain[aria-disabled=true]').waitFor();
+}
+
+async function confirm() {
+  await dialog.locator('footer button').last().click();
+  await dialog.waitFor({ state: 'detached' });
+}
+
+test('require MFA for everyone, and set the rest of the policy', async () => {
+  const { api, register } = await start('mfa');
+  await follow('Sign-in', 'MFA and protection');
+  await save('Multi-factor authentication (MFA)', { 'Required for everyone': true });
+  assert.deepEqual((await register('ada@example.com')).data.requiresAction, ['enroll_mfa']);
+
+  await save('Devices', { 'Remember a device': '30', 'new device': true });
+  await save('Bot protection', { Adaptive: true });
+  await follow('Registration');
+  await save('Terms of service', { Version: 'v2' });
+  const { login, botProtection, terms } = (await api('GET /tenant')).settings;
+  assert.deepEqual([login.rememberMfaDays, login.notifyNewDevice, botProtection, terms.version], [30, true, 'adaptive', 'v2']);
+
+  const rule = (option) => ({ 'Allowed email domains': { option } });
+  await visitor.fill(page, rule('Only these domains'));
+  await page.getByLabel('Domains', { exact: true }).fill('acme.example');
+  await save('Email domains', {});
+  assert.equal((await register('bob@example.com')).error.code, 'email_domain_not_allowed');
+  await save('Email domains', rule('All except these domains'));
+  assert.equal((await register('bob@acme.example')).error.code, 'email_domain_not_allowed');
+  await save('Email domains', rule('All domains'));
+  assert.ok((await register('bob@acme.example')).success);
+});
+
+test('allow only one provider', async () => {
+  const { api, logIn } = await start('google');
+  await follow('Sign-in');
+  await save('Login methods', { Password: false, 'Magic link': false, 'Email code': false, Passkey: false });
+  await visitor.see('providers are the only method, and none is enabled');
+  await follow('Providers');
+  await visitor.button('Enable', visitor.row('Google')).click();
+  await visitor.fill(dialog, { 'Client ID': 'id', 'Client secret': 'secret-of-the-test', 'Trust its MFA': true });
+  await confirm();
+
+  const [hosted] = await Promise.all([visitor.context.waitForEvent('page'), follow('Open sign-in page')]);
+  await hosted.getByText('Google').first().waitFor();
+  assert.equal(await hosted.locator('[type=password]').count(), 0);
+  await hosted.close();
+  assert.equal((await logIn('ada@example.com')).error.code, 'login_method_disabled');
+  assert.equal((await api('GET /tenant')).settings.oauth.google.trustMfa, true);
+});
+
+test('connect the Express example', async (context) => {
+  await start('express');
+  const port = await freePort();
+  await visitor.button('Connect application').click();
+  await visitor.check('frameworks');
+  await visitor.button('Express').click();
+  await visitor.fill(dialog, { 'Application URL': `http://localhost:${port}` });
+  await visitor.button('Connect').click();
+  const variables = await dialog.locator('pre', { hasText: 'JANUA_API_KEY' }).innerText();
+  await visitor.check('instructions');
+  await visitor.button('Done').click();
+
+  const cwd = join(node.directory, 'example');
+  cpSync(join(ROOT, 'sdk/typescript/examples/express'), cwd, { recursive: true });
+  mkdirSync(join(cwd, 'node_modules/@janua'), { recursive: true });
+  symlinkSync(join(ROOT, 'sdk/typescript'), join(cwd, 'node_modules/@janua/sdk'));
+  symlinkSync(join(ROOT, 'target/peers/frameworks/node_modules'), join(node.directory, 'node_modules'));
+  const env = { PATH: process.env.PATH, PORT: port };
+  const example = spawn('sh', ['-c', `${variables}\nexec node server.js`], { cwd, env, stdio: 'inherit' });
+  context.after(() => example.kill());
+  await until('the example runs', () => fetch(`http://localhost:${port}`));
+
+  const [user] = await Promise.all([visitor.context.waitForEvent('page'), follow('Try it')]);
+  await user.locator('a[href*="/ui/sign-up"]').click();
+  await user.locator('[name=email]').fill('ada@example.com');
+  await user.locator('[name=password]').fill(PASSWORD);
+  await user.locator('[name=password]').press('Enter');
+  await user.waitForURL(`http://localhost:${port}/`);
+  await user.goto(`http://localhost:${port}/dashboard`);
+  await user.getByText('Hello ada@example.com').waitFor();
+  await user.close();
+
+  await follow('Users', 'ada@example.com');
+  await visitor.card('Sessions').getByText('1 result').waitFor();
+});
+
+test('find out why a user cannot sign in', async () => {
+  const { api, register, logIn } = await start('blocked');
+  const set = (settings) => api('PATCH /tenant', { settings });
+  async function manage({ id, email }, settings) {
+    const domain = email.split('@')[1];
+    const path = `/organizations/${(await api('POST /organizations', { name: domain })).id}`;
+    await api(`PATCH /users/${id}`, { emailVerified: true });
+    await api(`POST ${path}/domains`, { domain, verified: true });
+    await api(`POST ${path}/members`, { userId: id });
+    await api(`PATCH ${path}`, { settings });
+  }
+  const guess = ({ email }) => Promise.all([1, 2, 3, 4, 5].map(() => logIn(email, 'wrong')));
+
+  await set({ registration: 'approval' });
+  for (const [code, remedy, block] of [
+    ['approval_required', 'Approve', () => set({ registration: 'open' })],
+    ['account_suspended', 'Reactivate', ({ id }) => api(`POST /users/${id}/suspend`)],
+    ['account_locked', 'Unlock', guess],
+    ['sso_required', 'View rule', (user) => manage(user, { ssoRequired: true })],
+    ['email_not_verified', 'Send email', () => set({ requireVerifiedEmail: true })],
+    ['login_method_disabled', 'View rule', () => set({ requireVerifiedEmail: null, login: { methods: ['passkey'] } })],
+  ]) {
+    const email = `ada@${code.replaceAll('_', '-')}.example`;
+    await register(email);
+    const [user] = (await api(`GET /users?email=${email}`)).users;
+    await block(user);
+    assert.equal((await logIn(email)).error.code, code);
+
+    await follow('Users', email);
+    const button = page.locator('.notice.problem', { hasText: code }).getByText(remedy, { exact: true });
+    await button.waitFor();
+    const { blockers } = await api(`GET /users/${user.id}/login-check`);
+    assert.deepEqual(await page.locator('.blocker').allInnerTexts(), blockers.map(({ message }) => message));
+    if (['View rule', 'Send email'].includes(remedy)) continue;
+    await button.click();
+    await confirm();
+    await visitor.see('Nothing keeps this user from signing in.');
+    assert.ok((await logIn(email)).data.session, code);
+  }
+});
