@@ -146,6 +146,9 @@ async fn a_user_sets_up_and_removes_an_app() {
     let code = app.code().await;
     visitor.submit(AUTHENTICATOR, &[("action", "enable"), ("code", &code)]).await;
     visitor.expect_heading("Save your backup codes");
+    let file = visitor.page.text.split('"').find_map(|part| part.strip_prefix("data:text/plain,"));
+    let is_shown = |code: &&str| visitor.page.text.contains(&format!("<code>{code}</code>"));
+    assert_eq!(file.expect("a download").split("%0A").filter(is_shown).count(), 10);
     let first = codes(&visitor);
     assert_eq!(first.len(), 10);
 

@@ -32,7 +32,8 @@ pub(super) async fn list(caller: &SessionCaller, t: &Texts) -> Result<Vec<Sessio
     let sessions =
         Sessions::of(&caller.tenant).list(caller.user(), &PageRequest::all()).await?.items;
     let mut rows = Vec::new();
-    for login in sessions.iter().filter(|session| session.browser_session().is_none()) {
+    let is_listed = |id| sessions.iter().any(|session| session.id == id);
+    for login in sessions.iter().filter(|one| !one.browser_session().is_some_and(is_listed)) {
         let derived = sessions.iter().filter(|other| other.browser_session() == Some(login.id));
         let is_current = derived.chain([login]).any(|session| session.id == caller.session());
         rows.push(SessionRow::of(login, is_current, t));

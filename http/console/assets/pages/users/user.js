@@ -58,7 +58,7 @@ export function User({ id }) {
 
   const { user, sessions, organizations } = query.data;
   // The sessions of applications end with that of their browser, and share its row.
-  const logins = sessions.filter(({ browserSessionId }) => !browserSessionId);
+  const logins = sessions.filter(({ browserSessionId }) => !sessions.some(({ id }) => id === browserSessionId));
   const actions = userActions({ ...user, sessionCount: logins.length });
   const name = fullName(user) || user.email;
   const picture = html`<${Avatar} name=${name} kind="large" />`;
