@@ -9,7 +9,7 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post, put};
 use janua_http::error::{Code, Error};
-use janua_http::input::{Empty, Json};
+use janua_http::input::{Empty, StrictJson};
 use janua_http::openapi::Tag;
 use janua_http::output::{Data, Done};
 use janua_http::pagination::{ListId, PageInfo, PageQuery};
@@ -64,7 +64,10 @@ async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<HookList
     Ok(Data(HookList { hooks, page }))
 }
 
-async fn set(call: Call, Json(body): Json<SetHookRequest>) -> Result<Data<Hook>, Error> {
+async fn set(
+    call: Call,
+    StrictJson(body, _): StrictJson<SetHookRequest, Hook>,
+) -> Result<Data<Hook>, Error> {
     let settings = HookSettings {
         url: body.url,
         timeout_ms: body.timeout_ms.unwrap_or(DEFAULT_TIMEOUT_MS),

@@ -61,6 +61,9 @@ impl FormErrors {
 
 /// Returns the catalogue's text for an error, with its values filled in.
 pub fn text(error: &Error, frame: &Frame) -> Option<String> {
+    if let Some(message) = error.hook_message() {
+        return Some(message.into());
+    }
     if error.code() == Code::InvalidCredentials && frame.hides_accounts {
         // Every visitor sees this text, so it reveals nothing about a single address.
         return Some(frame.t.credentials_hidden.clone());

@@ -246,6 +246,7 @@ pub fn add_passkey_error(page: &mut Page, error: Error) -> Result<StatusCode, Er
     page.frame.form_errors = match error.code() {
         Code::QuotaExceeded
         | Code::RateLimitExceeded
+        | Code::DeniedByHook
         | Code::AccountSuspended
         | Code::EmailNotVerified => FormErrors::explain(error, &page.frame)?,
         _ => FormErrors::general(&page.frame.t.passkey_failed),

@@ -205,6 +205,9 @@ async fn receive_callback(call: Call, _: Empty) -> Result<Raw, Error> {
                 page.continue_login(&call, login_result).await
             }
             Ok(ProviderLogin::Linked { .. }) => linked(&mut page, &call).await,
+            Err(RequestError::Rejected(hook @ Rejection::DeniedByHook(_), _)) => {
+                stopped(page, hook)
+            }
             Err(error) => {
                 let error = Error::from(error);
                 let is_ours = error.code().status().is_server_error();
@@ -221,7 +224,24 @@ async fn receive_callback(call: Call, _: Empty) -> Result<Raw, Error> {
         return linked(&mut page, &call).await;
     }
     let error = parameter(&call.query, "error").unwrap_or_default();
-    failed(page, &error)
+    let message = parameter(&call.query, "error_description").unwrap_or_default();
+    match error.as_str() {
+        "denied_by_hook" => stopped(page, Rejection::DeniedByHook(message)),
+        "hook_failed" => stopped(page, Rejection::HookFailed),
+        error => failed(page, error),
+    }
+}
+
+/// Shows the page for a login that a hook has stopped.
+fn stopped(mut page: Page, rejection: Rejection) -> Result<Raw, Error> {
+    page.frame.flow.provider = None;
+    let (frame, error) = (&page.frame, Error::from(rejection));
+    let sign_in = Anchor { address: frame.flow.to("/ui/sign-in"), label: frame.t.sign_in.clone() };
+    let lead = super::form_errors::text(&error, frame).unwrap_or_default();
+    page.show(
+        error.code().status(),
+        &Notice::new(frame, &frame.t.problem_title, [lead]).with(sign_in),
+    )
 }
 
 /// Continues the flow after a provider was linked.

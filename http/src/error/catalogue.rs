@@ -92,7 +92,8 @@ catalogue! {
         .form(None);
     /// A hook has denied the registration or login.
     DeniedByHook(DeniedByHook) = row(S::FORBIDDEN, "denied_by_hook",
-        "The application has denied this; contact its support");
+        "The application has denied this; contact its support")
+        .form(None);
     /// The resource does not exist, or the caller may not see it.
     ResourceNotFound(NotFound, RoleNotFound) = row(S::NOT_FOUND, "resource_not_found",
         "The requested resource does not exist");
@@ -209,6 +210,7 @@ catalogue! {
     /// A hook has given no valid response.
     HookFailed(HookFailed, DecisionRequired) = row(S::SERVICE_UNAVAILABLE, "hook_failed",
         "A hook of the application has failed; try again")
+        .form(None)
         .sample(Sample::RetryAfter(1));
     /// The disk of a node has only its reserve left.
     InsufficientStorage(InsufficientStorage) = row(S::INSUFFICIENT_STORAGE, "insufficient_storage",
