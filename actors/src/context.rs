@@ -24,6 +24,8 @@ pub struct Context {
     pub ip: Option<IpAddr>,
     /// The client's `User-Agent`.
     pub user_agent: Option<String>,
+    /// Tags of the languages that the client accepts, the preferred one first.
+    pub languages: Vec<String>,
     /// The client's `Idempotency-Key`, bound to the caller, the route and the request.
     pub idempotency: Option<ClientIdempotencyKey>,
     /// Identifies the request within the cluster, if nodes may retry it.
@@ -105,6 +107,7 @@ impl Context {
             request: None,
             ip: None,
             user_agent: None,
+            languages: Vec::new(),
             idempotency: None,
             operation: None,
             hosted_login: None,
@@ -123,6 +126,7 @@ impl Context {
         Origin {
             ip_address: self.ip.map(|ip| ip.to_string()),
             user_agent: self.user_agent.as_deref().map(shortened),
+            locale: None,
         }
     }
 

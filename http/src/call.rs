@@ -82,6 +82,10 @@ impl Call {
             request: self.request_id.to_str().ok().and_then(|id| id.parse().ok()),
             ip: Some(self.client),
             user_agent: self.headers.get(USER_AGENT).map(text),
+            languages: crate::language::accepted(&self.headers)
+                .into_iter()
+                .map(Into::into)
+                .collect(),
             idempotency: self.idempotency.clone(),
             operation: self.operation,
             hosted_login: None,

@@ -99,6 +99,7 @@ pub trait Protocol: Sync {
     /// Creates the response for an error. `endpoint` is `None` if the request has matched no route.
     fn error_response(
         &self,
+        _: &App,
         _endpoint: Option<&Endpoint>,
         _request: &RequestHead,
         error: Error,
@@ -160,6 +161,7 @@ impl Protocols {
     /// Creates the response for an error, in the protocol of the endpoint or else of the path.
     pub fn error_response(
         &self,
+        app: &App,
         endpoint: Option<&Endpoint>,
         request: &RequestHead,
         error: Error,
@@ -168,6 +170,6 @@ impl Protocols {
             Some(endpoint) => self.for_errors_of(endpoint),
             None => self.at(request.uri.path()),
         };
-        protocol.error_response(endpoint, request, error)
+        protocol.error_response(app, endpoint, request, error)
     }
 }

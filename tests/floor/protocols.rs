@@ -6,6 +6,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use http::Request;
 use http::request::Builder;
+use janua_http::app::App;
 use janua_http::call::Call;
 use janua_http::caller::{Caller, Client, ClientRequest};
 use janua_http::capability::Capability;
@@ -59,7 +60,13 @@ impl Protocol for Example {
         })
     }
 
-    fn error_response(&self, _: Option<&Endpoint>, _: &RequestHead, error: Error) -> Response {
+    fn error_response(
+        &self,
+        _: &App,
+        _: Option<&Endpoint>,
+        _: &RequestHead,
+        error: Error,
+    ) -> Response {
         let is_client = error.code() == Code::InvalidToken;
         let name = if is_client { "invalid_client" } else { "invalid_request" };
         let mut response = error.into_response();

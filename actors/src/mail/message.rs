@@ -40,6 +40,22 @@ pub enum MailKind {
     AuthorLeft,
     /// Notice that a server has removed the second factor.
     MfaReset,
+    /// Notice that the password was changed or reset.
+    PasswordChanged,
+    /// Notice that an authenticator app was added.
+    MfaAdded,
+    /// Notice that the authenticator app was removed.
+    MfaRemoved,
+    /// Notice that a passkey was added.
+    PasskeyAdded,
+    /// Notice that a passkey was removed.
+    PasskeyRemoved,
+    /// Notice that an account at a provider was linked.
+    AccountLinked,
+    /// Notice that an account at a provider was unlinked.
+    AccountUnlinked,
+    /// Test of a tenant's own delivery.
+    Test,
     /// Notice to an owner that the last certificate of a SAML connection expires soon.
     CertificateExpiring,
     /// A mail of an extension, by its name.

@@ -10,9 +10,11 @@ mod render;
 mod sample;
 pub(crate) mod status;
 pub(crate) mod stored;
+mod tenant_mailer;
 
 use janua_base::ids::TenantId;
-use janua_services::smtp::{Relay, is_sender, sender_domain};
+use janua_services::smtp::{InvalidRelay, Relay, is_sender, sender_domain};
+use janua_services::texts::language_tag;
 use janua_state::frame::administrator::Role;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::Rejection;
@@ -24,6 +26,7 @@ pub use render::sender_text;
 pub(crate) use status::MailHealth;
 pub use status::{MailFailure, MailStatus};
 pub use stored::StoredMail;
+pub use tenant_mailer::{TenantMailer, TestResult};
 
 use crate::error::{Detail, RequestError};
 use crate::runtime::LocalNode;
@@ -34,6 +37,10 @@ use crate::settings::Mail;
 pub struct Options {
     /// Mail server; without one, mails are stored for the operator.
     pub relay: Option<Relay>,
+    /// Additional certificate authority of mail servers (PEM).
+    pub authority: Option<Vec<u8>>,
+    /// Name of this machine in `EHLO`; `None` for its host name.
+    pub ehlo_name: Option<String>,
     /// Base URL of links, without a slash at the end.
     pub link_base_url: String,
     /// Tenant that links do not need to name.
@@ -46,11 +53,27 @@ impl Default for Options {
     fn default() -> Self {
         let link_base_url = "http://localhost:3000".into();
         let default_tenant = Some(TenantId::default_tenant());
-        Self { relay: None, link_base_url, default_tenant, logs_links: true }
+        Self {
+            relay: None,
+            authority: None,
+            ehlo_name: None,
+            link_base_url,
+            default_tenant,
+            logs_links: true,
+        }
     }
 }
 
 impl Options {
+    /// Returns the mail server at a URL.
+    pub fn relay_at(&self, url: &str) -> Result<Relay, InvalidRelay> {
+        let relay = Relay::new(url, self.authority.as_deref())?;
+        Ok(match &self.ehlo_name {
+            Some(name) => relay.named(name.clone()),
+            None => relay,
+        })
+    }
+
     /// Returns the way of new mails. Without a mail server, they are stored.
     pub(crate) fn channel(&self) -> Channel {
         if self.relay.is_some() { Channel::Mail } else { Channel::Stored }
@@ -71,7 +94,7 @@ pub(crate) fn check(settings: &Mail) -> Result<(), RequestError> {
         let rule = format!("must be at most {MAX_BRAND_LENGTH} characters on one line");
         return Err(RequestError::field("settings.mail.brand", rule));
     }
-    if !is_language_tag(&settings.locale) {
+    if !settings.locale.is_empty() && language_tag(&settings.locale).is_none() {
         let rule = "must be a language tag such as en or es-MX";
         return Err(RequestError::field("settings.mail.locale", rule));
     }
@@ -96,12 +119,4 @@ impl LocalNode {
         }
         Ok(())
     }
-}
-
-/// True if `text` has the form of a BCP 47 tag, or is empty for the deployment's language.
-fn is_language_tag(text: &str) -> bool {
-    let is_part = |part: &str| {
-        (1..=8).contains(&part.len()) && part.bytes().all(|byte| byte.is_ascii_alphanumeric())
-    };
-    text.is_empty() || text.len() <= 35 && text.split('-').all(is_part)
 }

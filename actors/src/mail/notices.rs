@@ -4,35 +4,34 @@ use janua_services::texts::{Texts, fill};
 use janua_state::frame::notice::{Item, Notice, NoticeKind};
 
 use super::message::{MailContent, MailKind};
-use super::render::{Rendered, is_harmless, render_with_list};
-use crate::error::RequestError;
-use crate::settings::Settings;
+use super::render::is_harmless;
 use crate::tenant::TenantRef;
 
 impl TenantRef {
-    /// Renders a notice. Its link leads to the page on which the recipient can react.
-    pub(super) fn render_notice(
-        &self,
-        notice: &Notice,
-        settings: &Settings,
-    ) -> Result<Rendered, RequestError> {
+    /// Returns the content of a notice. Its link leads to the page on which the recipient can react.
+    pub(super) fn notice_content(&self, notice: &Notice) -> MailContent {
         let (kind, page) = match notice.kind {
             NoticeKind::AttachmentsEnded => (MailKind::AttachmentsEnded, "/ui/organizations"),
             NoticeKind::ScimTokenEnded => (MailKind::ScimTokenEnded, "/ui/organizations"),
             NoticeKind::AuthorLeft => (MailKind::AuthorLeft, "/ui/organizations"),
             NoticeKind::CertificateExpiring => (MailKind::CertificateExpiring, "/ui/organizations"),
             NoticeKind::MfaReset => (MailKind::MfaReset, "/ui/account"),
+            NoticeKind::PasswordChanged => (MailKind::PasswordChanged, "/ui/account"),
+            NoticeKind::MfaAdded => (MailKind::MfaAdded, "/ui/account"),
+            NoticeKind::MfaRemoved => (MailKind::MfaRemoved, "/ui/account"),
+            NoticeKind::PasskeyAdded => (MailKind::PasskeyAdded, "/ui/account"),
+            NoticeKind::PasskeyRemoved => (MailKind::PasskeyRemoved, "/ui/account"),
+            NoticeKind::AccountLinked => (MailKind::AccountLinked, "/ui/account"),
+            NoticeKind::AccountUnlinked => (MailKind::AccountUnlinked, "/ui/account"),
         };
         let link = self.link(page, &[("tenant", self.id().as_str())]);
         let to = notice.to.clone();
-        let message = MailContent { kind, to, name: None, link, valid_ms: None, invitation: None };
-        let t = settings.texts.select([settings.mail.locale.as_str()]);
-        render_with_list(message, &lines(notice, &t), settings)
+        MailContent { kind, to, name: None, link, valid_ms: None, invitation: None }
     }
 }
 
 /// Returns one line for each item. A stranger may have named the organization, so its id replaces a suspicious name.
-fn lines(notice: &Notice, t: &Texts) -> Vec<String> {
+pub(super) fn lines(notice: &Notice, t: &Texts) -> Vec<String> {
     let mut lines = Vec::new();
     for section in &notice.sections {
         let is_shown = is_harmless(&section.name) && !section.name.contains('\n');

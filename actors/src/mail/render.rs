@@ -3,19 +3,20 @@
 //! The templates escape text from users. A name is used only if it cannot be anything but a name.
 
 use askama::Template;
+use janua_base::ids::MessageId;
+use janua_base::timestamp::Timestamp;
+use janua_services::smtp;
 use janua_services::texts::{MailTexts, Texts, count, fill};
 use janua_state::identity::users::User;
+use serde_json::{Value, json};
 
 use super::message::MailContent;
 use crate::error::RequestError;
-use crate::settings::Settings;
+use crate::settings::{Mail, Settings};
 use crate::theme::Colour;
 
 /// Sender, if neither the tenant nor the deployment configures one.
 const SENDER: &str = "Janua <no-reply@localhost>";
-
-/// Product name, if the tenant configures none.
-const BRAND: &str = "Janua";
 
 /// Maximum length of a name in a greeting, in characters.
 const MAX_NAME_LENGTH: usize = 60;
@@ -37,6 +38,29 @@ pub struct Rendered {
     pub html: String,
     /// Link in the mail.
     pub link: String,
+    /// Name of the mail's type.
+    pub kind: String,
+    /// Tag of the language.
+    pub locale: String,
+    /// The values in the mail, for a receiver with its own templates.
+    pub variables: Value,
+}
+
+impl Rendered {
+    /// Names the sender after the tenant's brand, unless the tenant has chosen a name.
+    pub(super) fn with_branded_sender(mut self, settings: &Settings, defaults: &Settings) -> Self {
+        let Mail { from, brand, .. } = &settings.mail;
+        if !brand.is_empty() && (*from == defaults.mail.from || !from.contains('<')) {
+            self.from = smtp::named_sender(&self.from, brand);
+        }
+        self
+    }
+
+    /// Returns the mail for a mail server.
+    pub fn for_smtp(&self, id: MessageId, date: Timestamp) -> smtp::Mail<'_> {
+        let Self { from, to, subject, text, html, .. } = self;
+        smtp::Mail { id, date, from, to, subject, text, html }
+    }
 }
 
 /// The parts that text and HTML have in common.
@@ -70,9 +94,14 @@ struct Text<'a> {
     mail: &'a Parts<'a>,
 }
 
-/// Renders a message.
+/// Renders a message in the default language.
 pub fn render(message: MailContent, settings: &Settings) -> Result<Rendered, RequestError> {
-    render_with_list(message, &[], settings)
+    render_with_list(
+        message,
+        &[],
+        settings,
+        &settings.texts.select([settings.mail.locale.as_str()]),
+    )
 }
 
 /// Renders a message with a list behind its introduction.
@@ -80,9 +109,9 @@ pub(super) fn render_with_list(
     message: MailContent,
     list: &[String],
     settings: &Settings,
+    t: &Texts,
 ) -> Result<Rendered, RequestError> {
-    let t = &*settings.texts.select([settings.mail.locale.as_str()]);
-    let brand = on_one_line(or(&settings.mail.brand, BRAND));
+    let brand = on_one_line(settings.brand());
     let kind = message.kind.name();
     let part = |name: &str| match t.get(&format!("mail.{kind}.{name}")) {
         Some(text) => Ok(fill(text, "brand", &brand)),
@@ -92,9 +121,10 @@ pub(super) fn render_with_list(
     let sender = invitation.and_then(|invitation| invitation.sender.as_deref());
     let organization = invitation.map(|invitation| invitation.organization.as_str());
     let words = invitation.and_then(|invitation| invitation.message.as_deref());
+    let name = message.name.as_deref().filter(|name| is_plainly_a_name(name));
     let mail = &Parts {
         brand: brand.clone(),
-        greeting: match message.name.as_deref().filter(|name| is_plainly_a_name(name)) {
+        greeting: match name {
             Some(name) => fill(&t.mail.greeting, "name", name),
             None => t.mail.greeting_unnamed.clone(),
         },
@@ -116,7 +146,20 @@ pub(super) fn render_with_list(
     let html = Html { mail, t, subject: &subject, logos, colour }.render();
     let text = Text { mail }.render();
     let broken = |error: askama::Error| RequestError::unavailable(format!("a template: {error}"));
+    let variables = json!({
+        "brand": brand,
+        "link": message.link,
+        "name": name,
+        "expiresIn": message.valid_ms.map(|valid| valid / 1000),
+        "organization": mail.organization,
+        "invitedBy": sender,
+        "message": mail.message,
+        "items": list,
+    });
     Ok(Rendered {
+        kind,
+        locale: t.tag.clone(),
+        variables,
         from: or(&settings.mail.from, SENDER).into(),
         text: text.map_err(broken)?,
         html: html.map_err(broken)?,
@@ -184,7 +227,6 @@ pub(super) fn is_harmless(text: &str) -> bool {
 mod tests {
     use super::*;
     use crate::mail::message::{InvitationText, MailKind};
-    use crate::settings::Mail;
 
     fn message(name: &str) -> MailContent {
         MailContent {
@@ -220,8 +262,12 @@ mod tests {
 
     #[test]
     fn a_mail_has_the_language_and_name_of_its_tenant() {
-        let mail =
-            Mail { from: "a@b.cd".into(), locale: "es-MX".into(), brand: "Ñandú & Co".into() };
+        let mail = Mail {
+            from: "a@b.cd".into(),
+            locale: "es-MX".into(),
+            brand: "Ñandú & Co".into(),
+            ..Mail::default()
+        };
         let settings = Settings { mail, ..Settings::default() };
         let mail = render(message("José"), &settings).expect("it renders");
         assert_eq!(mail.subject, "Verifica tu correo electrónico para Ñandú & Co");

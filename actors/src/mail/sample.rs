@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use janua_state::frame::command::Rejection;
+
 use super::message::{MailContent, MailKind};
 use super::render::render;
 use crate::error::RequestError;
@@ -10,10 +12,20 @@ use crate::settings::Settings;
 use crate::tenant::TenantRef;
 
 impl TenantRef {
-    /// Renders the HTML of a verification mail with these settings. Its link contains no token.
-    pub fn sample_mail(&self, settings: &Settings, ttl: Duration) -> Result<String, RequestError> {
+    /// Renders the HTML of the mail of a type with these settings. Its link contains no token.
+    pub fn sample_mail(
+        &self,
+        settings: &Settings,
+        kind: &str,
+        ttl: Duration,
+    ) -> Result<String, RequestError> {
+        settings
+            .texts
+            .select([])
+            .get(&format!("mail.{kind}.subject"))
+            .ok_or(Rejection::NotFound)?;
         let content = MailContent {
-            kind: MailKind::Verification,
+            kind: MailKind::Extension(kind.into()),
             to: "alice@example.com".into(),
             name: Some("Alice".into()),
             link: self.link("/ui/verify", &[]),

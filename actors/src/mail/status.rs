@@ -129,11 +129,7 @@ impl Runtime {
     }
 
     /// Sends a test mail from this node at once. Returns the reply of the server, or else the failure.
-    pub async fn send_test_mail(
-        &self,
-        to: &EmailAddress,
-        within: Duration,
-    ) -> Result<String, String> {
+    pub async fn send_test_mail(&self, to: &EmailAddress, within: Duration) -> super::TestResult {
         let node = self.node();
         let relay =
             node.mail.relay.as_ref().ok_or("No mail server is configured; set mail.smtp_url")?;

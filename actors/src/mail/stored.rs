@@ -11,19 +11,21 @@ use futures::future::join_all;
 use janua_base::codec;
 use janua_base::ids::{MessageId, ShardId, TenantId, TenantNumber};
 use janua_base::timestamp::Timestamp;
-use janua_state::frame::outbox::{Channel, Content, Message};
+use janua_state::frame::outbox::{Channel, Content, Message, MessagePayer};
 use janua_state::frame::pagination::{Cursor, Page, PageRequest};
 use janua_state::frame::view::View;
+use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
-use super::message::MailContent;
-use super::render::{Rendered, render};
+use super::message::{MailContent, MailKind};
+use super::notices;
+use super::render::{Rendered, render_with_list};
 use crate::error::RequestError;
 use crate::gateway::Kind;
 use crate::outbox;
 use crate::runtime::{LocalNode, Runtime};
 use crate::shard::ShardHandle;
-use crate::tenant::{TenantInner, TenantRef};
+use crate::tenant::{CachedTenant, TenantInner, TenantRef};
 
 /// Maximum number of mails whose content another node may request at once.
 const MAX_MAILS: usize = 10_000;
@@ -183,10 +185,33 @@ impl TenantRef {
     /// Renders a mail of the outbox.
     pub(crate) async fn rendered(&self, mail: &Message) -> Result<Rendered, RequestError> {
         let cached = self.cached().await?;
-        if let Content::Notice(notice) = &mail.content {
-            return self.render_notice(notice, &cached.settings);
-        }
-        let content: MailContent = outbox::decrypt(&cached.key, mail)?;
-        render(content, &cached.settings)
+        self.rendered_with(&cached, mail).await
+    }
+
+    /// Renders a mail of the outbox with these settings, in the language of its recipient.
+    pub(crate) async fn rendered_with(
+        &self,
+        cached: &CachedTenant,
+        mail: &Message,
+    ) -> Result<Rendered, RequestError> {
+        let (content, notice) = match &mail.content {
+            Content::Notice(notice) => (self.notice_content(notice), Some(notice)),
+            Content::Encrypted(_) => (outbox::decrypt::<MailContent>(&cached.key, mail)?, None),
+        };
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let user = match (&content.kind, mail.payer) {
+            // The account has another address than these mails.
+            (MailKind::EmailChange | MailKind::EmailChanged, MessagePayer::User(id)) => {
+                view.get::<User>(id)?
+            }
+            _ => view.user_by_email(&content.to)?,
+        };
+        let (settings, locale) = (&cached.settings, user.and_then(|user| user.profile.locale));
+        let t =
+            settings.texts.select([locale.as_deref().unwrap_or_default(), &settings.mail.locale]);
+        let list = notice.map(|notice| notices::lines(notice, &t)).unwrap_or_default();
+        let rendered = render_with_list(content, &list, settings, &t)?;
+        Ok(rendered.with_branded_sender(settings, &self.node().defaults))
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use janua_base::caches;
 use janua_base::ids::{ShardId, TenantNumber};
-use janua_services::smtp::{Connections, Mail, SmtpError};
+use janua_services::smtp::{Connections, SmtpError};
 use janua_state::frame::outbox::{Channel, Message, MessageAddress, Remove};
 use janua_state::frame::view::View;
 use quick_cache::sync::Cache;
@@ -14,9 +14,9 @@ use super::queue::SLOTS;
 use super::text_message;
 use crate::context::Context;
 use crate::error::RequestError;
-use crate::mail::Rendered;
+use crate::mail::{Rendered, TenantMailer};
 use crate::runtime::LocalNode;
-use crate::tenant::{TenantInner, TenantRef};
+use crate::tenant::{CachedTenant, TenantInner, TenantRef};
 
 /// Maximum number of cached tenants. The cache avoids decrypting a tenant's keys for each message.
 const MAX_TENANTS: usize = 1000;
@@ -96,8 +96,19 @@ impl Deliveries {
         if message.expires <= self.node.clock.now() {
             return DeliveryResult::Gone;
         }
+        // Invariant: the same settings select the receiver and the sender. The shared server never receives a sender
+        // that was chosen for the tenant's own one.
+        let cached = match tenant.cached().await {
+            Ok(cached) => cached,
+            Err(error) => return DeliveryResult::Failed(error.to_string()),
+        };
         let sent = match (message.channel, &self.mail_server) {
-            (Channel::Mail, Some(server)) => self.send_mail(&tenant, &message, server).await,
+            (Channel::Mail, _) if cached.settings.mail.has_own_delivery() => {
+                send_own_mail(&tenant, &cached, &message).await
+            }
+            (Channel::Mail, Some(server)) => {
+                self.send_mail(&tenant, &cached, &message, server).await
+            }
             (Channel::Sms, _) => text_message::send(&tenant, &message).await,
             (Channel::Mail | Channel::Stored, _) => return DeliveryResult::Gone,
         };
@@ -127,14 +138,14 @@ impl Deliveries {
     async fn send_mail(
         &self,
         tenant: &TenantRef,
+        cached: &CachedTenant,
         message: &Message,
         server: &Connections,
     ) -> Result<(), DeliveryError> {
-        let Rendered { from, to, subject, text, html, .. } = &tenant.rendered(message).await?;
-        let mail = Mail { id: message.id, date: message.created, from, to, subject, text, html };
-        let sent = server.send(mail).await;
+        let mail = tenant.rendered_with(cached, message).await?;
+        let sent = server.send(mail.for_smtp(message.id, message.created)).await;
         if let Err(SmtpError::SenderRejected(reason) | SmtpError::Temporary(reason)) = &sent
-            && *from != self.node.defaults.mail.from
+            && cached.settings.mail.from != self.node.defaults.mail.from
             && server.accepts_session().await
         {
             return Err(DeliveryError::OwnSender(reason.clone()));
@@ -187,6 +198,17 @@ impl Deliveries {
         self.tenants.insert(number, tenant.clone());
         Ok(Some((tenant, message)))
     }
+}
+
+/// Sends a mail to the tenant's own receiver.
+async fn send_own_mail(
+    tenant: &TenantRef,
+    cached: &CachedTenant,
+    message: &Message,
+) -> Result<(), DeliveryError> {
+    let mail = tenant.rendered_with(cached, message).await?;
+    TenantMailer::of(tenant).send(cached, &mail, message.id, message.created).await?;
+    Ok(())
 }
 
 fn count(channel: Channel, outcome: &'static str) {

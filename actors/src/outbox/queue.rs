@@ -24,6 +24,7 @@ const MAX_DELAY: Duration = Duration::from_secs(60);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Receiver {
     MailServer,
+    OwnMailDelivery(TenantNumber),
     SmsRelay(TenantNumber),
 }
 
@@ -31,6 +32,7 @@ impl From<MessageAddress> for Receiver {
     fn from(message: MessageAddress) -> Self {
         match message.channel {
             Channel::Sms => Self::SmsRelay(message.tenant),
+            Channel::Mail if message.has_own_delivery => Self::OwnMailDelivery(message.tenant),
             Channel::Mail | Channel::Stored => Self::MailServer,
         }
     }
@@ -146,6 +148,7 @@ mod tests {
                 id,
                 payer: MessagePayer::Tenant,
                 urgency: Urgency::Ordinary,
+                has_own_delivery: false,
             };
             queue.add(Party::of_tenant(tenant), message);
         }
@@ -192,6 +195,7 @@ mod tests {
                 id,
                 payer: MessagePayer::Tenant,
                 urgency: Urgency::Ordinary,
+                has_own_delivery: false,
             }
         };
         let inviting = Party::of_user(tenant, UserId::new(1, 1)).in_background();

@@ -32,8 +32,7 @@ pub(super) async fn send(tenant: &TenantRef, message: &Message) -> Result<(), De
     let secret =
         sms.secret.as_deref().map(|secret| decrypt_setting(&cached, secret)).transpose()?;
     let TextMessage { to, code } = decrypt(&cached.key, message)?;
-    let brand = &cached.settings.mail.brand;
-    let brand = if brand.is_empty() { "Janua" } else { brand };
+    let brand = cached.settings.brand();
     let body = json!({
         "id": message.id.to_string(),
         "type": "phone.verification",

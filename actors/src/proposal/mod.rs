@@ -183,6 +183,7 @@ impl TenantRef {
             }
             let mut proposal = node.proposal(self.0.number, context, command);
             proposal.idempotency_keys.clone_from(&first.idempotency_keys);
+            proposal.origin.locale = self.0.language_of(&context.languages);
             if let Some(principal) = principal {
                 proposal.authorization = principal.into();
             }

@@ -44,7 +44,7 @@ use crate::replica_reads::ReadBatches;
 use crate::replica_reads::scope::{self, ScopedClock};
 use crate::routing::RemoteTenants;
 use crate::session::{ActiveSession, SessionActors};
-use crate::settings::Settings;
+use crate::settings::{Catalogues, Settings};
 use crate::shard::ShardHandles;
 use crate::supervisor::{Supervisor, SupervisorMessage};
 use crate::tenant::{Mailboxes, Scans, TenantInner, TenantRef};
@@ -73,6 +73,7 @@ pub struct LocalNode {
     /// Limits for the mails that one email address receives.
     pub mail_limits: MailLimits,
     pub(crate) mail_health: MailHealth,
+    pub(crate) catalogues: Catalogues,
     pub(crate) backup_schedule: Option<Schedule>,
     pub(crate) active_backups: ActiveBackups,
     pub(crate) outbox_sender: RwLock<Option<ActorRef<OutboxSenderMessage>>>,
@@ -202,6 +203,7 @@ impl Runtime {
             mail: options.mail,
             mail_limits: options.mail_limits,
             mail_health: MailHealth::default(),
+            catalogues: Catalogues::default(),
             backup_schedule: options.backups,
             active_backups: ActiveBackups::default(),
             outbox_sender: RwLock::default(),

@@ -17,6 +17,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 pub use self::branding::Branding;
+pub(crate) use self::catalogues::Catalogues;
+pub use self::mail::Mail;
 pub use self::secrets::{decrypt_setting, encrypt_settings};
 pub use self::sections::Sections;
 pub use self::webauthn::Webauthn;
@@ -107,7 +109,7 @@ pub struct Settings {
     /// The sections of extensions.
     #[serde(flatten, skip_deserializing)]
     pub sections: Sections,
-    /// Appearance of mails.
+    /// Appearance and delivery of mails.
     pub mail: Mail,
     /// Appearance of hosted pages and mails.
     pub branding: Branding,
@@ -201,18 +203,6 @@ impl Default for UpstreamProvider {
             require_nonce: true,
         }
     }
-}
-
-/// Appearance of mails.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase", deny_unknown_fields, default)]
-pub struct Mail {
-    /// Sender address.
-    pub from: String,
-    /// Language, as a BCP 47 tag.
-    pub locale: String,
-    /// Name of the product.
-    pub brand: String,
 }
 
 /// Delivery of text messages.
@@ -342,7 +332,9 @@ impl From<AlgorithmName> for Algorithm {
 }
 
 mod branding;
+mod catalogues;
 mod checks;
+mod mail;
 mod secrets;
 mod sections;
 #[cfg(test)]

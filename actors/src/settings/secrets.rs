@@ -48,6 +48,13 @@ pub(super) fn encrypt_secrets(
     for secret in secrets {
         encrypt_text(secret, &encrypt)?;
     }
+    for path in ["/mail/smtpUrl", "/mail/secret"] {
+        match patch.pointer_mut(path) {
+            Some(secret) if secret.as_str() == Some("") => *secret = Value::Null,
+            Some(secret) => encrypt_text(secret, &encrypt)?,
+            None => {}
+        }
+    }
     match patch.get_mut("sms").and_then(|sms| sms.get_mut("secret")) {
         Some(secret) => encrypt_text(secret, &encrypt),
         None => Ok(()),

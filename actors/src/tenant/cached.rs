@@ -46,7 +46,10 @@ impl CachedTenant {
                 Ok(administrators) => administrators.tenant_settings(&shared.node.defaults),
                 Err(_) => shared.node.defaults.clone(),
             },
-            _ => shared.node.defaults.with(&tenant.settings)?,
+            _ => Settings {
+                texts: shared.node.catalogues.of(shared.number, &view)?,
+                ..shared.node.defaults.with(&tenant.settings)?
+            },
         });
         let key = decrypt_tenant_key(&shared.node.cluster_key, &tenant.key)?;
         let stored = view.list::<SigningKey>(())?;

@@ -163,6 +163,13 @@ impl TenantInner {
         })
     }
 
+    /// Returns the first of the languages that the tenant has, by the settings that the request has read.
+    pub(crate) fn language_of(&self, accepted: &[String]) -> Option<String> {
+        let find =
+            |tag: &String| Some(self.cached.read().as_ref()?.settings.texts.find(tag)?.tag.clone());
+        accepted.iter().find_map(find)
+    }
+
     /// Clears the cached state.
     pub fn clear_cache(&self) {
         *self.cached.write() = None;

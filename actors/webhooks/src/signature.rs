@@ -3,7 +3,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use http::header::{CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
-use janua_base::encryption::{Encrypted, Key, mac};
+use janua_base::encryption::{Encrypted, Key};
 use janua_base::ids::EventId;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
@@ -66,7 +66,9 @@ impl Secrets {
     ) -> Result<HeaderMap, RequestError> {
         let current =
             self.0.first().map(|secret| sign(secret, timestamp, body)).unwrap_or_default();
-        let signatures = self.0.iter().map(|secret| sign_standard(secret, event, timestamp, body));
+        let signatures = self.0.iter().map(|secret| {
+            outbound::standard_signature(secret, &event.to_string(), timestamp, body)
+        });
         let signatures = signatures.collect::<Vec<_>>().join(" ");
         let value = |text: String| {
             HeaderValue::try_from(text)
@@ -94,15 +96,6 @@ impl Secrets {
 /// Value of `X-Janua-Signature`. Its key is the whole text of the secret.
 fn sign(secret: &Secret, timestamp: u64, body: &str) -> String {
     outbound::signature(secret.expose().as_bytes(), timestamp, body)
-}
-
-/// Signature of Standard Webhooks. Its key is the decoded part behind the prefix, if it is base64.
-fn sign_standard(secret: &Secret, event: EventId, timestamp: u64, body: &str) -> String {
-    let encoded = secret.expose().strip_prefix(PREFIX);
-    let key = encoded.and_then(|encoded| STANDARD.decode(encoded).ok());
-    let key = key.as_deref().unwrap_or(secret.expose().as_bytes());
-    let signed = mac(key, format!("{event}.{timestamp}.{body}").as_bytes());
-    format!("v1,{}", STANDARD.encode(signed))
 }
 
 #[cfg(test)]

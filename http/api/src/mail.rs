@@ -1,7 +1,9 @@
-//! The mail server, for the operator: its state, and a test mail.
+//! The state of the mail server, and test mails.
+
+use std::time::Duration;
 
 use garde::Validate;
-use janua_actors::mail::MailStatus;
+use janua_actors::mail::{MailStatus, TenantMailer, TestResult};
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
@@ -80,8 +82,21 @@ async fn test(
     call: Call,
     Json(body): Json<TestMailRequest>,
 ) -> Result<Data<TestMailResult>, Error> {
-    // A server that does not reply is a result of the test, so the request must not time out first.
-    let within = call.app.settings.timeouts.request * 2 / 3;
-    let sent = call.app.runtime()?.send_test_mail(&body.to.value()?, within).await;
-    Ok(Data(TestMailResult { delivered: sent.is_ok(), reply: sent.unwrap_or_else(|error| error) }))
+    Ok(result(call.app.runtime()?.send_test_mail(&body.to.value()?, time_limit(&call)).await))
+}
+
+pub(crate) async fn test_own(
+    call: Call,
+    Json(body): Json<TestMailRequest>,
+) -> Result<Data<TestMailResult>, Error> {
+    Ok(result(TenantMailer::of(call.tenant()?).test(&body.to.value()?, time_limit(&call)).await?))
+}
+
+/// A server that does not reply is a result of the test, so the request must not time out first.
+fn time_limit(call: &Call) -> Duration {
+    call.app.settings.timeouts.request * 2 / 3
+}
+
+fn result(sent: TestResult) -> Data<TestMailResult> {
+    Data(TestMailResult { delivered: sent.is_ok(), reply: sent.unwrap_or_else(|error| error) })
 }

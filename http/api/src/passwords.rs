@@ -10,7 +10,7 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::{Code, Error, NEW_PASSWORD};
-use janua_http::fields::{Email, FieldValue, Metadata, Name, Password};
+use janua_http::fields::{Email, FieldValue, Locale, Metadata, Name, Password};
 use janua_http::input::Json;
 use janua_http::openapi::Tag;
 use janua_http::output::{CreatedWith, Data};
@@ -87,6 +87,9 @@ pub struct RegisterRequest {
     first_name: Option<Name>,
     #[garde(dive)]
     last_name: Option<Name>,
+    /// Default: from `Accept-Language`.
+    #[garde(dive)]
+    locale: Option<Locale>,
     #[garde(dive)]
     metadata: Option<Metadata>,
 }
@@ -138,6 +141,7 @@ async fn register(
         password: body.password.value()?,
         first_name: body.first_name.value()?,
         last_name: body.last_name.value()?,
+        locale: body.locale.value()?,
         metadata: body.metadata.unwrap_or_default().value()?,
         post_login_redirect: PostLoginRedirect::default(),
     };

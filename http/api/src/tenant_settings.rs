@@ -129,6 +129,8 @@ fn example(at: &str) -> Option<&'static str> {
         "oauth.*.issuer" => "https://login.acme.example",
         "mail.from" => "no-reply@example.com",
         "mail.locale" => "en",
+        "mail.smtpUrl" => "smtps://user:password@smtp.example.com",
+        "mail.webhookUrl" => "https://api.example.com/mail",
         "branding.logoUrl" => "https://example.com/logo.png",
         "branding.darkLogoUrl" => "https://example.com/logo-dark.png",
         "branding.faviconUrl" => "https://example.com/favicon.png",
@@ -142,12 +144,13 @@ fn example(at: &str) -> Option<&'static str> {
 
 /// Returns the write-only fields of an object, which responses never contain.
 fn secrets(at: &str) -> impl Iterator<Item = &'static str> {
-    let secret = match at {
-        "oauth.*" => Some("clientSecret"),
-        "sms" => Some("secret"),
-        _ => None,
+    let names: &[&str] = match at {
+        "oauth.*" => &["clientSecret"],
+        "mail" => &["smtpUrl", "secret"],
+        "sms" => &["secret"],
+        _ => &[],
     };
-    secret.into_iter()
+    names.iter().copied()
 }
 
 fn fields(settings: &impl serde::Serialize) -> Map<String, Value> {
@@ -206,7 +209,8 @@ impl Shape {
             }
         }
         for name in secrets(at).filter(|_| self.is_patch) {
-            let secret = self.plain(Type::String).write_only(true).examples([SECRET_EXAMPLE]);
+            let example = example(&format!("{at}.{name}")).unwrap_or(SECRET_EXAMPLE);
+            let secret = self.plain(Type::String).write_only(true).examples([example]);
             object = object.property(name, secret);
         }
         object.build().into()

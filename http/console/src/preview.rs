@@ -1,4 +1,4 @@
-//! Previews for a frame of the console: the sign-in page and a mail with unsaved branding, and a mail of the outbox.
+//! Previews for a frame of the console: the sign-in page and a mail with unsaved settings, and a mail of the outbox.
 //!
 //! Invariant: a preview is inert. It stores nothing, runs no script, submits no form, and only the console can frame it.
 
@@ -14,7 +14,9 @@ use janua_http::error::{Detail, Error};
 use janua_http::output::{Raw, Response};
 use janua_http::query::Query;
 use janua_identity::email_verification;
+use janua_identity::tenants::TenantTexts;
 use janua_pages::sign_in;
+use janua_pages::texts::{Entries, language_tag};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
@@ -56,8 +58,12 @@ struct PreviewQuery {
     primary_color: Option<String>,
     /// `light` or `dark`; by default, the preference of the browser.
     scheme: String,
-    /// Language of the page.
+    /// Language of the page or mail.
     lang: Option<String>,
+    /// Unsaved texts in this language, as a JSON object.
+    texts: Option<String>,
+    /// Type of the mail.
+    kind: Option<String>,
     /// Id of a mail in the outbox.
     id: String,
 }
@@ -85,7 +91,16 @@ impl PreviewQuery {
         if let Some(colour) = &self.primary_color {
             settings.branding.primary_color.clone_from(colour);
         }
-        Ok(settings.merged(&json!({}))?)
+        let mut settings =
+            Settings { texts: settings.texts.clone(), ..settings.merged(&json!({}))? };
+        if let Some(tag) = self.lang.as_deref().and_then(language_tag) {
+            let draft = serde_json::from_str::<Entries>(self.texts.as_deref().unwrap_or("{}"));
+            let invalid = |_| Error::invalid(vec![Detail::new("texts", "must be a JSON object")]);
+            let draft = draft.map_err(invalid)?;
+            TenantTexts::check(&draft)?;
+            settings.texts = settings.texts.with_draft(&tag, &draft);
+        }
+        Ok(settings)
     }
 }
 
@@ -98,7 +113,11 @@ async fn show(call: Call, Query(query): Query<PreviewQuery>) -> Result<Raw, Erro
             sign_in::preview(&call, tenant, &settings, query.lang.as_deref(), scheme).await?
         }
         Content::Mail => in_scheme(
-            tenant.sample_mail(&query.settings(&tenant).await?, email_verification::TTL)?,
+            tenant.sample_mail(
+                &query.settings(&tenant).await?,
+                query.kind.as_deref().unwrap_or("verification"),
+                email_verification::TTL,
+            )?,
             scheme,
         ),
         Content::Outbox => {

@@ -3,6 +3,7 @@
 use askama::Template;
 use http::StatusCode;
 use http::header::RETRY_AFTER;
+use janua_http::app::App;
 use janua_http::endpoint::{Access, CONSOLE_PREFIX, Endpoint};
 use janua_http::error::{Code, Error};
 use janua_http::output::Response;
@@ -37,6 +38,7 @@ impl Protocol for ConsoleProtocol {
     /// Creates an HTML page for a person, and the JSON envelope for a program.
     fn error_response(
         &self,
+        _: &App,
         endpoint: Option<&Endpoint>,
         request: &RequestHead,
         error: Error,

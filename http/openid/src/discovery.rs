@@ -45,6 +45,8 @@ async fn metadata(call: Call, _: Empty) -> Result<Raw, Error> {
     let methods = AuthMethod::ALL.map(AuthMethod::name);
     let confidential: Vec<_> =
         methods.iter().filter(|it| **it != AuthMethod::None.name()).collect();
+    let texts = call.tenant()?.settings().await?.texts.clone();
+    let languages: Vec<_> = texts.languages().iter().map(|language| &language.tag).collect();
     let mut document = json!({
         "issuer": issuer,
         "scopes_supported": scopes::STANDARD,
@@ -55,7 +57,7 @@ async fn metadata(call: Call, _: Empty) -> Result<Raw, Error> {
         "subject_types_supported": ["public"],
         "acr_values_supported": [ACR_SINGLE, ACR_MFA],
         "prompt_values_supported": ["none", "login", "consent", "select_account", "create"],
-        "ui_locales_supported": ["en", "es"],
+        "ui_locales_supported": languages,
         "code_challenge_methods_supported": ["S256"],
         "id_token_signing_alg_values_supported": ["RS256", "ES256"],
         "dpop_signing_alg_values_supported": CLIENT_ALGORITHMS,

@@ -1,5 +1,5 @@
 //! Static files of the hosted pages: a style sheet, a script and the tenant's colour. Their names
-//! contain a hash of the content, so browsers cache them permanently.
+//! contain a hash of the content, so browsers cache them permanently. The logos of providers have fixed names.
 
 use std::sync::LazyLock;
 
@@ -11,6 +11,8 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get};
 use janua_http::error::{Code, Error};
 use janua_http::input::Empty;
 use janua_http::output::Raw;
+
+use crate::icons::Icon;
 
 const CSS: &str = "text/css";
 const JAVASCRIPT: &str = "text/javascript";
@@ -82,6 +84,10 @@ async fn asset(call: Call, _: Empty) -> Result<Raw, Error> {
             let colour = Colour::of_digits(digits).ok_or_else(Error::not_found)?;
             let sheet = Document::new(CSS, colour.style_sheet().into());
             sheet.immutable().respond(&call.headers)
+        }
+        (None, "svg") => {
+            let logo = Icon::logo_file(name).ok_or_else(Error::not_found)?;
+            Document::new("image/svg+xml", logo.into()).respond(&call.headers)
         }
         _ => return Err(Error::not_found()),
     };

@@ -3,6 +3,7 @@
 use http::StatusCode;
 use http::header::{ACCEPT, ALLOW, RETRY_AFTER};
 use janua_actors::redirect::NOT_LISTED;
+use janua_actors::settings::Settings;
 use janua_actors::unlisted;
 use janua_http::endpoint::{Access, Endpoint};
 use janua_http::error::{Code, Error};
@@ -65,13 +66,13 @@ impl ErrorPage {
 
     /// Creates the error page. If the page requires a session and the browser has none of this
     /// tenant, redirects to the login page.
-    pub fn error_response(&self, error: Error) -> Response {
+    pub fn error_response(&self, error: Error, settings: Option<&Settings>) -> Response {
         let needs_login = error.code().status() == StatusCode::UNAUTHORIZED
             || error.code() == Code::TenantMismatch;
         let error_response = if self.needs_session && needs_login {
             see_other(&self.sign_in)
         } else {
-            self.page(&error)
+            self.page(&error, settings)
         };
         error_response.unwrap_or_else(|_| error.into_response())
     }
@@ -82,9 +83,15 @@ impl ErrorPage {
         parameter(&self.query, &detail.field).map(|address| unlisted::displayed(&address))
     }
 
-    fn page(&self, error: &Error) -> Result<Response, Error> {
-        let frame =
-            Frame::plain(Catalogue::default().select(self.languages.iter().map(String::as_str)));
+    fn page(&self, error: &Error, settings: Option<&Settings>) -> Result<Response, Error> {
+        let languages = self.languages.iter().map(String::as_str);
+        let frame = match settings {
+            Some(settings) => {
+                let languages = languages.chain([settings.mail.locale.as_str()]);
+                Frame::of(settings, settings.texts.select(languages))
+            }
+            None => Frame::plain(Catalogue::default().select(languages)),
+        };
         let t = &frame.t;
         let is_missing = matches!(
             error.code(),

@@ -54,12 +54,6 @@ pub struct Choice<'a> {
     pub is_chosen: bool,
 }
 
-/// Returns the name of the product.
-fn brand(settings: &Settings) -> String {
-    let named = [&settings.mail.brand, &settings.webauthn.rp_name];
-    named.into_iter().find(|name| !name.is_empty()).cloned().unwrap_or_else(|| "Janua".into())
-}
-
 /// Returns the origin of a URL, if it is safe in a content security policy. A host may contain `;` and `*`.
 fn origin_of(url: &str) -> Option<String> {
     let origin = Url::parse(url).ok()?.origin();
@@ -123,7 +117,7 @@ impl PageBranding {
             privacy: given(&branding.privacy_url),
             application: given(&settings.application_url),
             theme: branding.colour().map(assets::theme),
-            ..Self::plain(brand(settings))
+            ..Self::plain(settings.brand().into())
         }
     }
 }

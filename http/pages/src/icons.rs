@@ -21,6 +21,14 @@ impl Icon {
         Self::find(&format!("logo-{id}")).unwrap_or_else(|| Self::named("globe"))
     }
 
+    /// Returns the logo of an identity provider as an SVG file.
+    pub(crate) fn logo_file(id: &str) -> Option<String> {
+        let Self(shape) = Self::find(&format!("logo-{id}"))?;
+        Some(format!(
+            r#"<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 24 24">{shape}</svg>"#
+        ))
+    }
+
     fn find(name: &str) -> Option<Self> {
         SHAPES.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' ')).map(Self)
     }

@@ -171,7 +171,9 @@ impl Page {
         let hosted_login = Some(HostedLogin { cookie: self.session_cookie(call), redirect });
         let device_token = Cookie::Device(self.owner.id()).of(&call.app, &call.headers);
         let device_token = device_token.as_deref().map(SecretHash::of);
-        Context { hosted_login, device_token, ..call.context() }
+        let mut context = Context { hosted_login, device_token, ..call.context() };
+        context.languages.splice(..0, self.frame.flow.language.clone());
+        context
     }
 
     fn session_cookie(&self, call: &Call) -> Option<Secret> {

@@ -1,10 +1,14 @@
 //! The protocol of the hosted pages: credentials in cookies, and errors as HTML.
 
+use std::sync::Arc;
+
 use http::request::Parts;
 use http::{HeaderMap, HeaderValue};
+use janua_actors::settings::Settings;
 use janua_base::ids::TenantId;
 use janua_base::secret::Secret;
 use janua_http::app::App;
+use janua_http::caller;
 use janua_http::endpoint::Endpoint;
 use janua_http::error::{Code, Error};
 use janua_http::input::{Schemas, plain_text};
@@ -68,12 +72,13 @@ impl Protocol for PageProtocol {
     /// Creates an HTML page for a person, and the JSON envelope for a program.
     fn error_response(
         &self,
+        app: &App,
         endpoint: Option<&Endpoint>,
         request: &RequestHead,
         error: Error,
     ) -> Response {
         match ErrorPage::of(endpoint, request) {
-            Some(page) => page.error_response(error),
+            Some(page) => page.error_response(error, settings(app, request).as_deref()),
             None => error.into_response(),
         }
     }
@@ -86,5 +91,16 @@ impl Protocol for PageProtocol {
     ) -> ResponseBuilder {
         let page = ContentBuilder::new().schema(Some(plain_text(schemas))).build();
         openapi::error_envelope(endpoint, codes, schemas).content("text/html", page)
+    }
+}
+
+/// Returns the settings for an error page. They come from the replica, because the leader may be the cause of the error.
+fn settings(app: &App, request: &RequestHead) -> Option<Arc<Settings>> {
+    // `prepare` has not run for an unknown path.
+    match hosted_flow::parameter(request.uri.query().unwrap_or_default(), "tenant") {
+        Some(tenant) if !caller::has_tenant_header(&request.headers) => {
+            app.runtime().ok()?.replica_settings(None, Some(&tenant.parse::<TenantId>().ok()?))
+        }
+        _ => caller::replica_settings(app, &request.headers),
     }
 }

@@ -84,6 +84,7 @@ async fn register(page: &Page, call: &Call, form: &SignUpForm) -> Result<Registe
         password: form.password.value()?,
         first_name: optional(&form.first_name.value()?),
         last_name: optional(&form.last_name.value()?),
+        locale: None,
         metadata: "{}".into(),
         post_login_redirect: page.redirect_after_registration(),
     };

@@ -2,6 +2,7 @@
 
 use janua_actors::phone::PhoneNumber;
 use janua_base::email::EmailAddress;
+use janua_services::texts::language_tag;
 use utoipa::openapi::Schema;
 
 use super::{Field, Rule, Violation, not_empty, string};
@@ -46,6 +47,26 @@ impl Rule for PhoneRule {
 
     fn schema() -> impl Into<Schema> {
         string("+14155550123").pattern(Some(r"^\+[1-9][0-9]{6,14}$"))
+    }
+}
+
+/// A language tag (BCP 47), such as `pt-BR`.
+pub type Locale = Field<LocaleRule>;
+
+/// Rule of [`Locale`].
+pub struct LocaleRule;
+
+impl Rule for LocaleRule {
+    type Sent = String;
+    type Value = String;
+
+    fn parse(text: &String) -> Result<String, Violation> {
+        language_tag(text)
+            .ok_or_else(|| Violation::new("must be a language tag such as en or pt-BR"))
+    }
+
+    fn schema() -> impl Into<Schema> {
+        string("en").max_length(Some(35))
     }
 }
 

@@ -29,7 +29,7 @@ pub mod pkce;
 mod rule;
 mod secrets;
 
-pub use self::contact::{Email, Phone};
+pub use self::contact::{Email, Locale, Phone};
 pub use self::data::{Binary, Confirmation, Metadata, OptionalBinary, Time};
 pub(crate) use self::field::SCHEMA_PREFIX;
 pub use self::field::{Field, FieldValue, check};

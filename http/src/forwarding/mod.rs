@@ -187,7 +187,8 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
         let answered = answered.and_then(|response| self.check_outcome(outcome_unknown, response));
         answered.unwrap_or_else(|error| {
             let endpoint = self.context.endpoint;
-            let mut response = self.app.protocols.error_response(endpoint, self.request, error);
+            let mut response =
+                self.app.protocols.error_response(self.app, endpoint, self.request, error);
             pipeline::add_response_headers(self.app, self.request, self.context, &mut response);
             cors::add_replica_headers(self.app, self.request, response.headers_mut());
             response

@@ -90,7 +90,8 @@ impl<'a, B: Stream> LeaderForwarder<'_, 'a, B> {
 
     /// Returns the response for an exhausted rate limit.
     fn reject(&self, endpoint: &Endpoint, error: Error) -> Response {
-        let mut response = self.app.protocols.error_response(Some(endpoint), self.request, error);
+        let mut response =
+            self.app.protocols.error_response(self.app, Some(endpoint), self.request, error);
         cors::add_replica_headers(self.app, self.request, response.headers_mut());
         response
     }

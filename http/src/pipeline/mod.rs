@@ -138,7 +138,7 @@ pub(crate) async fn attempt<'a, B: Stream>(
         Ok(response) => response,
         Err(error) => match error.retry_reason() {
             Some(route) => return Err(route),
-            None => app.protocols.error_response(context.endpoint, request, error),
+            None => app.protocols.error_response(app, context.endpoint, request, error),
         },
     };
     add_response_headers(app, request, context, &mut response);

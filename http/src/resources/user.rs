@@ -33,6 +33,10 @@ pub struct Profile<'a> {
     phone_verified: bool,
     #[schema(example = "https://example.com/alice.png")]
     avatar: Option<&'a str>,
+    /// Language of mails.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = "en")]
+    locale: Option<&'a str>,
     has_password: bool,
     mfa_enabled: bool,
     #[serde(serialize_with = "serialize::as_text")]
@@ -59,6 +63,7 @@ impl<'a> Profile<'a> {
             phone_number: profile.phone_number.as_deref(),
             phone_verified: profile.phone_verified,
             avatar: profile.avatar.as_deref(),
+            locale: profile.locale.as_deref(),
             has_password,
             mfa_enabled: profile.mfa_enabled,
             created_at: profile.created,

@@ -8,6 +8,7 @@ mod check;
 pub mod files;
 mod layers;
 mod memory;
+mod oauth;
 mod problem;
 mod values;
 
@@ -23,6 +24,7 @@ use serde::Serialize;
 pub use self::check::warnings;
 use self::layers::Layers;
 use self::memory::CacheBytes;
+pub use self::oauth::{MailOauth, OauthProvider};
 pub use self::problem::{Problem, Source};
 pub use self::values::{LogFormat, Number, Secret, SigningAlgorithm, Span, SpanOrZero, WebUrl};
 
@@ -31,11 +33,13 @@ pub type Bytes = Number<1024, { 1 << 40 }>;
 
 /// Declares the sections with their keys in one place: type, documentation, reading.
 macro_rules! sections {
-    ($($(#[$doc:meta])* $section:ident: $name:ident { $($key:ident: $type:ty,)* })*) => {
+    ($($(#[$doc:meta])* $section:ident: $name:ident { $($key:ident: $type:ty,)* $([$table:ident: $table_type:ty])? })*) => {
         $(
             $(#[$doc])*
             #[derive(Debug, Clone, PartialEq, Serialize)]
-            pub struct $name { $(#[doc = concat!("`", stringify!($section), ".", stringify!($key), "`; documented in `cluster.toml`")] pub $key: $type,)* }
+            pub struct $name { $(#[doc = concat!("`", stringify!($section), ".", stringify!($key), "`; documented in `cluster.toml`")] pub $key: $type,)*
+                $(#[doc = "A nested section."] pub $table: $table_type,)?
+            }
         )*
 
         /// Everything that can be configured.
@@ -51,6 +55,7 @@ macro_rules! sections {
                 Self {
                     $($section: $name {
                         $($key: layers.take(concat!(stringify!($section), ".", stringify!($key))),)*
+                        $($table: <$table_type>::read(layers),)?
                     },)*
                     oauth: layers.oauth_names().into_iter().map(|name| OauthProvider::read(layers, name)).collect(),
                 }
@@ -189,6 +194,7 @@ sections! {
         ehlo_name: Option<String>,
         from: Option<String>,
         link_base_url: Option<WebUrl>,
+        [oauth: MailOauth]
     }
     /// Webhooks.
     webhooks: Webhooks {
@@ -239,47 +245,6 @@ sections! {
         format: LogFormat,
         level: String,
         otlp_endpoint: Option<WebUrl>,
-    }
-}
-
-/// An OAuth or OpenID Connect provider.
-#[derive(Debug, Clone, PartialEq, Serialize)]
-pub struct OauthProvider {
-    /// Client id from the provider.
-    pub client_id: Option<String>,
-    /// Client secret from the provider.
-    pub client_secret: Option<Secret>,
-    /// Issuer for OpenID Connect discovery.
-    pub issuer: Option<WebUrl>,
-    /// Base URL of a GitHub Enterprise Server or another Microsoft cloud.
-    pub base_url: Option<WebUrl>,
-    /// Allowed redirect URIs.
-    pub redirect_uris: Vec<WebUrl>,
-    /// PEM file of an additional certificate authority.
-    pub ca_file: Option<PathBuf>,
-    /// Accepted audiences beside the client itself.
-    pub trusted_audiences: Vec<String>,
-    /// True if an address without a verification status counts as verified.
-    pub trust_email: Option<bool>,
-    /// False if ID tokens may lack `nonce`.
-    pub require_nonce: Option<bool>,
-}
-
-impl OauthProvider {
-    fn read(layers: &mut Layers, name: String) -> (String, Self) {
-        let key = |key: &str| format!("oauth.{name}.{key}");
-        let provider = Self {
-            client_id: layers.take(&key("client_id")),
-            client_secret: layers.take(&key("client_secret")),
-            issuer: layers.take(&key("issuer")),
-            base_url: layers.take(&key("base_url")),
-            redirect_uris: layers.take(&key("redirect_uris")),
-            ca_file: layers.take(&key("ca_file")),
-            trusted_audiences: layers.take(&key("trusted_audiences")),
-            trust_email: layers.take(&key("trust_email")),
-            require_nonce: layers.take(&key("require_nonce")),
-        };
-        (name, provider)
     }
 }
 

@@ -20,7 +20,7 @@ use janua_services::backup_store::{
 };
 use janua_services::hashing::Cost;
 use janua_services::outbound::{OutboundSettings, Proxy};
-use janua_services::smtp::Relay;
+use janua_services::smtp::OauthClient;
 use janua_services::upstream::{DeploymentProvider, TokenPolicy};
 use janua_state::frame::level::Bucket;
 use janua_state::frame::limits::ActionLimit;
@@ -214,28 +214,38 @@ fn extension_options(config: &Config, hooks: Handlers) -> ExtensionOptions {
 
 /// Returns the options for sending mail.
 fn mail(config: &Config) -> Result<mail::Options, Error> {
-    let config::Mail { smtp_url, smtp_ca, link_base_url, .. } = &config.mail;
+    let config::Mail { smtp_url, smtp_ca, link_base_url, oauth, .. } = &config.mail;
     let authority = smtp_ca.as_ref().map(|path| {
         std::fs::read(path).map_err(|error| {
             failed(format!("mail.smtp_ca {} cannot be read: {error}", path.display()))
         })
     });
-    let authority = authority.transpose()?;
-    let relay = smtp_url.as_ref().map(|url| Relay::new(url.expose(), authority.as_deref()));
-    let relay = relay
-        .transpose()
-        .map_err(|error| failed(format!("mail.smtp_url, mail.smtp_ca: {error}")))?;
-    let relay = match (relay, config.ehlo_name()) {
-        (Some(relay), Some(name)) => Some(relay.named(name)),
-        (relay, _) => relay,
-    };
     let public_url = &config.http.public_url;
-    Ok(mail::Options {
-        logs_links: relay.is_none() && public_url.is_loopback(),
-        relay,
+    let options = mail::Options {
+        logs_links: smtp_url.is_none() && public_url.is_loopback(),
+        relay: None,
+        authority: authority.transpose()?,
+        ehlo_name: config.ehlo_name(),
         link_base_url: link_base_url.as_ref().unwrap_or(public_url).as_str().into(),
         default_tenant: default_tenant(config)?,
-    })
+    };
+    let Some(url) = smtp_url else { return Ok(options) };
+    let relay = options.relay_at(url.expose());
+    let mut relay =
+        relay.map_err(|error| failed(format!("mail.smtp_url, mail.smtp_ca: {error}")))?;
+    if let (Some(url), Some(client_secret)) =
+        (&oauth.token_url, secret(oauth.client_secret.as_ref()))
+    {
+        let client = OauthClient {
+            token_url: url.as_str().into(),
+            client_id: oauth.client_id.clone().unwrap_or_default(),
+            client_secret,
+            scope: oauth.scope.clone(),
+            username: oauth.username.clone().unwrap_or_default(),
+        };
+        relay = relay.with_oauth(client, outbound(config)?).map_err(failed)?;
+    }
+    Ok(mail::Options { relay: Some(relay), ..options })
 }
 
 /// Returns the tenant of requests without a tenant.

@@ -13,7 +13,9 @@ use super::{HERE, PAGE, alice, body, configure, post_form, scene, sign_in, start
 async fn the_known_providers_are_listed_and_the_configured_ones_enabled() {
     let (node, _issuer) = scene().await;
     let listed = node.api.get("/auth/oauth/providers").await.expect_ok(200);
-    let icon = |name| format!("https://cdn.janua.dev/icons/{name}.svg");
+    let discovery = node.api.get("/tenants/default/.well-known/openid-configuration").await;
+    let base = discovery.body["issuer"].as_str().unwrap().trim_end_matches("/tenants/default");
+    let icon = |name| format!("{base}/ui/assets/{name}.svg");
     let expected = json!({ "providers": [
         { "id": "google", "name": "Google", "enabled": false, "icon": icon("google") },
         { "id": "github", "name": "GitHub", "enabled": false, "icon": icon("github") },

@@ -120,7 +120,11 @@ fn export() -> String {
             account_changes: Rate::OFF,
             is_space_low: false,
             decisions: Decisions::default(),
-            origin: Origin { ip_address: Some("192.0.2.1".into()), user_agent: Some(agent.into()) },
+            origin: Origin {
+                ip_address: Some("192.0.2.1".into()),
+                user_agent: Some(agent.into()),
+                locale: None,
+            },
             authorization: Principal::Anonymous.into(),
             idempotency_keys: Vec::new(),
             secrets: None,

@@ -1,9 +1,10 @@
 """A mail server for the tests: aiosmtpd, which prints what it takes, one JSON line for each mail.
 
-Arguments, as JSON: port, certificate, key, login ([name, password]), refusals (how many mails are
+Arguments, as JSON: port, certificate, key, login ([name, password or token]), refusals (how many mails are
 refused before one is taken), refusal (the reply to these).
 """
 
+import base64
 import json
 import signal
 import ssl
@@ -22,6 +23,12 @@ def say(**line):
 
 
 class Handler:
+    async def auth_XOAUTH2(self, server, arguments):
+        name, token = setup["login"]
+        expected = f"user={name}\x01auth=Bearer {token}\x01\x01".encode()
+        good = base64.b64decode(arguments[1]) == expected
+        return AuthResult(success=good, handled=False, auth_data=f"XOAUTH2 {name}".encode())
+
     async def handle_DATA(self, server, session, envelope):
         global refusals
         message = message_from_bytes(envelope.original_content, policy=policy.default)

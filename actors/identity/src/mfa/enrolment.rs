@@ -81,10 +81,7 @@ impl Mfa<'_> {
 
     async fn describe_seed(self, seed: Seed, email: &str) -> Result<Enrolment, RequestError> {
         let settings = self.tenant.settings().await?;
-        let brand = [&settings.mail.brand, &settings.webauthn.rp_name];
-        let issuer = brand.into_iter().find(|name| !name.is_empty());
-        let issuer = issuer.map_or("Janua", String::as_str);
-        let uri = seed.uri(issuer, email)?;
+        let uri = seed.uri(settings.brand(), email)?;
         Ok(Enrolment { secret: seed.secret(), qr_code: qr_code(&uri)?, uri })
     }
 

@@ -77,7 +77,11 @@ impl Passkeys<'_> {
         let options = RegistrationOptions {
             challenge: challenge.challenge.clone(),
             rp_id: settings.webauthn.rp_id.clone(),
-            rp_name: settings.webauthn.rp_name.clone(),
+            rp_name: if settings.webauthn.rp_name == self.tenant.node().defaults.webauthn.rp_name {
+                settings.brand().into()
+            } else {
+                settings.webauthn.rp_name.clone()
+            },
             user,
             email: names.0.into(),
             display_name: names.1.into(),

@@ -162,7 +162,10 @@ impl<'a> TenantConfiguration<'a> {
         let (mut after, patch) = (before.clone(), Value::Object(changes.settings.clone()));
         merge(&mut after, &encrypt_settings(&cached.key, &*node.clock, &patch)?);
         let (old, new) = (&cached.settings, merge_settings(node, &after)?);
-        if new.mail.from != old.mail.from {
+        super::mail::check(node, &patch, old, &new.mail).await?;
+        // The tenant's own server decides about its sender. A return to the shared one needs the check again.
+        let is_new_sender = new.mail.from != old.mail.from || old.mail.has_own_delivery();
+        if is_new_sender && !new.mail.has_own_delivery() {
             node.authorize_sender(context.authorization.principal, &new.mail.from)?;
         }
         let records = self.tenant.shard().read().await?;

@@ -2,8 +2,10 @@
 
 mod configuration;
 mod list;
+mod mail;
 mod reset;
 mod tenant_registry;
+mod texts;
 
 use janua_actors::error::RequestError;
 use janua_actors::runtime::{LocalNode, Runtime};
@@ -15,6 +17,7 @@ pub use self::configuration::{TenantChanges, TenantConfiguration, TenantInfo};
 pub use self::list::TenantFilter;
 pub use self::reset::ResetReport;
 pub use self::tenant_registry::{CreatedTenant, NewTenant};
+pub use self::texts::{LanguageTexts, TenantTexts};
 
 /// The tenants of a cluster.
 #[derive(Clone, Copy)]

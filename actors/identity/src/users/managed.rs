@@ -37,6 +37,8 @@ pub struct NewUser {
     pub external_id: Option<String>,
     /// URL of a picture.
     pub avatar: Option<String>,
+    /// Language of mails, as a BCP 47 tag.
+    pub locale: Option<String>,
     /// Metadata: a JSON object, as text.
     pub metadata: String,
     /// Metadata that only servers change: a JSON object, as text.
@@ -97,6 +99,7 @@ impl Users<'_> {
                 phone_verified: new.phone_verified,
                 external_id: new.external_id,
                 avatar: new.avatar,
+                locale: new.locale,
                 metadata: new.metadata,
                 app_metadata: new.app_metadata,
                 password_migration: new.password_migration,

@@ -43,6 +43,8 @@ pub struct Registration {
     pub first_name: Option<String>,
     /// Family name.
     pub last_name: Option<String>,
+    /// Language of mails, as a BCP 47 tag.
+    pub locale: Option<String>,
     /// Metadata: a JSON object, as text.
     pub metadata: String,
     /// Parameters for the link in the verification mail.
@@ -117,6 +119,7 @@ impl<'a> Users<'a> {
                     user: storage::NewUser {
                         first_name: registration.first_name,
                         last_name: registration.last_name,
+                        locale: registration.locale,
                         metadata: registration.metadata,
                         password: Some(password),
                         ..storage::NewUser::with_email(UserId::new(ms, random), email.into())

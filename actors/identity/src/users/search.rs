@@ -225,6 +225,7 @@ mod tests {
                 phone_number: None,
                 phone_verified: false,
                 avatar: None,
+                locale: None,
                 mfa_enabled: false,
                 created: Timestamp(number as u64),
                 last_active: Timestamp(number as u64),

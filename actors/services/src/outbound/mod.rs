@@ -5,6 +5,7 @@
 mod address;
 mod authorities;
 mod delivery;
+mod mail;
 mod network;
 mod proxy;
 mod urls;
@@ -12,8 +13,11 @@ mod urls;
 use std::sync::Arc;
 use std::time::Duration;
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use futures::future::BoxFuture;
 use janua_base::encryption::mac;
+use janua_base::secret::Secret;
 use janua_base::url_source::UrlSource;
 use url::Url;
 
@@ -158,18 +162,45 @@ impl Outbound {
         timestamp: u64,
         body: String,
     ) -> Result<(), OutboundError> {
+        let request = oauth2::http::Request::builder()
+            .header("x-janua-timestamp", timestamp)
+            .header("x-janua-signature", signature(secret, timestamp, &body));
+        self.post(request, url, source, body).await.map(drop)
+    }
+
+    /// Posts a JSON body with the headers of Standard Webhooks, and returns the status of a success.
+    pub async fn post_standard(
+        &self,
+        url: &str,
+        source: UrlSource,
+        secret: &Secret,
+        id: &str,
+        timestamp: u64,
+        body: String,
+    ) -> Result<u16, OutboundError> {
+        let request = oauth2::http::Request::builder()
+            .header("webhook-id", id)
+            .header("webhook-timestamp", timestamp)
+            .header("webhook-signature", standard_signature(secret, id, timestamp, &body));
+        self.post(request, url, source, body).await
+    }
+
+    async fn post(
+        &self,
+        request: oauth2::http::request::Builder,
+        url: &str,
+        source: UrlSource,
+        body: String,
+    ) -> Result<u16, OutboundError> {
         let forbidden = |why| OutboundError::Forbidden("the address".into(), why);
         let url = self.check(url, source).map_err(forbidden)?;
-        let request = oauth2::http::Request::post(url.as_str())
-            .header("content-type", "application/json")
-            .header("x-janua-timestamp", timestamp)
-            .header("x-janua-signature", signature(secret, timestamp, &body))
-            .body(body.into_bytes());
-        let request = request.map_err(|_| forbidden("must be a URL"))?;
+        let request =
+            request.method("POST").uri(url.as_str()).header("content-type", "application/json");
+        let request = request.body(body.into_bytes()).map_err(|_| forbidden("must be a URL"))?;
         let status = self.send(request, source).await?.status();
         let host = || url.host_str().unwrap_or_default().to_owned();
         if status.is_success() {
-            Ok(())
+            Ok(status.as_u16())
         } else {
             Err(OutboundError::Status(host(), status.as_u16()))
         }
@@ -180,6 +211,14 @@ impl Outbound {
 pub fn signature(secret: &[u8], timestamp: u64, body: &str) -> String {
     let mac = mac(secret, format!("{timestamp}.{body}").as_bytes());
     mac.iter().fold("sha256=".to_owned(), |text, byte| text + &format!("{byte:02x}"))
+}
+
+/// Signature of Standard Webhooks. Its key is the decoded secret, or the text of a secret that is not base64.
+pub fn standard_signature(secret: &Secret, id: &str, timestamp: u64, body: &str) -> String {
+    let encoded = secret.expose().strip_prefix("whsec_");
+    let key = encoded.and_then(|encoded| STANDARD.decode(encoded).ok());
+    let key = key.as_deref().unwrap_or(secret.expose().as_bytes());
+    format!("v1,{}", STANDARD.encode(mac(key, format!("{id}.{timestamp}.{body}").as_bytes())))
 }
 
 #[cfg(test)]

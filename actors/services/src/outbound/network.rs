@@ -86,7 +86,7 @@ impl OutboundSettings {
         if is_permitted { Ok(reach) } else { Err(RULE) }
     }
 
-    fn permits(&self, reach: Reach, address: IpAddr) -> bool {
+    pub(super) fn permits(&self, reach: Reach, address: IpAddr) -> bool {
         let is_listed =
             self.allowed_networks.iter().any(|network| network.contains(&address.to_canonical()));
         match reach {

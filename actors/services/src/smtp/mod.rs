@@ -1,43 +1,42 @@
 //! Client of the mail server that accepts outgoing mail (RFC 6409).
 
+mod connections;
+mod oauth;
 mod replies;
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
-use futures::future::BoxFuture;
 use janua_base::email::with_ascii_domain;
 use janua_base::ids::MessageId;
 use janua_base::timestamp::Timestamp;
 use lettre::message::header::{HeaderName, HeaderValue};
 use lettre::message::{Mailbox, MultiPart};
+use lettre::transport::smtp::authentication::Credentials;
 use lettre::transport::smtp::client::{Certificate, CertificateStore, Tls, TlsParameters};
 use lettre::transport::smtp::extension::ClientId;
-use lettre::transport::smtp::{AsyncSmtpTransportBuilder, PoolConfig};
-use lettre::{AsyncSmtpTransport, AsyncTransport, Tokio1Executor};
-use url::Url;
+use url::{Url, form_urlencoded};
 
-/// Timeout for one step of the protocol.
-const TIMEOUT: Duration = Duration::from_secs(20);
-
-/// Time for which an idle connection remains open.
-const IDLE: Duration = Duration::from_secs(30);
+pub use self::connections::Connections;
+pub use self::oauth::OauthClient;
+use self::oauth::TokenSource;
+use crate::outbound::OutboundSettings;
 
 /// Configured mail server.
 #[derive(Debug, Clone)]
 pub struct Relay {
-    transport: AsyncSmtpTransportBuilder,
     host: String,
+    port: u16,
+    tls: Tls,
+    hello: ClientId,
+    credentials: Option<Credentials>,
+    tokens: Option<TokenSource>,
 }
 
 /// Invalid address of a mail server.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct InvalidRelay(String);
-
-/// Connections to a mail server.
-#[derive(Clone)]
-pub struct Connections(AsyncSmtpTransport<Tokio1Executor>);
 
 /// A mail with a text part and an HTML part.
 #[derive(Clone, Copy)]
@@ -87,7 +86,7 @@ impl Relay {
     /// TLS matters because mails contain links that log in any reader.
     pub fn new(address: &str, authority: Option<&[u8]>) -> Result<Self, InvalidRelay> {
         let invalid = |text: &str| InvalidRelay(text.into());
-        let mut url = Url::parse(address).map_err(|_| invalid("it is not a URL"))?;
+        let url = Url::parse(address).map_err(|_| invalid("it is not a URL"))?;
         let host = url.host_str().filter(|host| !host.is_empty());
         let host = host.ok_or_else(|| invalid("it has no host"))?.to_owned();
         let starts_plain = match url.scheme() {
@@ -99,7 +98,6 @@ impl Relay {
         let is_near = is_loopback(&host);
         let tls =
             url.query_pairs().find(|(name, _)| name == "tls").map(|(_, tls)| tls.into_owned());
-        url.set_query(None);
         let to_invalid_relay =
             |error: lettre::transport::smtp::Error| InvalidRelay(error.to_string());
         let mut parameters =
@@ -122,10 +120,24 @@ impl Relay {
             _ => return Err(invalid("tls must be required, opportunistic or none, with smtp://")),
         };
         let port = url.port().unwrap_or(port);
-        let builder = AsyncSmtpTransport::<Tokio1Executor>::from_url(url.as_str())
-            .map_err(to_invalid_relay)?;
-        let builder = builder.hello_name(machine_name());
-        Ok(Self { transport: builder.port(port).tls(tls).timeout(Some(TIMEOUT)), host })
+        let credentials = url
+            .password()
+            .map(|password| Credentials::new(decode(url.username()), decode(password)));
+        Ok(Self { host, port, tls, hello: machine_name(), credentials, tokens: None })
+    }
+
+    /// Logs in with XOAUTH2, with the access tokens of a client.
+    pub fn with_oauth(
+        self,
+        client: OauthClient,
+        network: OutboundSettings,
+    ) -> Result<Self, String> {
+        Ok(Self { tokens: Some(TokenSource::new(client, network)?), ..self })
+    }
+
+    /// True if no mail travels as plain text.
+    pub(crate) fn requires_tls(&self) -> bool {
+        matches!(self.tls, Tls::Required(_) | Tls::Wrapper(_))
     }
 
     /// Name or address of the server.
@@ -135,14 +147,21 @@ impl Relay {
 
     /// Sets the name of this machine in `EHLO` (RFC 5321 §4.1.1.1).
     pub fn named(self, name: String) -> Self {
-        Self { transport: self.transport.hello_name(ClientId::Domain(name)), ..self }
+        Self { hello: ClientId::Domain(name), ..self }
     }
+}
 
-    /// Creates a pool of at most `max` connections, which connects when needed.
-    pub fn connections(&self, max: u32) -> Connections {
-        let pool = PoolConfig::new().max_size(max).idle_timeout(IDLE);
-        Connections(self.transport.clone().pool_config(pool).build())
-    }
+/// Decodes the user or the password of a URL.
+fn decode(text: &str) -> String {
+    let pair = format!("={}", text.replace('+', "%2B").replace('&', "%26"));
+    form_urlencoded::parse(pair.as_bytes()).map(|(_, value)| value).collect()
+}
+
+/// Replaces the name of a sender.
+pub fn named_sender(sender: &str, name: &str) -> String {
+    let name = name.replace(['"', '\\'], "");
+    let named = sender.parse::<Mailbox>().ok().map(|old| format!("\"{name}\" <{}>", old.email));
+    named.filter(|named| is_sender(named)).unwrap_or_else(|| sender.into())
 }
 
 /// True if `text` is a valid sender.
@@ -172,39 +191,6 @@ fn is_loopback(host: &str) -> bool {
     host.eq_ignore_ascii_case("localhost") || address.is_ok_and(|address| address.is_loopback())
 }
 
-impl Connections {
-    /// True if the server accepts the greeting and the login.
-    pub async fn accepts_session(&self) -> bool {
-        self.0.test_connection().await.unwrap_or_default()
-    }
-
-    /// Sends a mail to the server, and returns its reply.
-    pub fn send<'a>(&'a self, mail: Mail<'a>) -> BoxFuture<'a, Result<String, SmtpError>> {
-        Box::pin(async move {
-            let message = compose(mail).map_err(SmtpError::Permanent)?;
-            match self.0.send(message).await {
-                Ok(reply) => {
-                    let lines: Vec<_> = reply.message().collect();
-                    Ok(format!("{} {}", reply.code(), lines.join(" ")))
-                }
-                Err(error) if !error.is_permanent() => Err(SmtpError::Temporary(error.to_string())),
-                Err(error) => {
-                    let text = error.to_string();
-                    let code = error.status().map(u16::from).unwrap_or_default();
-                    // A server that rejects the greeting or the login rejects an empty session, too.
-                    let concerns_sender =
-                        replies::concern_sender(code, &text) || !self.accepts_session().await;
-                    Err(if concerns_sender {
-                        SmtpError::SenderRejected(text)
-                    } else {
-                        SmtpError::Permanent(text)
-                    })
-                }
-            }
-        })
-    }
-}
-
 fn compose(mail: Mail<'_>) -> Result<lettre::Message, String> {
     let from: Mailbox =
         mail.from.parse().map_err(|_| "the sender's address is invalid".to_owned())?;
@@ -230,6 +216,15 @@ fn compose(mail: Mail<'_>) -> Result<lettre::Message, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn passwords_and_names_keep_their_special_characters() {
+        assert_eq!(decode("p%40s+s&w=rd"), "p@s+s&w=rd");
+        for name in ["Acme", "Ñandú & Co, Inc.", "a@b.cd <x>", "株式会社"] {
+            let sender: Mailbox = named_sender("Janua <no@example.com>", name).parse().unwrap();
+            assert_eq!((sender.name.as_deref(), sender.email.user()), (Some(name), "no"));
+        }
+    }
 
     #[test]
     fn the_scheme_selects_the_encryption() {
@@ -261,9 +256,8 @@ mod tests {
         for far in ["mail.example", "10.0.0.1", "localhost.example", "[2001:db8::1]"] {
             assert!(!is_loopback(far), "{far}");
         }
-        let tls = |address: &str| {
-            format!("{:?}", Relay::new(address, None).expect("an address").transport)
-        };
+        let tls =
+            |address: &str| format!("{:?}", Relay::new(address, None).expect("an address").tls);
         assert!(tls("smtp://mail.example").contains("Required"));
         assert!(tls("smtp://localhost").contains("Opportunistic"));
         assert!(tls("smtp://mail.example?tls=opportunistic").contains("Opportunistic"));

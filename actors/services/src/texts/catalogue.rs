@@ -54,6 +54,16 @@ impl Catalogue {
         Self(built_in.chain(added.map(|tag| compose(tag, own))).collect())
     }
 
+    /// Returns a catalogue whose only language is a draft with these texts, for a preview.
+    pub fn with_draft(&self, tag: &str, entries: &Entries) -> Self {
+        let saved = self.select([tag]);
+        let mut draft = Texts::EMPTY;
+        draft.tag = tag.into();
+        draft.overwrite(&saved.entries().map(|(key, text)| (key.into(), text.into())).collect());
+        draft.overwrite(entries);
+        Self(Arc::from([Arc::new(draft)]))
+    }
+
     /// Returns the texts of each language.
     pub fn languages(&self) -> &[Arc<Texts>] {
         &self.0

@@ -21,8 +21,8 @@ use utoipa::ToSchema;
 use super::{ConfigureRequest, SigningKey, Tenant};
 use crate::tenant_settings;
 
-const READ: Access = Access::Permission(&Permission::new("tenant:read"));
-const WRITE: Access = Access::Permission(&Permission::new("tenant:write"));
+pub(super) const READ: Access = Access::Permission(&Permission::new("tenant:read"));
+pub(super) const WRITE: Access = Access::Permission(&Permission::new("tenant:write"));
 
 /// Number of days of the statistics if the request names none.
 const USUAL_DAYS: u64 = 30;
@@ -36,7 +36,9 @@ const TAG: Tag = Tag {
 
 /// The endpoints for the tenant of the request.
 pub fn capability() -> Capability {
-    Capability::new(endpoints()).with_tag(TAG)
+    let mut endpoints = endpoints();
+    endpoints.extend(super::texts::endpoints());
+    Capability::new(endpoints).with_tag(TAG).with_path_example("language", "en")
 }
 
 fn endpoints() -> Vec<Endpoint> {
@@ -49,6 +51,9 @@ fn endpoints() -> Vec<Endpoint> {
         get("/tenant/stats", READ, Limit::Api, statistics).describes(
             "Get the numbers of users and organizations, and sign-ups and logins by day",
         ),
+        post("/tenant/mail/test", WRITE, Limit::Api, crate::mail::test_own)
+            .describes("Send a test mail by the tenant's own delivery")
+            .with_recent_login(false),
         post("/tenant/signing-keys/rotate", WRITE, Limit::Api, rotate_signing_key)
             .describes(
                 "Rotate the signing key; the old key stays published until its tokens expire",

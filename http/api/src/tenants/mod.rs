@@ -2,6 +2,7 @@
 //! tenant's own servers and administrators.
 
 mod current;
+mod texts;
 
 use std::sync::Arc;
 

@@ -174,14 +174,15 @@ pub struct ListedProvider {
     name: String,
     enabled: bool,
     /// URL of the icon.
-    #[schema(example = "https://cdn.janua.dev/icons/google.svg")]
+    #[schema(example = "https://auth.example.com/ui/assets/google.svg")]
     icon: Option<String>,
 }
 
 async fn providers(call: Call, _: Empty) -> Result<Data<ProviderList>, Error> {
     let listed = UpstreamLogins::of(call.tenant()?).providers().await?.into_iter();
+    let base = &call.app.settings.public_url;
     let providers = listed.map(|provider| ListedProvider {
-        icon: provider.known.then(|| format!("https://cdn.janua.dev/icons/{}.svg", provider.id)),
+        icon: provider.known.then(|| format!("{base}/ui/assets/{}.svg", provider.id)),
         id: provider.id,
         name: provider.name,
         enabled: provider.enabled,

@@ -5,7 +5,7 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error, NEW_PASSWORD};
 use janua_http::fields::{
-    Email, ExternalId, FieldValue, HttpsUrl, Metadata, Name, Password, Phone, Time,
+    Email, ExternalId, FieldValue, HttpsUrl, Locale, Metadata, Name, Password, Phone, Time,
 };
 use janua_http::input::{Empty, Json};
 use janua_http::json;
@@ -90,6 +90,7 @@ async fn create(
         phone_verified: body.phone_verified,
         external_id: body.external_id.value()?,
         avatar: body.avatar.value()?,
+        locale: body.locale.value()?,
         metadata: body.metadata.unwrap_or_default().value()?,
         app_metadata: body.app_metadata.unwrap_or_default().value()?,
     };
@@ -250,6 +251,8 @@ pub struct CreateUserRequest {
     phone_number: Option<Phone>,
     #[garde(dive)]
     avatar: Option<HttpsUrl>,
+    #[garde(dive)]
+    locale: Option<Locale>,
     /// True if the address is already verified.
     #[serde(default, deserialize_with = "json::or_default")]
     #[garde(skip)]
@@ -288,6 +291,9 @@ pub struct UpdateUserRequest {
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
     avatar: Option<Option<HttpsUrl>>,
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(dive)]
+    locale: Option<Option<Locale>>,
     #[serde(deserialize_with = "json::clearable")]
     #[garde(dive)]
     metadata: Option<Metadata>,
@@ -324,6 +330,7 @@ impl TryFrom<UpdateUserRequest> for UserUpdate {
                 last_name: body.last_name.value()?,
                 phone_number: body.phone_number.value()?.map(|number| number.map(String::from)),
                 avatar: body.avatar.value()?,
+                locale: body.locale.value()?,
                 metadata: body.metadata.value()?,
             },
             email: body.email.value()?,

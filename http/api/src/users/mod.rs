@@ -14,7 +14,7 @@ use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post, put};
 use janua_http::error::{Code, Detail, Error, NEW_PASSWORD, REAUTHENTICATION};
 use janua_http::fields::{
-    self, Confirmation, Email, FieldValue, HttpsUrl, Metadata, Name, Password, Phone,
+    self, Confirmation, Email, FieldValue, HttpsUrl, Locale, Metadata, Name, Password, Phone,
 };
 use janua_http::input::{Empty, Json};
 use janua_http::limits::payer::Payer;
@@ -139,6 +139,9 @@ pub struct UpdateRequest {
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
     avatar: Option<Option<HttpsUrl>>,
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(dive)]
+    locale: Option<Option<Locale>>,
     #[serde(deserialize_with = "json::clearable")]
     #[garde(dive)]
     metadata: Option<Metadata>,
@@ -227,6 +230,7 @@ impl TryFrom<UpdateRequest> for Changes {
             last_name: body.last_name.value()?,
             phone_number: body.phone_number.value()?.map(|number| number.map(String::from)),
             avatar: body.avatar.value()?,
+            locale: body.locale.value()?,
             metadata: body.metadata.value()?,
         })
     }

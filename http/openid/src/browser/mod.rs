@@ -84,11 +84,12 @@ impl Protocol for IssuerPages {
 
     fn error_response(
         &self,
+        app: &App,
         endpoint: Option<&Endpoint>,
         request: &RequestHead,
         error: Error,
     ) -> Response {
-        PageProtocol.error_response(endpoint, request, error)
+        PageProtocol.error_response(app, endpoint, request, error)
     }
 }
 

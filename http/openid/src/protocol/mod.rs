@@ -114,6 +114,7 @@ impl Protocol for OAuthProtocol {
 
     fn error_response(
         &self,
+        _: &App,
         endpoint: Option<&Endpoint>,
         request: &RequestHead,
         error: Error,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use janua_base::ids::OrganizationId;
 use janua_base::secret::Secret;
+use janua_http::app::App;
 use janua_http::caller::{Caller, Client, ClientRequest};
 use janua_http::endpoint::Endpoint;
 use janua_http::error::{Code, Error};
@@ -46,7 +47,13 @@ impl Protocol for ScimProtocol {
         false
     }
 
-    fn error_response(&self, _: Option<&Endpoint>, _: &RequestHead, error: Error) -> Response {
+    fn error_response(
+        &self,
+        _: &App,
+        _: Option<&Endpoint>,
+        _: &RequestHead,
+        error: Error,
+    ) -> Response {
         error::response(error)
     }
 

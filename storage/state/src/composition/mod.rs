@@ -1,5 +1,6 @@
 //! The top floor: the list of capabilities, and the state machine that runs their commands.
 
+mod change_notices;
 pub mod state_machine;
 
 use crate::features::{

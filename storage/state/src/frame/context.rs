@@ -48,6 +48,10 @@ pub struct ApplyContext<'c, 't> {
     pub paying_address: Option<IpAddr>,
     /// The way of the mails that the command writes itself.
     pub(crate) mail_channel: Channel,
+    /// True if the command has written a message into the outbox.
+    pub(crate) has_sent_message: bool,
+    /// Language of the client.
+    pub(crate) locale: Option<String>,
     /// The features of all organizations, unless the tenant has its own setting.
     pub default_self_service: Features,
     /// Randomness of the proposal.
@@ -86,6 +90,8 @@ impl<'c, 't> ApplyContext<'c, 't> {
             address: None,
             paying_address: None,
             mail_channel: Channel::Mail,
+            has_sent_message: false,
+            locale: None,
             default_self_service: Features::default(),
             seed: [0; 32],
             deleted_users: Vec::new(),

@@ -72,6 +72,8 @@ pub struct Origin {
     pub ip_address: Option<String>,
     /// The client's `User-Agent`, or the one in `deviceInfo`.
     pub user_agent: Option<String>,
+    /// The tenant's language that the client prefers, for a new account.
+    pub locale: Option<String>,
 }
 
 /// The part of an event that an organization may read. Append-only.

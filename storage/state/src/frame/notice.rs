@@ -17,6 +17,20 @@ pub enum NoticeKind {
     AuthorLeft,
     /// A server has removed the second factor of the account.
     MfaReset,
+    /// The password was changed or reset.
+    PasswordChanged,
+    /// An authenticator app was added.
+    MfaAdded,
+    /// The authenticator app was removed.
+    MfaRemoved,
+    /// A passkey was added.
+    PasskeyAdded,
+    /// A passkey was removed.
+    PasskeyRemoved,
+    /// An account at a provider was linked.
+    AccountLinked,
+    /// An account at a provider was unlinked.
+    AccountUnlinked,
     /// The last certificate of a SAML connection expires soon.
     CertificateExpiring,
 }

@@ -15,6 +15,7 @@ use crate::frame::outbox;
 use crate::frame::outbox::{Content, Urgency};
 use crate::frame::subject_index::Subject;
 use crate::identity::organizations::Organization;
+use crate::identity::users::User;
 
 /// Time for which a notice is worth sending, in milliseconds.
 const TTL_MS: u64 = 7 * 24 * 3_600_000;
@@ -22,8 +23,8 @@ const TTL_MS: u64 = 7 * 24 * 3_600_000;
 /// Maximum number of items that one notice lists.
 const MAX_ITEMS: usize = 50;
 
-/// Limit of the notices to an owner. Members can cause any number of them.
-const OWNER_NOTICES: ActionLimit =
+/// Limit of the notices to one address. Members and users can cause any number of them.
+const NOTICES: ActionLimit =
     ActionLimit { bucket: Bucket::Notice, rate: Rate::new(20, Duration::from_secs(3600)) };
 
 impl Notice {
@@ -49,10 +50,20 @@ impl Notice {
 
     /// Writes the mail into the outbox. A full outbox drops it, and does not reject its cause.
     pub(crate) fn send(self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
-        match self.try_send(context) {
-            Err(ApplyError::Storage(error)) => Err(error),
-            _ => Ok(()),
-        }
+        ignore_rejection(self.try_send(context))
+    }
+
+    /// Writes a notice about a login method. Users can cause any number of them, so they wait behind urgent mails.
+    pub(crate) fn send_change(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        user: &User,
+    ) -> Result<(), StorageError> {
+        // Each kind has its own count, so that one cannot hide another. An unproven address has only one.
+        let kind = if user.owner_verified { self.kind as u8 } else { 0 };
+        let key = format!("change {kind} {}", user.profile.id);
+        let counted = NOTICES.take(context, &key);
+        ignore_rejection(counted.and_then(|_| self.write(context, Urgency::Ordinary)))
     }
 
     fn try_send(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
@@ -71,8 +82,12 @@ impl Notice {
         let urgency =
             if is_proven || limited.is_none() { Urgency::Urgent } else { Urgency::Ordinary };
         if let Some(key) = limited {
-            OWNER_NOTICES.take(context, &key)?;
+            NOTICES.take(context, &key)?;
         }
+        self.write(context, urgency)
+    }
+
+    fn write(self, context: &mut ApplyContext<'_, '_>, urgency: Urgency) -> Result<(), ApplyError> {
         // Each cause has an event, and each notice adds changes. The id is therefore unique.
         let position = (u128::from(context.last_sequence()?) << 16) | context.cost() as u128;
         let id = MessageId::new(context.now.0, (position << 32) | u128::from(context.tenant.0));
@@ -85,6 +100,13 @@ impl Notice {
             TTL_MS,
             urgency,
         )
+    }
+}
+
+fn ignore_rejection(result: Result<(), ApplyError>) -> Result<(), StorageError> {
+    match result {
+        Err(ApplyError::Storage(error)) => Err(error),
+        _ => Ok(()),
     }
 }
 

@@ -7,7 +7,7 @@ use garde::Validate;
 use janua_base::ids::OrganizationId;
 use janua_http::error::{Detail, Error};
 use janua_http::fields::{
-    Email, Field, FieldValue, HttpsUrl, Metadata, Name, Phone, Rule, Time, Violation,
+    Email, Field, FieldValue, HttpsUrl, Locale, Metadata, Name, Phone, Rule, Time, Violation,
     is_provider_name, string, string_or_integer,
 };
 use janua_http::lines::Line;
@@ -102,6 +102,7 @@ fn parse(line: u64, fields: Map<String, Value>) -> Result<ImportedUser, Error> {
             last_name: body.last_name.value()?.map(Some),
             phone_number: body.phone_number.value()?.map(|number| Some(number.into())),
             avatar: body.avatar.value()?.map(Some),
+            locale: body.locale.value()?.map(Some),
             metadata: body.metadata.value()?,
         },
         phone_verified: body.phone_verified,
@@ -143,6 +144,8 @@ pub struct ImportLine {
     phone_verified: Option<bool>,
     #[garde(dive)]
     avatar: Option<HttpsUrl>,
+    #[garde(dive)]
+    locale: Option<Locale>,
     /// Id in the former system. An id of the form `usr_…` remains the id of the user, unless another
     /// user has it. Any other id becomes `externalId`.
     #[garde(length(bytes, max = 255))]

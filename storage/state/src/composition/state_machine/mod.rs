@@ -65,6 +65,7 @@ pub fn apply(
     let result = match result {
         Ok((reply, measured)) => {
             sizes = measured;
+            super::change_notices::send(&mut context)?;
             CommandResult::Reply(reply)
         }
         Err(ApplyError::FailedAttempt(rejection)) => {
@@ -151,6 +152,7 @@ fn run(
 ) -> Result<(capability::EncodedReply, SizeChanges), ApplyError> {
     context.address = origin.ip_address.as_deref().and_then(|address| address.parse().ok());
     context.paying_address = context.address;
+    context.locale.clone_from(&origin.locale);
     authorization.verify(context)?;
     let command_type = capability::registry().command(&command.name)?;
     if !command_type.allows_restricted_session {

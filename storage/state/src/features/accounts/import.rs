@@ -237,6 +237,7 @@ impl ImportedUser {
             phone_number: profile.phone_number.flatten(),
             phone_verified: self.phone_verified.unwrap_or_default(),
             avatar: profile.avatar.flatten(),
+            locale: profile.locale.flatten(),
             metadata: profile.metadata.unwrap_or_else(|| defaults.metadata.clone()),
             app_metadata: self
                 .app_metadata
@@ -344,10 +345,11 @@ fn join(
 
 /// Digest of all values that an import, a login or a change of the account writes.
 fn digest(view: &View<'_>, user: &User) -> Result<SecretHash, StorageError> {
-    let Profile { id, email, first_name, last_name, phone_number, avatar, metadata, .. } =
-        &user.profile;
+    let Profile {
+        id, email, first_name, last_name, phone_number, avatar, locale, metadata, ..
+    } = &user.profile;
     let profile =
-        (email, first_name, last_name, phone_number, avatar, metadata, &user.app_metadata);
+        (email, first_name, last_name, phone_number, avatar, locale, metadata, &user.app_metadata);
     let verified = (user.profile.email_verified, user.profile.phone_verified, user.owner_verified);
     let identities = view.list::<Identity>(*id)?;
     let login_methods = (

@@ -21,7 +21,7 @@ pub(crate) fn user(number: u64) -> UserId {
 }
 
 pub(crate) fn append_to(memory: &mut Memory, now: Timestamp, events: Vec<PendingEvent>) {
-    let origin = Origin { ip_address: Some("192.0.2.1".into()), user_agent: None };
+    let origin = Origin { ip_address: Some("192.0.2.1".into()), user_agent: None, locale: None };
     let mut transaction = Transaction::new(memory);
     let mut context = ApplyContext::new(&mut transaction, TENANT, now, &Principal::System.into());
     let events = events.into_iter().map(|event| (TENANT, event)).collect();

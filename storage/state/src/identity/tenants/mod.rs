@@ -3,6 +3,7 @@
 mod configuration;
 mod reset;
 mod tenant_registry;
+mod texts;
 
 pub use configuration::Configure;
 use janua_base::encryption::Encrypted;
@@ -17,6 +18,7 @@ pub use tenant_registry::{
     TenantRegistryEntry, Unpublish,
 };
 use tenant_registry::{LastTenantNumber, SlugOwner, TenantCount};
+pub use texts::{OwnLanguages, OwnTexts, SetTexts};
 
 use super::audit;
 use crate::frame::capability::{Capability, CommandType, RecordType};
@@ -26,6 +28,7 @@ use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
 use crate::frame::event_type::details::FIELDS;
 use crate::frame::expiry::PartialErasure;
+use crate::frame::outbox::OwnDelivery;
 use crate::frame::priority::Priority;
 use crate::frame::record::{Bound, Record};
 use crate::frame::size::Growth;
@@ -40,6 +43,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Create>(),
         CommandType::of::<CreateCluster>(),
         CommandType::of::<Configure>(),
+        CommandType::of::<SetTexts>(),
         CommandType::of::<Rename>(),
         CommandType::of::<RotateSigningKey>(),
         CommandType::of::<RevokeSigningKeys>(),
@@ -55,6 +59,8 @@ pub const CAPABILITY: Capability = Capability {
     ],
     records: &[
         RecordType::of::<Tenant>(),
+        RecordType::of::<OwnLanguages>(),
+        RecordType::of::<OwnTexts>(),
         RecordType::of::<SigningKey>(),
         RecordType::of::<Cluster>(),
         RecordType::of::<BootstrapKey>(),
@@ -241,6 +247,7 @@ impl Tenant {
         context.put::<Self>((), self)?;
         context.tenant_changed();
         super::organizations::quota::configure(context, &self.settings)?;
+        OwnDelivery::configure(context, &self.settings)?;
         audit::configure_retention(context, &self.settings)
     }
 

@@ -102,6 +102,8 @@ pub struct Profile {
     pub phone_verified: bool,
     /// URL of a picture.
     pub avatar: Option<String>,
+    /// Language of mails, as a BCP 47 tag.
+    pub locale: Option<String>,
     /// True if logins require a second factor.
     pub mfa_enabled: bool,
     /// Time of creation.
@@ -215,6 +217,8 @@ pub struct Changes {
     pub phone_number: Option<Option<String>>,
     /// URL of a picture.
     pub avatar: Option<Option<String>>,
+    /// Language of mails, as a BCP 47 tag.
+    pub locale: Option<Option<String>>,
     /// A JSON object in text form, which replaces the old one.
     pub metadata: Option<String>,
 }
@@ -276,6 +280,7 @@ impl Changes {
         set("lastName", &mut profile.last_name, self.last_name);
         set("phoneNumber", &mut profile.phone_number, self.phone_number);
         set("avatar", &mut profile.avatar, self.avatar);
+        set("locale", &mut profile.locale, self.locale);
         if changed.contains(&"phoneNumber") {
             profile.phone_verified = false;
         }

@@ -31,6 +31,8 @@ pub struct NewUser {
     pub phone_verified: bool,
     /// URL of a picture.
     pub avatar: Option<String>,
+    /// Language of mails, as a BCP 47 tag.
+    pub locale: Option<String>,
     /// A JSON object, as text.
     pub metadata: String,
     /// A JSON object that only servers change, as text.
@@ -63,6 +65,7 @@ impl NewUser {
             phone_number: None,
             phone_verified: false,
             avatar: None,
+            locale: None,
             metadata: "{}".into(),
             app_metadata: "{}".into(),
             password: None,
@@ -83,6 +86,7 @@ impl NewUser {
             phone_verified: self.phone_verified && self.phone_number.is_some(),
             phone_number: self.phone_number,
             avatar: self.avatar,
+            locale: self.locale,
             mfa_enabled: false,
             created: self.created.unwrap_or(now).min(now),
             last_active: now,
@@ -109,6 +113,9 @@ impl NewUser {
                 .with("method", source.name())
                 .with_personal("email", &self.email),
         );
+        if self.locale.is_none() && !matches!(source, AccountSource::Server(_)) {
+            self.locale.clone_from(&context.locale);
+        }
         let changed = context.now;
         let password = |phc| Password::new(phc, 1, changed);
         let external_id = self.external_id.take();

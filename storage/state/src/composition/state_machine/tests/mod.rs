@@ -4,6 +4,7 @@ mod account_changes;
 mod accounts;
 mod api_keys;
 mod browser_sessions;
+mod change_notices;
 mod cluster;
 mod device_tokens;
 mod email_changes;

@@ -111,6 +111,10 @@ fn changes_of_tenants_have_events() {
     world.must_all([
         request(Principal::System, &create),
         request(Principal::Operator, &configure),
+        request(
+            Principal::Operator,
+            &tenants::SetTexts { language: "nl".into(), texts: Some(tenants::OwnTexts::default()) },
+        ),
         request(Principal::Operator, &RotateSigningKey { key: key(2), max_ttl_ms: 1 }),
         request(Principal::Operator, &tenants::RevokeSigningKeys { key: key(3) }),
         request(Principal::System, &ResetTenantKeys { key: key(4), cause: Cause::Restored }),
@@ -122,5 +126,9 @@ fn changes_of_tenants_have_events() {
         request(Principal::System, &tenants::Erase { max: 1000 }),
         request(Principal::System, &create),
         request(Principal::Operator, &configure),
+        request(
+            Principal::Operator,
+            &tenants::SetTexts { language: "nl".into(), texts: Some(tenants::OwnTexts::default()) },
+        ),
     ]);
 }

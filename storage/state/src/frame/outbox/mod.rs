@@ -6,6 +6,8 @@
 //! Invariant: a message counts for the party whose request has caused it, and waits behind urgent mails. A command that
 //! declares nothing therefore cannot delay a password reset, or let a user send without a limit.
 
+mod own_delivery;
+
 use std::net::IpAddr;
 
 use janua_base::encryption::Encrypted;
@@ -17,6 +19,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
+pub use self::own_delivery::OwnDelivery;
 use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Command, Rejection};
@@ -35,6 +38,7 @@ pub const CAPABILITY: Capability = Capability {
     records: &[
         RecordType::of::<Message>(),
         RecordType::of::<Length>(),
+        RecordType::of::<OwnDelivery>(),
         RecordType::of::<OrganizationLength>(),
     ],
     ..Capability::EMPTY
@@ -123,6 +127,8 @@ pub struct Message {
     pub content: Content,
     pub payer: MessagePayer,
     pub urgency: Urgency,
+    /// True for a mail that waits for the tenant's own receiver.
+    pub has_own_delivery: bool,
     /// Time at which it was written.
     pub created: Timestamp,
     /// Time after which the message is no longer needed.
@@ -132,8 +138,8 @@ pub struct Message {
 impl Message {
     /// Address of the message in the outbox of a tenant.
     pub fn address(&self, tenant: TenantNumber) -> MessageAddress {
-        let Self { channel, id, payer, urgency, .. } = *self;
-        MessageAddress { tenant, channel, id, payer, urgency }
+        let Self { channel, id, payer, urgency, has_own_delivery, .. } = *self;
+        MessageAddress { tenant, channel, id, payer, urgency, has_own_delivery }
     }
 }
 
@@ -192,6 +198,8 @@ pub struct MessageAddress {
     pub id: MessageId,
     pub payer: MessagePayer,
     pub urgency: Urgency,
+    /// True for a mail that waits for the tenant's own receiver.
+    pub has_own_delivery: bool,
 }
 
 /// A message that a command may send.
@@ -265,6 +273,8 @@ pub(crate) fn add(
     ttl_ms: u64,
     urgency: Urgency,
 ) -> Result<(), ApplyError> {
+    let has_own_delivery = channel != Channel::Sms && context.contains::<OwnDelivery>(())?;
+    let channel = if has_own_delivery { Channel::Mail } else { channel };
     let ttl_ms = if channel == Channel::Stored {
         remove_oldest_stored(context)?;
         STORED_MS
@@ -276,7 +286,8 @@ pub(crate) fn add(
     let expires = Timestamp(created.0.saturating_add(ttl_ms));
     subject_index::add::<Message>(context, to, key, expires)?;
     let payer = MessagePayer::of(context);
-    let message = Message { id, channel, content, payer, urgency, created, expires };
+    let message =
+        Message { id, channel, content, payer, urgency, has_own_delivery, created, expires };
     context.put::<Message>(key, &message)?;
     if let MessagePayer::Organization(organization) = payer {
         let length = OrganizationLength(length_of(context, organization)? + 1);
@@ -284,6 +295,7 @@ pub(crate) fn add(
     }
     let Length(length) = length(context, channel)?;
     context.put::<Length>(channel, &Length(length + 1))?;
+    context.has_sent_message = true;
     context.message_added(message.address(context.tenant));
     Ok(())
 }

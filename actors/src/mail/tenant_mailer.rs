@@ -1,0 +1,100 @@
+//! Delivery of mails to a tenant's own mail server or URL.
+
+use std::time::Duration;
+
+use janua_base::email::EmailAddress;
+use janua_base::ids::MessageId;
+use janua_base::timestamp::Timestamp;
+use janua_base::url_source::UrlSource;
+use janua_services::smtp::SmtpError;
+use serde_json::json;
+use tokio::time::timeout;
+
+use super::message::{MailContent, MailKind};
+use super::render::{Rendered, render};
+use crate::error::RequestError;
+use crate::settings::decrypt_setting;
+use crate::tenant::{CachedTenant, TenantRef};
+
+/// Reply of the receiver of a test mail, or else the failure.
+pub type TestResult = Result<String, String>;
+
+/// The own mail delivery of one tenant.
+#[derive(Clone, Copy)]
+pub struct TenantMailer<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> TenantMailer<'a> {
+    /// Creates the handle.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
+    /// Sends a test mail at once.
+    pub async fn test(
+        self,
+        to: &EmailAddress,
+        within: Duration,
+    ) -> Result<TestResult, RequestError> {
+        let (node, cached) = (self.tenant.node(), self.tenant.cached().await?);
+        let settings = &cached.settings;
+        if !settings.mail.has_own_delivery() {
+            return Ok(Err("The tenant has neither mail.smtpUrl nor mail.webhookUrl".into()));
+        }
+        let content = MailContent {
+            kind: MailKind::Test,
+            to: to.as_str().into(),
+            name: None,
+            link: self.tenant.link("/ui/sign-in", self.tenant.tenant_parameter().as_slice()),
+            valid_ms: None,
+            invitation: None,
+        };
+        let mail = render(content, settings)?.with_branded_sender(settings, &node.defaults);
+        let (ms, random) = node.clock.id_bits();
+        let sending = self.send(&cached, &mail, MessageId::new(ms, random), node.clock.now());
+        Ok(match timeout(within, sending).await {
+            Ok(sent) => sent.map_err(|error| error.to_string()),
+            Err(_) => Err(format!("no reply within {} s", within.as_secs())),
+        })
+    }
+
+    /// Sends a mail, and returns the reply of the receiver.
+    pub(crate) async fn send(
+        self,
+        cached: &CachedTenant,
+        mail: &Rendered,
+        id: MessageId,
+        date: Timestamp,
+    ) -> Result<String, SmtpError> {
+        let (node, settings) = (self.tenant.node(), &cached.settings.mail);
+        let slot = node.outbound.slot(self.tenant.party(None)).await;
+        let _slot = slot.map_err(RequestError::from).map_err(temporary)?;
+        if let Some(url) = &settings.smtp_url {
+            let url = decrypt_setting(cached, url).map_err(temporary)?;
+            let relay = node.mail.relay_at(url.expose()).map_err(temporary)?;
+            return node.outbound.send_mail(&relay, mail.for_smtp(id, date)).await;
+        }
+        let secret = decrypt_setting(cached, settings.secret.as_deref().unwrap_or_default());
+        let (secret, id) = (secret.map_err(temporary)?, id.to_string());
+        let Rendered { kind, to, locale, subject, text, html, variables, .. } = mail;
+        let body = json!({
+            "id": id, "type": kind, "to": to, "locale": locale,
+            "subject": subject, "text": text, "html": html, "variables": variables,
+        });
+        let (url, now) = (&settings.relay_url, node.clock.now().unix_seconds());
+        let sending = node.outbound.post_standard(
+            url,
+            UrlSource::Server,
+            &secret,
+            &id,
+            now,
+            body.to_string(),
+        );
+        Ok(format!("HTTP {}", sending.await.map_err(temporary)?))
+    }
+}
+
+fn temporary(error: impl ToString) -> SmtpError {
+    SmtpError::Temporary(error.to_string())
+}

@@ -1,0 +1,67 @@
+//! Notices to users whose login methods have changed.
+//!
+//! Invariant: the notices follow from the events of a command, so no route to a change omits them.
+
+use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
+
+use crate::features::{mfa, passkeys};
+use crate::frame::authorization::Principal;
+use crate::frame::context::ApplyContext;
+use crate::frame::event::EventType;
+use crate::frame::notice::{Notice, NoticeKind};
+use crate::identity::users::{self, User};
+use crate::identity::{linked_accounts, passwords};
+
+static CAUSES: [(EventType, NoticeKind); 7] = [
+    (passwords::CHANGED, NoticeKind::PasswordChanged),
+    (mfa::ENABLED, NoticeKind::MfaAdded),
+    (mfa::DISABLED, NoticeKind::MfaRemoved),
+    (passkeys::REGISTERED, NoticeKind::PasskeyAdded),
+    (passkeys::REMOVED, NoticeKind::PasskeyRemoved),
+    (linked_accounts::LINKED, NoticeKind::AccountLinked),
+    (linked_accounts::UNLINKED, NoticeKind::AccountUnlinked),
+];
+
+/// Writes the notices of a command that has succeeded.
+pub(super) fn send(context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+    let mut notices = Vec::new();
+    for (tenant, event) in &context.events {
+        let cause = CAUSES.iter().find(|(cause, _)| cause.name == event.event_type.name);
+        if let (Some((_, kind)), Some(user)) = (cause, event.user)
+            && *tenant != TenantNumber::CLUSTER
+            && is_reported(context, *kind)
+            && !notices.contains(&(user, *kind))
+        {
+            notices.push((user, *kind));
+        }
+    }
+    for (id, kind) in notices {
+        // The methods of a new account are no change.
+        if context.has_room()
+            && !context.subjects_of(users::CREATED).contains(&id)
+            && let Some(user) = context.get::<User>(id)?
+        {
+            Notice::new(kind, &user.profile.email).send_change(context, &user)?;
+        }
+    }
+    Ok(())
+}
+
+fn is_reported(context: &ApplyContext<'_, '_>, kind: NoticeKind) -> bool {
+    match kind {
+        // An import copies links that the user has had before.
+        NoticeKind::AccountLinked => !context.principal.is_server(),
+        // The end of a connection or domain unlinks all its members, in steps.
+        NoticeKind::AccountUnlinked
+            if context.principal == Principal::System || context.organization_id().is_some() =>
+        {
+            false
+        }
+        // The first proof of an address and the reset of a second factor explain the removal in their own mail.
+        NoticeKind::MfaRemoved | NoticeKind::PasskeyRemoved | NoticeKind::AccountUnlinked => {
+            !context.has_sent_message
+        }
+        _ => true,
+    }
+}
