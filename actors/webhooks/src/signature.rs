@@ -100,6 +100,8 @@ fn sign(secret: &Secret, timestamp: u64, body: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use janua_base::encryption::mac;
+
     use super::*;
 
     #[test]
