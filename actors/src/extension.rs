@@ -80,18 +80,43 @@ pub trait Extension: Any + Send + Sync {
         None
     }
 
-    /// Returns the id of the client whose request waits for a hosted login, if the extension has issued `pending`.
+    /// Returns the client whose request waits for a hosted login, if the extension has issued `pending`.
     fn waiting_client<'a>(
         &'a self,
         _tenant: &'a TenantRef,
         _pending: &'a str,
-    ) -> BoxFuture<'a, Result<Option<String>, RequestError>> {
+    ) -> BoxFuture<'a, Result<Option<WaitingClient>, RequestError>> {
         Box::pin(async { Ok(None) })
     }
 
     /// Writes buffered state before the node stops.
     fn flush<'a>(&'a self, _node: &'a LocalNode) -> BoxFuture<'a, ()> {
         Box::pin(async {})
+    }
+}
+
+/// A client whose request waits for a hosted login.
+#[derive(Debug)]
+pub struct WaitingClient {
+    /// The `client_id`.
+    pub id: String,
+    /// The name, unless a stranger has chosen it.
+    pub name: Option<String>,
+}
+
+impl WaitingClient {
+    /// Finds the client of a pending request.
+    pub async fn of(
+        tenant: &TenantRef,
+        pending: Option<&str>,
+    ) -> Result<Option<Self>, RequestError> {
+        let Some(pending) = pending else { return Ok(None) };
+        for extension in tenant.node().extensions() {
+            if let Some(client) = extension.waiting_client(tenant, pending).await? {
+                return Ok(Some(client));
+            }
+        }
+        Ok(None)
     }
 }
 

@@ -52,9 +52,11 @@ async fn imported_users_keep_their_ids_and_creation_dates() {
         (&kept["email"], &kept["createdAt"]),
         (&json!("a@example.com"), &json!("2020-02-03T04:05:06Z"))
     );
-    for (external, email) in
-        [(id, "b@example.com"), ("auth0|5f7c8ec7", "c@example.com"), ("4711", "d@example.com")]
-    {
+    for (external, email) in [
+        (&*format!("import:{id}"), "b@example.com"),
+        ("auth0|5f7c8ec7", "c@example.com"),
+        ("4711", "d@example.com"),
+    ] {
         let external = external.replace('|', "%7C");
         let found = get(&server, &format!("/users?externalId={external}")).await.json();
         assert_eq!(found["data"]["users"][0]["email"], email, "{found}");

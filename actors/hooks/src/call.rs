@@ -6,6 +6,7 @@ use std::time::Duration;
 use futures::FutureExt;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::extension::WaitingClient;
 use janua_actors::proposal::idempotency_keys;
 use janua_base::codec;
 use janua_base::url_source::UrlSource;
@@ -59,12 +60,7 @@ impl Hooks<'_> {
         };
         let pending =
             context.hosted_login.as_ref().and_then(|login| login.redirect.pending.as_deref());
-        let mut client_id = None;
-        if let Some(pending) = pending {
-            for extension in node.extensions() {
-                client_id = client_id.or(extension.waiting_client(self.tenant, pending).await?);
-            }
-        }
+        let client_id = WaitingClient::of(self.tenant, pending).await?.map(|client| client.id);
         let origin = context.origin();
         Ok(Request {
             id: digest[..16].iter().fold("msg_".to_owned(), |id, byte| id + &format!("{byte:02x}")),

@@ -7,7 +7,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::tokens::TokenDigest;
-use janua_base::ids::SessionId;
+use janua_base::ids::{SessionId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{
@@ -35,7 +35,8 @@ pub struct PresentedAccessToken<'a> {
 pub(crate) struct AccessToken {
     pub iss: String,
     pub sub: String,
-    pub aud: String,
+    /// The resource, or a list of the resource and the client.
+    aud: Value,
     pub client_id: String,
     #[serde(default)]
     pub scope: String,
@@ -52,12 +53,12 @@ pub(crate) struct Confirmation {
 }
 
 /// The client that an unverified access token names.
-pub fn claimed_client(token: &str) -> Option<ClientId> {
+pub fn claimed_client(token: &str) -> Option<String> {
     #[derive(Deserialize)]
     struct Claimed {
         client_id: String,
     }
-    Some(ClientId::of(&jwt::claims::<Claimed>(token)?.client_id))
+    Some(jwt::claims::<Claimed>(token)?.client_id)
 }
 
 impl AccessToken {
@@ -65,15 +66,24 @@ impl AccessToken {
         Timestamp(self.exp.saturating_mul(1000))
     }
 
-    /// The first bytes of the `jti`.
-    fn owner<const N: usize>(&self) -> Option<[u8; N]> {
-        URL_SAFE_NO_PAD.decode(&self.jti).ok()?.first_chunk().copied()
+    /// The identifier of the resource, else the issuer.
+    pub fn audience(&self) -> &str {
+        self.aud.get(0).unwrap_or(&self.aud).as_str().unwrap_or_default()
     }
 
-    /// The family of a user's token; `None` for a token of client credentials.
+    /// Some bytes of the `jti`. It contains the ids, because servers can choose and reuse `client_id` and `sub`.
+    fn id_part<const N: usize>(&self, start: usize) -> Option<[u8; N]> {
+        URL_SAFE_NO_PAD.decode(&self.jti).ok()?.get(start..)?.first_chunk().copied()
+    }
+
+    pub fn client(&self) -> ClientId {
+        ClientId::from_bytes(self.id_part(0).unwrap_or_default())
+    }
+
+    /// The family of a user's token; `None` for a token of client credentials, whose `jti` is shorter.
     pub fn family(&self) -> Option<FamilyKey> {
-        let id = SessionId::from_bytes(self.owner()?);
-        Some((self.sub.parse().ok()?, (ClientId::of(&self.client_id), id)))
+        let id = SessionId::from_bytes(self.id_part(32)?);
+        Some((UserId::from_bytes(self.id_part(16)?), (self.client(), id)))
     }
 
     /// The key of the record that revokes a token of client credentials.
@@ -143,23 +153,27 @@ impl Provider {
             return Ok(None);
         }
         let mut claims = Claims::default();
+        let is_in_token = |name: &String| token.scope.split(' ').any(|granted| granted == name);
         let mut scopes = if let Some(key) = token.family() {
             let Some((_, live)) = self.live_family(key).await? else { return Ok(None) };
-            claims.add_restriction(live.restriction);
-            live.scopes()
+            let mut scopes = live.scopes();
+            scopes.retain(is_in_token);
+            let Some(of_user) = self.describe_user(live, &scopes).await? else { return Ok(None) };
+            claims = of_user;
+            scopes
         } else {
             let checked = self.check(|view| {
                 if view.get::<SpentId>(token.revocation())?.is_some() {
                     return Err(Denial::Ended.into());
                 }
-                let client = Client::enabled(view, ClientId::of(&token.client_id), self.now())?;
-                let (client, epochs) = client.zip(token.owner()).ok_or(Denial::Ended)?;
-                client.own_kept_scopes(view, &token.aud, Epochs::from_bytes(epochs))
+                let client = Client::enabled(view, token.client(), self.now())?;
+                let (client, epochs) = client.zip(token.id_part(16)).ok_or(Denial::Ended)?;
+                client.own_kept_scopes(view, token.audience(), Epochs::from_bytes(epochs))
             });
             let Verdict::Accepted(scopes) = checked.await? else { return Ok(None) };
             scopes
         };
-        scopes.retain(|name| token.scope.split(' ').any(|granted| granted == name));
+        scopes.retain(is_in_token);
         if scopes.is_empty() && !token.scope.is_empty() {
             return Ok(None);
         }
@@ -191,7 +205,7 @@ impl Provider {
                 return Err(invalid_token("Send this token with the scheme DPoP and a proof"));
             }
             (Some(bound), Some(proof)) => {
-                let client = ClientId::of(&token.client_id);
+                let client = token.client();
                 let accepted =
                     Box::pin(self.accept_proof(context, client, proof, Some(presented.token)));
                 if accepted.await? != bound.jkt {
@@ -223,7 +237,10 @@ impl Provider {
     }
 
     /// Reads the full list of groups. One that exceeds a token is a scan in the share of its user.
-    async fn all_groups(&self, live: LiveFamily) -> Result<Verdict<Groups>, RequestError> {
+    pub(crate) async fn all_groups(
+        &self,
+        live: LiveFamily,
+    ) -> Result<Verdict<Groups>, RequestError> {
         let (tenant, now) = (self.tenant.clone(), self.now());
         let records = tenant.shard().read().await?;
         let party = Party::of_user(tenant.number(), live.authorization.user);

@@ -6,13 +6,14 @@ use janua_actors::proposal::PreparedCommand;
 use janua_base::ids::{OrganizationId, SessionId, UserId};
 use janua_base::secret::{Purpose, Secret};
 use janua_openid_state::{
-    Access, Approval, Client, ClientId, CodeBinding, GrantId, IssueCode, OpenPushed, Push,
+    Access, Approval, Client, ClientId, CodeBinding, Grant, GrantId, IssueCode, OpenPushed, Push,
     PushedRequest,
 };
 use janua_state::frame::command::Rejection;
+use serde::Deserialize;
 
 use crate::token::ID_TOKEN;
-use crate::{OAuthError, Provider};
+use crate::{OAuthError, Provider, jwt};
 
 /// The decision of the current user to authorize a client.
 #[derive(Debug, Clone)]
@@ -32,6 +33,15 @@ pub struct IdTokenHint {
     /// The session of the browser.
     pub session: SessionId,
     pub client_id: String,
+}
+
+#[derive(Deserialize)]
+struct HintClaims {
+    iss: String,
+    sub: String,
+    aud: String,
+    sid: String,
+    iat: u64,
 }
 
 impl Provider {
@@ -112,15 +122,18 @@ impl Provider {
     /// Verifies an `id_token_hint`. It is valid only while the grant exists under which it was issued.
     pub async fn id_token_hint(&self, token: &str) -> Result<Option<IdTokenHint>, RequestError> {
         let keys = self.keys_of(token, ID_TOKEN).await?;
-        let verified = keys.and_then(|keys| {
-            let claims = keys.public.verify(token).ok()?.claims;
-            let text = |name: &str| claims.get(name)?.as_str();
-            let (user, session) = (text("sub")?.parse().ok()?, text("sid")?.parse().ok()?);
-            let hint = IdTokenHint { user, session, client_id: text("aud")?.into() };
-            (text("iss")? == self.issuer()).then_some((hint, claims.get("iat")?.as_u64()?))
-        });
-        let Some((hint, issued)) = verified else { return Ok(None) };
-        let grant = self.grant(hint.user, ClientId::of(&hint.client_id)).await?;
-        Ok(grant.filter(|grant| grant.created.unix_seconds() <= issued).map(|_| hint))
+        let verified = keys.and_then(|keys| keys.public.verify(token).ok());
+        let claims = verified.and_then(|_| jwt::claims::<HintClaims>(token));
+        let Some(claims) = claims.filter(|claims| claims.iss == self.issuer()) else {
+            return Ok(None);
+        };
+        self.read(|view| {
+            let user = claims.sub.parse().ok().or(view.external_id_holder(&claims.sub)?);
+            let Some((user, session)) = user.zip(claims.sid.parse().ok()) else { return Ok(None) };
+            let grant = view.get::<Grant>((user, ClientId::find(view, &claims.aud)?))?;
+            let is_valid = grant.is_some_and(|grant| grant.created.unix_seconds() <= claims.iat);
+            Ok(is_valid.then_some(IdTokenHint { user, session, client_id: claims.aud }))
+        })
+        .await
     }
 }

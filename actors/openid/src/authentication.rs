@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use janua_actors::context::Context;
-use janua_base::secret::Secret;
+use janua_base::secret::{Secret, SecretHash};
 use janua_openid_state::{AuthMethod, Client};
 use serde::Deserialize;
 use serde_json::Value;
@@ -25,7 +25,8 @@ const LEEWAY: Duration = Duration::from_secs(10);
 #[derive(Debug)]
 pub enum Credentials<'a> {
     None,
-    Secret(Secret),
+    /// The possible readings of one secret.
+    Secret(Vec<Secret>),
     Assertion(&'a str),
 }
 
@@ -65,9 +66,11 @@ impl Provider {
                 Box::pin(self.accept_assertion(context, &client, assertion, endpoint)).await?;
             }
             (AuthMethod::PrivateKeyJwt, _) => return Err(invalid("Send a client_assertion")),
-            (_, Credentials::Secret(secret)) => {
-                let hash = secret.hash();
-                if !client.secrets(self.now()).any(|valid| valid.0.ct_eq(&hash.0).into()) {
+            (_, Credentials::Secret(readings)) => {
+                let is_valid = |hash: SecretHash| {
+                    client.secrets(self.now()).any(|valid| valid.0.ct_eq(&hash.0).into())
+                };
+                if !readings.iter().map(Secret::hash).any(is_valid) {
                     return Err(invalid("The client secret is wrong"));
                 }
             }

@@ -81,7 +81,7 @@ impl Claims {
     /// `sub`, the restriction of the login, and the claims of the scope `organization`.
     pub fn of_subject(view: &View<'_>, user: &UserClaims) -> Result<Self, StorageError> {
         let mut claims = Self::default();
-        claims.set("sub", user.profile.id.to_string()).add_restriction(user.restriction);
+        claims.set("sub", user.subject.as_str()).add_restriction(user.restriction);
         if let Some((id, grants)) = &user.organization {
             let OrganizationClaims { org, roles, permissions, .. } =
                 OrganizationClaims::of(view, *id, grants)?;
@@ -118,11 +118,7 @@ impl Claims {
         let has = |scope: &str| granted.iter().any(|name| name == scope);
         let profile = &user.profile;
         if has(scopes::PROFILE) {
-            let username = match username {
-                Username::Email => profile.email.clone(),
-                Username::Id => profile.id.to_string(),
-                Username::LocalPart => profile.email.rsplit_once('@').unwrap_or_default().0.into(),
-            };
+            let username = username.of(profile);
             let [given, family] = [&profile.first_name, &profile.last_name]
                 .map(|name| name.as_deref().unwrap_or_default().trim());
             let name = format!("{given} {family}");

@@ -2,7 +2,7 @@
 
 use janua_actors::error::{Detail, REQUIRED, RequestError};
 use janua_base::url_source::UrlSource;
-use janua_openid_state::{AuthMethod, Client, ClientSettings, GrantType};
+use janua_openid_state::{AuthMethod, Client, ClientSettings, GrantType, scopes};
 use janua_services::fair::Party;
 use janua_services::outbound::{is_loopback, is_web_url};
 use janua_services::upstream::jws::ProviderKeys;
@@ -177,6 +177,21 @@ impl Provider {
                 require(is_https && url.len() <= MAX_URI_BYTES, "must be an https URL"),
             );
         }
+        if let Some(url) = &settings.home_url {
+            // The link may have a fragment.
+            let page = url.split('#').next().unwrap_or_default();
+            let is_web = page.starts_with("https://") || page.starts_with("http://");
+            let is_valid = is_web && url.len() <= MAX_URI_BYTES && check_redirect_uri(page).is_ok();
+            check("homeUrl", require(is_valid, "must be an https URL, or an http URL on loopback"));
+        }
+        if !settings.rotates_refresh_tokens && *auth_method == AuthMethod::None {
+            check("rotatesRefreshTokens", Err("must be true for a public client"));
+        }
+        let are_known = settings.default_scopes.iter().all(|name| knows_scope(settings, name));
+        check(
+            "defaultScopes",
+            require(are_known, "must be standard scopes, or those of resources"),
+        );
         let is_offered = matches!(settings.id_token_algorithm, Algorithm::RS256 | Algorithm::ES256);
         check("idTokenAlgorithm", require(is_offered, "must be RS256 or ES256"));
         if details.is_empty() {
@@ -206,6 +221,12 @@ impl Provider {
         }
         Ok(())
     }
+}
+
+/// True for a standard scope, and for one of the client's resources.
+pub(crate) fn knows_scope(settings: &ClientSettings, name: &str) -> bool {
+    scopes::STANDARD.contains(&name)
+        || settings.resources.iter().flat_map(|resource| &resource.scopes).any(|own| own == name)
 }
 
 /// The URLs to which the server sends requests, each with its field.

@@ -18,6 +18,7 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::view::View;
 
+use crate::client_rules::knows_scope;
 use crate::{ErrorCode, OAuthError, Provider};
 
 /// Maximum number of attempts of a change that conflicts with concurrent ones.
@@ -30,9 +31,46 @@ pub struct RequestedResource {
     pub scopes: Vec<String>,
 }
 
-/// Removes the resources and scopes that no longer exist.
+/// The `client_id` and the secret that an application already has.
+#[derive(Debug, Default)]
+pub struct ChosenCredentials {
+    pub client_id: Option<String>,
+    pub secret: Option<Secret>,
+}
+
+impl ChosenCredentials {
+    fn check(&self, settings: &ClientSettings) -> Result<(), RequestError> {
+        if self.client_id.as_deref().is_some_and(|id| !ClientId::can_be_chosen(id)) {
+            let rule = "must match [A-Za-z0-9._-]{3,64}, not begin with cli_, and be no user id";
+            return Err(RequestError::field("clientId", rule));
+        }
+        let rule = match self.secret.as_ref().map(|secret| secret.expose().chars().count()) {
+            Some(_) if !settings.auth_method.has_secret() => "needs an authMethod with a secret",
+            None | Some(32..=256) => return Ok(()),
+            Some(_) => "must have 32 to 256 characters",
+        };
+        Err(RequestError::field("secret", rule))
+    }
+
+    /// Rejects values that differ from those of an existing client.
+    pub fn require_unchanged(&self, client: &Client) -> Result<(), RequestError> {
+        if self.client_id.as_ref().is_some_and(|id| *id != client.client_id()) {
+            return Err(RequestError::field("clientId", "cannot be changed"));
+        }
+        if self.secret.as_ref().is_some_and(|secret| Some(secret.hash()) != client.secret) {
+            return Err(RequestError::field("secret", "cannot be changed; use rotate-secret"));
+        }
+        Ok(())
+    }
+}
+
+/// Removes the resources, scopes and ids that no longer exist.
 fn shown(view: &View<'_>, mut client: Client) -> Result<Client, StorageError> {
     client.settings.resources = client.existing_resources(view)?;
+    let mut defaults = std::mem::take(&mut client.settings.default_scopes);
+    defaults.retain(|name| knows_scope(&client.settings, name));
+    client.settings.default_scopes = defaults;
+    client.settings.access.remove_unknown(view)?;
     Ok(client)
 }
 
@@ -71,20 +109,29 @@ fn explain_organization(error: RequestError) -> RequestError {
 impl Provider {
     /// Finds the client with a `client_id`, if it may act now.
     pub async fn client(&self, client_id: &str) -> Result<Client, OAuthError> {
-        if let Ok(id) = client_id.parse::<ClientId>() {
-            if let Some(client) = self.read(|view| Client::enabled(view, id, self.now())).await? {
+        if !client_id.contains("://") {
+            let found = self
+                .read(|view| Client::enabled(view, ClientId::find(view, client_id)?, self.now()));
+            if let Some(client) = found.await?.filter(|client| client.client_id() == client_id) {
                 return Ok(client);
             }
-        } else if client_id.contains("://") && self.settings().await?.client_metadata_documents {
+        } else if self.settings().await?.client_metadata_documents {
             return Box::pin(self.document_client(client_id)).await;
         }
         Err(OAuthError::new(ErrorCode::InvalidClient, "The client is unknown or disabled"))
     }
 
-    /// True if a server of the tenant has created a client. The records may be stale.
-    pub fn has_own_limit(&self, id: ClientId) -> Result<bool, RequestError> {
+    /// Returns the id of a client that a server of the tenant has created. The records may be stale.
+    pub fn client_with_own_limit(&self, client_id: &str) -> Result<Option<ClientId>, RequestError> {
         let records = self.tenant.shard().follow()?;
-        Ok(self.tenant.view(&records).get::<Client>(id)?.is_some_and(|it| !it.is_self_registered()))
+        let view = self.tenant.view(&records);
+        let client = view.get::<Client>(ClientId::find(&view, client_id)?)?;
+        Ok(client.filter(|it| !it.is_self_registered()).map(|it| it.id))
+    }
+
+    /// Resolves the id or the `client_id` of a client, which need not exist.
+    pub async fn find_client_id(&self, text: &str) -> Result<ClientId, RequestError> {
+        self.read(|view| ClientId::find(view, text)).await
     }
 
     /// Finds a stored client, also a disabled one.
@@ -116,9 +163,12 @@ impl Provider {
         context: &Context,
         mut settings: ClientSettings,
         resources: &[RequestedResource],
+        chosen: ChosenCredentials,
     ) -> Result<(Client, Option<Secret>), RequestError> {
         settings.resources = self.resolve_resources(resources).await?;
-        self.create(context, settings, None).await
+        chosen.check(&settings)?;
+        self.require_known_ids(&mut settings.access).await?;
+        self.create(context, settings, chosen, None).await
     }
 
     /// Creates a client that registers itself.
@@ -134,13 +184,14 @@ impl Provider {
             max_unused: options.unused_registrations,
             max_of_sender: options.unused_registrations_per_address,
         };
-        self.create(context, settings, Some(registration)).await
+        self.create(context, settings, ChosenCredentials::default(), Some(registration)).await
     }
 
     async fn create(
         &self,
         context: &Context,
         settings: ClientSettings,
+        chosen: ChosenCredentials,
         registration: Option<Registration>,
     ) -> Result<(Client, Option<Secret>), RequestError> {
         let created = self.tenant.propose_with(context, async {
@@ -149,8 +200,10 @@ impl Provider {
             self.check_with_addresses(&settings, &ClientSettings::default(), party, source).await?;
             // The first login then need not wait for them.
             self.current_keys().await?;
-            let (id, secret) = (self.new_id(ClientId::new), self.new_secret(Purpose::ClientSecret));
-            let create = CreateClient { id, settings, secret: secret.hash(), registration };
+            let (id, chosen_id) = (self.new_id(ClientId::new), chosen.client_id);
+            let secret = chosen.secret.unwrap_or_else(|| self.new_secret(Purpose::ClientSecret));
+            let create =
+                CreateClient { id, chosen_id, settings, secret: secret.hash(), registration };
             Ok(PreparedCommand::new(&create)?.with_secrets(secret))
         });
         with_secret(created.await.map_err(explain_organization)?)
@@ -170,6 +223,9 @@ impl Provider {
                     self.stored_client(id).await?;
                 let mut settings = before.clone();
                 change(&mut settings);
+                if settings.access != before.access {
+                    self.require_known_ids(&mut settings.access).await?;
+                }
                 if source != Source::Api {
                     check_self_registered(&settings)?;
                 }

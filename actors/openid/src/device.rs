@@ -77,6 +77,7 @@ impl Provider {
                     (self.new_secret(Purpose::DeviceCode), self.new_user_code());
                 let both = Secret::given(&format!("{user_code} {}", code.expose()));
                 let request = DeviceRequest {
+                    client: client.id,
                     client_id: client.client_id(),
                     access: access.clone(),
                     user_code,

@@ -6,7 +6,8 @@ use janua_actors::proposal::PreparedCommand;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{
-    Client, ClientId, Family, FamilyKey, RevokeFamily, SpentId, Verdict, same_identifier,
+    Client, ClientId, Family, FamilyKey, LiveFamily, RevokeFamily, SpentId, Verdict,
+    same_identifier, scopes,
 };
 use serde_json::Value;
 
@@ -32,24 +33,52 @@ impl Provider {
             let current = found.filter(|(family, live)| {
                 family.token == token.secrets.hashes() && live.allows_refresh()
             });
-            return Ok(current.map(|(family, live)| {
-                let mut claims = Claims::default();
-                claims
-                    .set("client_id", client.client_id())
-                    .set("sub", token.user.to_string())
-                    .set("scope", live.scopes().join(" "))
-                    .set("iss", self.issuer())
-                    .set("iat", family.issued.unix_seconds())
-                    .set("exp", live.ends.unix_seconds())
-                    .add_restriction(live.restriction);
-                claims.finish()
-            }));
+            let Some((family, live)) = current else { return Ok(None) };
+            let (granted, ends) = (live.scopes(), live.ends);
+            let Some(mut claims) = self.describe_user(live, &granted).await? else {
+                return Ok(None);
+            };
+            claims
+                .set("client_id", client.client_id())
+                .set("scope", granted.join(" "))
+                .set("iss", self.issuer())
+                .set("iat", family.issued.unix_seconds())
+                .set("exp", ends.unix_seconds());
+            return Ok(Some(claims.finish()));
         }
         let Some(token) = self.verify(token).await? else { return Ok(None) };
         let resources = &client.settings.introspects;
-        let is_visible = token.client_id == client.client_id()
-            || resources.iter().any(|identifier| same_identifier(identifier, &token.aud));
+        let is_visible = token.client() == client.id
+            || resources.iter().any(|identifier| same_identifier(identifier, token.audience()));
         if is_visible { self.describe(token).await } else { Ok(None) }
+    }
+
+    /// Returns `username` and the claims of the granted scopes; `None` if the account has ended.
+    pub(crate) async fn describe_user(
+        &self,
+        live: LiveFamily,
+        granted: &[String],
+    ) -> Result<Option<Claims>, RequestError> {
+        let has = |scope: &str| granted.iter().any(|name| name == scope);
+        let claims = self.check(|view| {
+            let user = live.claims(view, granted, self.now())?;
+            let (mut claims, source) =
+                (Claims::of_subject(view, &user)?, live.client.settings.username);
+            claims.add_profile(&user, granted, source);
+            // A stranger's client receives no email address without the user's consent.
+            let is_visible =
+                !live.client.is_self_registered() || has(scopes::PROFILE) || has(scopes::EMAIL);
+            claims
+                .set("username", if is_visible { source.of(&user.profile) } else { user.subject });
+            Ok(claims)
+        });
+        let Verdict::Accepted(mut claims) = claims.await? else { return Ok(None) };
+        if has(scopes::GROUPS) {
+            claims.add_groups(
+                Box::pin(self.all_groups(live)).await?.into_result().unwrap_or_default(),
+            );
+        }
+        Ok(Some(claims))
     }
 
     /// Revokes a token of the client, with its family if it has one. Other tokens are ignored.
@@ -73,7 +102,8 @@ impl Provider {
     }
 
     /// True if the revocation of a token by a client would have an effect.
-    pub async fn can_revoke(&self, client: ClientId, token: &str) -> Result<bool, RequestError> {
+    pub async fn can_revoke(&self, client_id: &str, token: &str) -> Result<bool, RequestError> {
+        let client = self.find_client_id(client_id).await?;
         Ok(self.find_revocation(client, token).await?.is_some())
     }
 
@@ -89,7 +119,7 @@ impl Provider {
                 Verdict::Denied(_) => Ok(None),
             };
         }
-        let own = self.verify(token).await?.filter(|it| ClientId::of(&it.client_id) == client);
+        let own = self.verify(token).await?.filter(|it| it.client() == client);
         let Some(token) = own else { return Ok(None) };
         self.read(|view| match token.family() {
             Some(key) => Ok(view.get::<Family>(key)?.map(|_| Revocation::Family(key))),

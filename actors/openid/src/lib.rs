@@ -1,6 +1,7 @@
 //! Use cases and actors of the OpenID provider. Each tenant is one [`Provider`].
 
 mod access_token;
+mod admission;
 mod approvals;
 mod authentication;
 mod authorization;
@@ -26,7 +27,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use janua_actors::error::RequestError;
-use janua_actors::extension::{Extension, ExtensionFactory};
+use janua_actors::extension::{Extension, ExtensionFactory, WaitingClient};
 use janua_actors::runtime::LocalNode;
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
@@ -34,7 +35,9 @@ use janua_actors::tokens::TokenCache;
 use janua_base::error::StorageError;
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
-use janua_openid_state::{Failure, Logout, ProviderSettings, ResourceServer, Verdict};
+use janua_openid_state::{
+    Client, ClientId, Failure, Logout, ProviderSettings, ResourceServer, Verdict,
+};
 use janua_services::fair::Party;
 use janua_services::outbound::{DeliveryClient, DeliverySettings};
 use janua_state::frame::effect::Effect;
@@ -53,7 +56,7 @@ pub use self::authorization::{
 };
 pub use self::claims::{ACR_MFA, ACR_SINGLE, CLAIMS};
 pub use self::client_metadata::ClientMetadata;
-pub use self::clients::RequestedResource;
+pub use self::clients::{ChosenCredentials, RequestedResource};
 pub use self::device::{DeviceCodes, POLL_INTERVAL};
 pub use self::dpop::DpopProof;
 pub use self::error::{ErrorCode, OAuthError, shorten};
@@ -226,10 +229,15 @@ impl Extension for Shared {
         &'a self,
         tenant: &'a TenantRef,
         pending: &'a str,
-    ) -> BoxFuture<'a, Result<Option<String>, RequestError>> {
+    ) -> BoxFuture<'a, Result<Option<WaitingClient>, RequestError>> {
         Box::pin(async move {
-            let request = Provider::of(tenant)?.decrypt_pending(pending).await?;
-            Ok(request.map(|request: authorization::AuthorizationRequest| request.client_id))
+            let provider = Provider::of(tenant)?;
+            let request = provider.decrypt_pending::<AuthorizationRequest>(pending).await?;
+            let Some(AuthorizationRequest { client_id: id, .. }) = request else { return Ok(None) };
+            let client =
+                provider.read(|view| view.get::<Client>(ClientId::find(view, &id)?)).await?;
+            let name = client.filter(|it| !it.is_self_registered()).map(|it| it.settings.name);
+            Ok(Some(WaitingClient { id, name }))
         })
     }
 

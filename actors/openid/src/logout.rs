@@ -168,7 +168,8 @@ impl State {
             running.cursor = logout.sequence;
             running.tasks.entry(logout.sequence).or_default().spawn(async move {
                 let deliveries = logout.deliveries.iter();
-                join_all(deliveries.map(|delivery| provider.deliver(&logout, *delivery))).await;
+                join_all(deliveries.map(|delivery| provider.deliver(&logout, delivery.clone())))
+                    .await;
                 // A stopped sender needs no message.
                 let _ = sender.cast(LogoutMessage::Finished(number, queue, logout.sequence));
             });
@@ -189,7 +190,7 @@ impl Provider {
             if let Some(delay) = delay {
                 tokio::time::sleep(delivery.failing_since.after(*delay).since(self.now())).await;
             }
-            match self.attempt(logout, delivery).await {
+            match self.attempt(logout, delivery.clone()).await {
                 Ok(Some(next)) => delivery = next,
                 // The tenant was erased.
                 Ok(None) | Err(RequestError::Rejected(Rejection::NotFound, _)) => return,
@@ -208,7 +209,7 @@ impl Provider {
         mut delivery: LogoutDelivery,
     ) -> Result<Option<LogoutDelivery>, RequestError> {
         self.tenant.node().wait_until_deliveries_resume().await;
-        let mut is_final = self.send_logout(logout, delivery).await?;
+        let mut is_final = self.send_logout(logout, &delivery).await?;
         if !is_final {
             if delivery.failures == 0 {
                 delivery.failing_since = self.now();
@@ -216,7 +217,8 @@ impl Provider {
             delivery.failures += 1;
             is_final = delivery.failures as usize > self.shared.options.logout_retries.len();
         }
-        let report = ReportLogout { sequence: logout.sequence, delivery, is_final };
+        let report =
+            ReportLogout { sequence: logout.sequence, delivery: delivery.clone(), is_final };
         self.tenant.node().propose(self.tenant.number(), &report).await?;
         Ok((!is_final).then_some(delivery))
     }
@@ -225,7 +227,7 @@ impl Provider {
     async fn send_logout(
         &self,
         logout: &Logout,
-        delivery: LogoutDelivery,
+        delivery: &LogoutDelivery,
     ) -> Result<bool, RequestError> {
         let client = self.read(|view| Client::of_user(view, logout.user, delivery.client)).await?;
         let Some(client) = client else { return Ok(true) };
@@ -243,7 +245,7 @@ impl Provider {
         let claims = json!({
             "iss": self.issuer(),
             "aud": client_id,
-            "sub": logout.user.to_string(),
+            "sub": delivery.subject,
             "sid": logout.session.to_string(),
             "iat": now,
             "exp": now + TOKEN_TTL,

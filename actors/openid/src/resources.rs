@@ -45,7 +45,7 @@ fn check_scopes(all: &[Scope]) -> Result<(), RequestError> {
 }
 
 impl Provider {
-    /// Creates a resource server. A taken identifier is `AlreadyExists`.
+    /// Creates a resource server. A taken identifier is `IdentifierTaken`.
     pub async fn create_resource_server(
         &self,
         context: &Context,

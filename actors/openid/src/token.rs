@@ -63,7 +63,7 @@ pub struct Tokens {
 /// The part of an access token that depends on the grant.
 struct AccessTokenContent {
     claims: Claims,
-    /// The beginning of the `jti`: the id of the family, or the epochs of client credentials.
+    /// The part of the `jti` after the client: the ids of the user and the family, or the epochs of client credentials.
     owner: Vec<u8>,
     scope: String,
     audience: Option<String>,
@@ -179,7 +179,10 @@ impl Provider {
         };
         let prepare = async { Ok(PreparedCommand::new(&refresh)?.sent_by(token.user)) };
         let issuance = self.tenant.propose_with(context, prepare).await?.reply.into_result()?;
-        let successor = token.successor(&issuance.salt.unwrap_or(salt));
+        let successor = match &issuance.salt {
+            Some(salt) => token.successor(salt),
+            None => token,
+        };
         Ok((issuance, successor))
     }
 
@@ -215,7 +218,7 @@ impl Provider {
         claims.add_login(&user);
         let content = AccessTokenContent {
             claims: claims.clone(),
-            owner: family.as_bytes().into(),
+            owner: [*user.profile.id.as_bytes(), *family.as_bytes()].concat(),
             scope: scopes.join(" "),
             audience,
             resource_ttl,
@@ -257,16 +260,21 @@ impl Provider {
         request: &TokenRequest<'_>,
         content: AccessTokenContent,
     ) -> Result<Tokens, RequestError> {
-        let AccessTokenContent { mut claims, owner: mut id, scope, audience, issued, .. } = content;
+        let AccessTokenContent { mut claims, owner, scope, audience, issued, .. } = content;
         let expires_in = match content.resource_ttl.or(request.client.settings.access_ttl) {
             Some(seconds) => seconds.into(),
             None => self.tenant.settings().await?.tokens.access_ttl,
         };
         let expires = issued.after(Duration::from_secs(expires_in));
-        id.extend(self.tenant.node().clock.random::<16>());
+        let (client, random) = (request.client, self.tenant.node().clock.random::<12>());
+        let id = [&client.id.as_bytes()[..], &owner[..], &random[..]].concat();
+        let mut audience = json!(audience.unwrap_or_else(|| self.issuer()));
+        if client.settings.audience_includes_client {
+            audience = json!([audience, client.client_id()]);
+        }
         claims
             .set("iss", self.issuer())
-            .set("aud", audience.unwrap_or_else(|| self.issuer()))
+            .set("aud", audience)
             .set("client_id", request.client.client_id())
             .set("scope", scope.as_str())
             .set("iat", issued.unix_seconds())

@@ -133,7 +133,7 @@ async fn revoke(call: Call, form: Parameters) -> Result<Raw, Error> {
     if let Err(exceeded) = call.require_within_limit() {
         // The authentication may fetch keys and spend an assertion, so this check comes first.
         match client_of_form(&call.headers, &form).zip(form.get("token")) {
-            Some((client, token)) if provider.can_revoke(client, token).await? => {}
+            Some((client, token)) if provider.can_revoke(&client, token).await? => {}
             _ => return Err(exceeded),
         }
     }

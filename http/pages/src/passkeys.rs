@@ -27,7 +27,7 @@ use super::account::ignore_missing;
 use super::form_errors::FormErrors;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
-use super::page::Page;
+use super::page::{Page, see_other};
 use super::sign_in;
 use super::time::Time;
 
@@ -190,6 +190,9 @@ async fn act(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error> {
         };
     }
     match register(&call, &form.credential).await {
+        Ok(()) if page.frame.flow.pending.is_some() => {
+            see_other(&page.frame.flow.next_page()).map(Raw)
+        }
         Ok(()) => page.go_to_with(PATH, "done=1").map(Raw),
         Err(error) => {
             let status = add_passkey_error(&mut page, error)?;

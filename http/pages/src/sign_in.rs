@@ -4,6 +4,7 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use janua_actors::context::DeviceInfo;
+use janua_actors::extension::WaitingClient;
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
 use janua_actors::theme::Colour;
@@ -150,7 +151,12 @@ pub async fn render(
         fill(&page.frame.t.sign_in_continue, "email", &caller.active.user.profile.email)
     });
     let (frame, t) = (&page.frame, &page.frame.t);
-    let lead = if is_first { frame.branded(&t.sign_in_lead) } else { t.sign_in_again.clone() };
+    let client = WaitingClient::of(&page.owner, frame.flow.pending.as_deref()).await?;
+    let lead = match client.and_then(|client| client.name) {
+        Some(name) => fill(&t.sign_in_lead_client, "client", &name),
+        None if is_first => frame.branded(&t.sign_in_lead),
+        None => t.sign_in_again.clone(),
+    };
     page.show(status, &SignIn { page: frame, lead, email, signed_in, providers })
 }
 

@@ -1,6 +1,7 @@
 //! Ids in bodies.
 
 use janua_base::ids;
+use janua_state::identity::users::User;
 use utoipa::openapi::Schema;
 
 use super::{Field, Rule, Violation, not_empty, string};
@@ -27,7 +28,7 @@ impl Rule for UserIdRule {
     }
 }
 
-/// The id of a user or an organization in another system.
+/// The id of an organization in another system.
 pub type ExternalId = Field<ExternalIdRule>;
 
 /// Rule of [`ExternalId`].
@@ -47,6 +48,28 @@ impl Rule for ExternalIdRule {
 
     fn schema() -> impl Into<Schema> {
         string("cus_9s6XKzkNRiz8i3").min_length(Some(1)).max_length(Some(MAX_EXTERNAL_ID_BYTES))
+    }
+}
+
+/// The id of a user in another system.
+pub type ExternalUserId = Field<ExternalUserIdRule>;
+
+/// Rule of [`ExternalUserId`].
+pub struct ExternalUserIdRule;
+
+impl Rule for ExternalUserIdRule {
+    type Sent = String;
+    type Value = String;
+
+    fn parse(text: &String) -> Result<String, Violation> {
+        if User::reserves_external_id(text) {
+            return Err(Violation::new("must not begin with usr_"));
+        }
+        ExternalIdRule::parse(text)
+    }
+
+    fn schema() -> impl Into<Schema> {
+        ExternalIdRule::schema()
     }
 }
 

@@ -33,7 +33,7 @@ pub use self::contact::{Email, Locale, Phone};
 pub use self::data::{Binary, Confirmation, Metadata, OptionalBinary, Time};
 pub(crate) use self::field::SCHEMA_PREFIX;
 pub use self::field::{Field, FieldValue, check};
-pub use self::ids::{ExternalId, TenantId, UserId};
+pub use self::ids::{ExternalId, ExternalUserId, TenantId, UserId};
 pub use self::names::{Name, RequiredName, Slug, is_provider_name};
 pub use self::network::{Domain, Domains, HttpsUrl, IpRange, IpRanges};
 pub use self::permissions::{

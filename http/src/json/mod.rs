@@ -104,6 +104,15 @@ where
     Option::deserialize(json).map(Some)
 }
 
+/// Like [`nullable`], for a field with a struct type.
+pub fn nullable_object<'de, D, T>(json: D) -> Result<Option<Option<T>>, D::Error>
+where
+    D: Deserializer<'de>,
+    T: Deserialize<'de>,
+{
+    object(json).map(Some)
+}
+
 /// Reads a field whose `null` is its default value. An absent field is `None`.
 pub fn clearable<'de, D, T>(json: D) -> Result<Option<T>, D::Error>
 where

@@ -12,7 +12,10 @@ use janua_state::identity::organizations::access::{self, SessionRequest};
 use janua_state::identity::sessions::{Method, Session};
 use serde::{Deserialize, Serialize};
 
-use crate::{Access, Client, ClientId, Epochs, Grant, GrantId, ResourceServer, Source, scopes};
+use crate::admission::login_address;
+use crate::{
+    Access, Applicant, Client, ClientId, Epochs, Grant, GrantId, ResourceServer, Source, scopes,
+};
 
 /// A client in a command. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -70,9 +73,18 @@ pub struct Authorization {
     pub authenticated: Timestamp,
     /// IP address of the browser. The rules of organizations apply to it, not to the client's server.
     pub address: Option<IpAddr>,
+    /// IP address of the browser at its login.
+    pub login_address: Option<IpAddr>,
+    /// `sub`, if it is not the id of the user.
+    pub external_subject: Option<String>,
 }
 
 impl Authorization {
+    /// The claim `sub`.
+    pub fn subject(&self) -> String {
+        self.external_subject.clone().unwrap_or_else(|| self.user.to_string())
+    }
+
     /// Reads the resource server, if the authorization has one and it still exists.
     pub(crate) fn read_server(
         &self,
@@ -122,6 +134,9 @@ impl Approval {
         if settings.requires_verified_email && !context.user()?.owner_verified {
             return Err(Rejection::InsufficientPermissions.into());
         }
+        if settings.access.refusal(&view, Applicant::of(&session, self.address))?.is_some() {
+            return Err(Rejection::InsufficientPermissions.into());
+        }
         let earlier = view.get::<Grant>((session.user, client.id))?;
         let is_granted = earlier.is_some_and(|grant| grant.covers(&self.access, organization));
         if !(self.has_consented || settings.is_first_party || is_granted) {
@@ -151,6 +166,8 @@ impl Approval {
             access,
             organization,
             membership: member.map(|member| (member.organization, member.joined)),
+            login_address: login_address(&session),
+            external_subject: client.external_subject(&context.view(), session.user)?,
             methods: session.methods,
             connection: session.connection,
             authenticated: session.auth_time,

@@ -11,6 +11,7 @@ use janua_state::identity::sessions::Method;
 use janua_state::identity::users::{Profile, User};
 use serde::{Deserialize, Serialize};
 
+use crate::admission_review::AdmissionReview;
 use crate::{Denial, Failure, LiveFamily, scopes};
 
 /// Time of the last change of an account. It is absent if there was none.
@@ -29,6 +30,7 @@ pub(crate) fn update_user(
 ) -> Result<(), StorageError> {
     if context.contains::<User>(user)? {
         context.put::<ProfileUpdate>(user, &ProfileUpdate(context.now))?;
+        AdmissionReview::start(context, user)?;
     }
     Ok(())
 }
@@ -36,6 +38,8 @@ pub(crate) fn update_user(
 /// The data about a user and the login, at one time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UserClaims {
+    /// `sub`
+    pub subject: String,
     pub profile: Profile,
     /// `updated_at`, with the scope `profile`.
     pub updated: Option<Timestamp>,
@@ -72,6 +76,7 @@ impl LiveFamily {
         // Outcomes record the claims, and no scope contains the metadata.
         profile.metadata.clear();
         let mut claims = UserClaims {
+            subject: authorization.subject(),
             profile,
             updated: None,
             organization: None,

@@ -10,73 +10,13 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::Algorithm;
+use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
-use crate::{ClientId, ResourceServerId, RightsHistory};
-
-/// Declares an append-only enum whose variants have names in the API.
-macro_rules! named_enum {
-    ($(#[$doc:meta])* $name:ident { $($variant:ident = $text:literal,)* }) => {
-        $(#[$doc])*
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-        pub enum $name {
-            $(#[doc = $text] $variant,)*
-        }
-
-        impl $name {
-            /// All variants.
-            pub const ALL: [Self; [$($text),*].len()] = [$(Self::$variant),*];
-
-            /// The name in requests and responses.
-            pub const fn name(self) -> &'static str {
-                match self {
-                    $(Self::$variant => $text,)*
-                }
-            }
-
-            /// Finds the variant with this name.
-            pub fn parse(name: &str) -> Option<Self> {
-                Self::ALL.into_iter().find(|known| known.name() == name)
-            }
-        }
-    };
-}
-
-named_enum! {
-    /// Authentication method of a client (RFC 7591 §2).
-    AuthMethod {
-        SecretBasic = "client_secret_basic",
-        SecretPost = "client_secret_post",
-        PrivateKeyJwt = "private_key_jwt",
-        None = "none",
-    }
-}
-
-named_enum! {
-    /// Grant type of a token request.
-    GrantType {
-        AuthorizationCode = "authorization_code",
-        RefreshToken = "refresh_token",
-        ClientCredentials = "client_credentials",
-        DeviceCode = "urn:ietf:params:oauth:grant-type:device_code",
-    }
-}
-
-named_enum! {
-    /// Source of the claim `preferred_username`.
-    Username {
-        Email = "email",
-        Id = "id",
-        LocalPart = "localPart",
-    }
-}
-
-impl AuthMethod {
-    /// True if the client authenticates with a secret.
-    pub fn has_secret(self) -> bool {
-        matches!(self, Self::SecretBasic | Self::SecretPost)
-    }
-}
+use crate::{
+    AccessRule, AuthMethod, ClientId, GrantType, ResourceServerId, RightsHistory, SubjectSource,
+    Username,
+};
 
 /// Origin of a client. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -127,6 +67,16 @@ pub struct ClientSettings {
     pub jwks: Option<String>,
     pub jwks_uri: Option<String>,
     pub logo_url: Option<String>,
+    /// The link on the page of a user's applications.
+    pub home_url: Option<String>,
+    pub access: AccessRule,
+    /// Scopes that are added to every request.
+    pub default_scopes: Vec<String>,
+    pub subject: SubjectSource,
+    /// True if the `aud` of access tokens also names the client.
+    pub audience_includes_client: bool,
+    /// A public client rotates them in any case.
+    pub rotates_refresh_tokens: bool,
     /// True if users are not asked for consent.
     pub is_first_party: bool,
     /// The only organization whose members may use the client.
@@ -157,6 +107,12 @@ impl Default for ClientSettings {
             jwks: None,
             jwks_uri: None,
             logo_url: None,
+            home_url: None,
+            access: AccessRule::OPEN,
+            default_scopes: Vec::new(),
+            subject: SubjectSource::Id,
+            audience_includes_client: false,
+            rotates_refresh_tokens: true,
             is_first_party: false,
             organization: None,
             resources: Vec::new(),
@@ -185,6 +141,8 @@ impl ClientSettings {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Client {
     pub id: ClientId,
+    /// The `client_id`, if its creator has chosen one.
+    pub chosen_id: Option<String>,
     pub source: Source,
     pub settings: ClientSettings,
     pub secret: Option<SecretHash>,
@@ -221,8 +179,8 @@ impl Reply for Client {
 }
 
 impl ClientId {
-    /// The id behind a `client_id`. The URL of a metadata document stands for its digest.
-    pub fn of(client_id: &str) -> Self {
+    /// The id behind a `client_id` that nobody has chosen. The URL of a metadata document stands for its digest.
+    pub(crate) fn of(client_id: &str) -> Self {
         client_id.parse().unwrap_or_else(|_| {
             let digest = SecretHash::of(client_id).0;
             Self::from_bytes(std::array::from_fn(|index| digest[index]))
@@ -242,6 +200,7 @@ impl Client {
         }
         Self {
             id,
+            chosen_id: None,
             source,
             settings,
             secret: None,
@@ -272,6 +231,23 @@ impl Client {
 
     /// The `client_id` of the protocol.
     pub fn client_id(&self) -> String {
+        self.chosen_id.clone().unwrap_or_else(|| self.event_id())
+    }
+
+    /// The `sub` of a user, if it is not the id.
+    pub(crate) fn external_subject(
+        &self,
+        view: &View<'_>,
+        user: UserId,
+    ) -> Result<Option<String>, StorageError> {
+        if self.settings.subject == SubjectSource::Id {
+            return Ok(None);
+        }
+        view.get::<User>(user)?.map_or(Ok(None), |user| user.external_subject(view))
+    }
+
+    /// The id by which events name the client. No other client ever has it.
+    pub(crate) fn event_id(&self) -> String {
         match &self.source {
             Source::Document(url) => url.clone(),
             Source::Api | Source::Registration => self.id.to_string(),

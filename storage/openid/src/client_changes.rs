@@ -16,6 +16,7 @@ use janua_state::identity::impact::Impact;
 use janua_state::identity::organizations::Organization;
 use serde::{Deserialize, Serialize};
 
+use crate::client_index::ChosenIdOwner;
 use crate::client_removal::ClientRemoval;
 use crate::events::{CLIENT_CREATED, CLIENT_DELETED, CLIENT_UPDATED};
 use crate::{Client, ClientId, ClientSettings, Source};
@@ -52,6 +53,8 @@ impl Record for UnusedClient {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateClient {
     pub id: ClientId,
+    /// The `client_id`, instead of the id.
+    pub chosen_id: Option<String>,
     pub settings: ClientSettings,
     /// Hash of the secret, in case the client needs one.
     pub secret: SecretHash,
@@ -122,6 +125,16 @@ impl Command for CreateClient {
         context.require(self.settings.impact(&ClientSettings::default()))?;
         let mut client = Client::new(self.id, source, self.settings, context.now);
         client.secret = client.settings.auth_method.has_secret().then_some(self.secret);
+        if let Some(chosen) = &self.chosen_id {
+            // The client's own tokens must not have the `sub` of a user.
+            if context.contains::<ChosenIdOwner>(chosen)?
+                || context.view().external_id_holder(chosen)?.is_some()
+            {
+                return Err(Rejection::IdentifierTaken.into());
+            }
+            context.put::<ChosenIdOwner>(chosen, &ChosenIdOwner(self.id))?;
+        }
+        client.chosen_id = self.chosen_id;
         client.registrant = self.registration.map(|registration| registration.sender);
         client.set_unused(context, true)?;
         context.record_author::<Client>(client.id, Ending::listed("client", client.id))?;
@@ -134,7 +147,7 @@ impl Command for UpdateClient {
     const NAME: &'static str = "openid.update_client";
     type Reply = Client;
 
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Client, ApplyError> {
+    fn apply(mut self, context: &mut ApplyContext<'_, '_>) -> Result<Client, ApplyError> {
         let mut client = context.get::<Client>(self.id)?.ok_or(Rejection::NotFound)?;
         if client.revision != self.revision {
             return Err(Rejection::Stale.into());
@@ -143,6 +156,11 @@ impl Command for UpdateClient {
             require_organization(context, &self.settings)?;
         }
         let rights = client.rights();
+        // The removal of a deleted id changes nothing.
+        client.settings.access.remove_unknown(&context.view())?;
+        self.settings.access.remove_unknown(&context.view())?;
+        let has_other_users = self.settings.access != client.settings.access
+            || self.settings.subject != client.settings.subject;
         context.require(self.settings.impact(&client.settings))?;
         context.record_author::<Client>(client.id, Ending::listed("client", client.id))?;
         client.settings = self.settings;
@@ -157,7 +175,7 @@ impl Command for UpdateClient {
         }
         let has_lost_right = client.history.record(&rights, &client.rights());
         client.save(context, CLIENT_UPDATED)?;
-        if has_lost_right {
+        if has_lost_right || has_other_users {
             ClientRemoval::start(context, client.id)?;
         }
         Ok(client)
@@ -237,6 +255,10 @@ impl Client {
     pub(crate) fn delete(mut self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         self.set_unused(context, false)?;
         context.delete::<Self>(self.id);
+        if let Some(chosen) = &self.chosen_id {
+            context.delete::<ChosenIdOwner>(chosen);
+        }
+        self.update_lists(context, false)?;
         context.record(self.event(CLIENT_DELETED));
         ClientRemoval::start(context, self.id)
     }
@@ -247,6 +269,7 @@ impl Client {
         event: EventType,
     ) -> Result<(), StorageError> {
         context.record(self.event(event));
+        self.update_lists(context, true)?;
         context.put::<Self>(self.id, self)
     }
 
@@ -264,6 +287,7 @@ impl Client {
             resources.map(|one| Resource { identifier: &one.identifier, scopes: &one.scopes });
         let grant_types: Vec<_> = settings.grant_types.iter().map(|one| one.name()).collect();
         let snapshot = Snapshot::default()
+            .with("clientId", self.client_id())
             .with("name", &settings.name)
             .with("source", self.source.name())
             .with("authMethod", settings.auth_method.name())
@@ -273,6 +297,12 @@ impl Client {
             .with("backchannelLogoutUri", &settings.backchannel_logout_uri)
             .with("jwksUri", &settings.jwks_uri)
             .with("logoUrl", &settings.logo_url)
+            .with("homeUrl", &settings.home_url)
+            .with("access", settings.access.to_json())
+            .with("defaultScopes", &settings.default_scopes)
+            .with("subject", settings.subject.name())
+            .with("audienceIncludesClient", settings.audience_includes_client)
+            .with("rotatesRefreshTokens", settings.rotates_refresh_tokens)
             .with("firstParty", settings.is_first_party)
             .with("organizationId", settings.organization.map(|id| id.to_string()))
             .with("resources", resources.collect::<Vec<_>>())
@@ -287,7 +317,7 @@ impl Client {
             .with("enabled", settings.is_enabled)
             .with("createdAt", self.created.to_string());
         PendingEvent::new(event_type, None)
-            .with("clientId", self.client_id().as_str())
+            .with("clientId", self.event_id().as_str())
             .with_snapshot(snapshot)
     }
 }

@@ -11,6 +11,8 @@ impl ClientSettings {
         let routes_logins = self.redirect_uris != before.redirect_uris
             || self.post_logout_redirect_uris != before.post_logout_redirect_uris
             || self.backchannel_logout_uri != before.backchannel_logout_uri
+            || self.access != before.access
+            || self.subject != before.subject
             || self.is_first_party != before.is_first_party
             || (self.has_devices() && !before.has_devices())
             || (has_users && self.is_enabled && !before.is_enabled)

@@ -139,6 +139,8 @@ impl RedeemCode {
         issuance.nonce = code.binding.nonce.take();
         (code.family, code.expires) = (Some(issuance.family), context.now.after(USED_CODE_TTL));
         code.authorization.address = None;
+        code.authorization.login_address = None;
+        code.authorization.external_subject = None;
         context.put::<Code>(self.code, &code)?;
         Ok(issuance)
     }

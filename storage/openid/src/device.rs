@@ -21,6 +21,7 @@ pub const DEVICE_TTL: Duration = Duration::from_secs(600);
 /// The request of a device, as its user sees it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeviceRequest {
+    pub client: ClientId,
     pub client_id: String,
     pub access: Access,
     /// The user code, as `XXXX-XXXX`.
@@ -97,7 +98,7 @@ impl DeviceAuthorization {
         now: Timestamp,
     ) -> Result<Authorization, Failure> {
         let found = view.get::<Self>(device_code)?;
-        let found = found.filter(|found| ClientId::of(&found.request.client_id) == client);
+        let found = found.filter(|found| found.request.client == client);
         match found.ok_or(Denial::Unknown)? {
             Self { expires, .. } if expires <= now => Err(Denial::DeviceCodeExpired.into()),
             Self { decision: Decision::Pending, .. } => Err(Denial::Pending.into()),
@@ -148,12 +149,10 @@ impl Command for DecideDevice {
         context.user_session()?;
         let pending = DeviceAuthorization::pending(&context.view(), &self.user_code, context.now)?;
         let (device_code, mut device) = pending.ok_or(Rejection::InvalidToken)?;
-        let DeviceRequest { client_id, access, .. } = &device.request;
+        let DeviceRequest { client, access, .. } = &device.request;
         device.decision = match self.approval.map(|one| one.accept(context)).transpose()? {
             None => Decision::Refused,
-            Some(approved)
-                if approved.client == ClientId::of(client_id) && approved.access == *access =>
-            {
+            Some(approved) if approved.client == *client && approved.access == *access => {
                 Decision::Approved(Box::new(approved))
             }
             Some(_) => return Err(Rejection::InvalidToken.into()),

@@ -8,12 +8,14 @@ use janua_state::frame::view::View;
 use crate::{Client, ClientId, ResourceServer, ResourceServerId};
 
 const CLIENT_ID: DetailType =
-    DetailType::text("clientId", "The `client_id` of the client", "cli_01jhmvcca0000000000000000c");
+    DetailType::text("clientId", "Id of the client", "cli_01jhmvcca0000000000000000c");
 const SERVER_ID: DetailType = DetailType::text(
     "resourceServerId",
     "Id of the resource server",
     "res_01jhmvcca0000000000000000r",
 );
+const REASON: DetailType =
+    DetailType::text("reason", "`not_allowed`, `ip_not_allowed` or `mfa_required`", "not_allowed");
 const GRANT_ID: DetailType =
     DetailType::text("grantId", "Id of the grant", "grt_01jhmvcca0000000000000000g");
 
@@ -35,6 +37,9 @@ pub(crate) const CLIENT_UPDATED: EventType =
 pub(crate) const CLIENT_DELETED: EventType = of_client("client.deleted", "Client deleted");
 pub(crate) const CLIENT_AUTHORIZED: EventType =
     of_grant("client.authorized", "Code or device code redeemed").about("clientId");
+pub(crate) const ACCESS_DENIED: EventType =
+    of_client("client.access_denied", "User refused by the access rule of a client")
+        .with(&[CLIENT_ID, REASON]);
 pub(crate) const SERVER_CREATED: EventType =
     of_server("resource_server.created", "Resource server created");
 pub(crate) const SERVER_UPDATED: EventType =
@@ -56,6 +61,7 @@ pub(crate) const ALL: &[EventType] = &[
     CLIENT_UPDATED,
     CLIENT_DELETED,
     CLIENT_AUTHORIZED,
+    ACCESS_DENIED,
     SERVER_CREATED,
     SERVER_UPDATED,
     SERVER_DELETED,
@@ -70,5 +76,5 @@ pub(crate) fn object_name(view: &View<'_>, id: &str) -> Result<Option<String>, S
     if let Ok(server) = id.parse::<ResourceServerId>() {
         return Ok(view.get::<ResourceServer>(server)?.map(|server| server.name));
     }
-    Ok(view.get::<Client>(ClientId::of(id))?.map(|client| client.settings.name))
+    Ok(view.get::<Client>(ClientId::find(view, id)?)?.map(|client| client.settings.name))
 }

@@ -98,7 +98,10 @@ impl Authorization {
         let client = grant.read_client(view)?.ok_or(Denial::Ended)?;
         let resource = self.read_server(view)?;
         let ends = Timeouts::of(view, self.user)?.end(&session);
-        if ends <= now || !client.has_kept_rights(&self, resource.as_ref()) {
+        if ends <= now
+            || !client.has_kept_rights(&self, resource.as_ref())
+            || !self.is_admitted(view, &client)?
+        {
             return Err(Denial::Ended.into());
         }
         let only = client.settings.organization;
@@ -197,7 +200,7 @@ pub struct Issuance {
     /// Its lifetime of access tokens, in seconds.
     pub resource_ttl: Option<u32>,
     pub nonce: Option<String>,
-    /// After a refresh, the salt from which the presented token derives its successor.
+    /// After a rotation, the salt from which the presented token derives its successor.
     pub salt: Option<[u8; 32]>,
 }
 
@@ -232,7 +235,7 @@ pub struct NewFamily {
 }
 
 impl NewFamily {
-    /// Starts the family. A denied request only ends a session whose time is over.
+    /// Starts the family. A denied request only records a refusal, and ends a session whose time is over.
     pub(crate) fn start(
         self,
         context: &mut ApplyContext<'_, '_>,
@@ -242,6 +245,7 @@ impl NewFamily {
         let (browser, now) = (authorization.browser, context.now);
         let checked = authorization.clone().check(&context.view(), browser, now);
         if checked.is_err() {
+            authorization.record_refusal(context)?;
             expire_session(context, (authorization.user, browser))?;
         }
         let mut live = checked?;
@@ -363,7 +367,8 @@ pub(crate) fn end_membership(
     member: &Member,
 ) -> Result<(), ApplyError> {
     for session in context.list::<Session>(member.user)? {
-        if let Some(client) = session.client_id().map(ClientId::of)
+        if let Some(client) = session.client_id()
+            && let client = ClientId::find(&context.view(), client)?
             && let Some(family) = context.get::<Family>((member.user, (client, session.id)))?
             && family.authorization.membership.is_some_and(|(id, _)| id == member.organization)
         {

@@ -2,7 +2,7 @@
 //!
 //! Invariant: such an end is committed before a response reports it. The family then stays ended, whatever changes later.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use janua_base::error::StorageError;
 use janua_base::ids::{SessionId, UserId};
@@ -55,64 +55,85 @@ impl Family {
         &self,
         context: &mut ApplyContext<'_, '_>,
     ) -> Result<(), StorageError> {
-        if expire_session(context, self.session_key())? || self.is_offline {
+        if expire_session(context, self.session_key())? {
             return self.end(context, EndReason::Revoked);
         }
         let (user, (id, _)) = self.key();
         let Some(client) = Client::of_user(&context.view(), user, id)? else {
             return self.end(context, EndReason::Revoked);
         };
+        if !self.authorization.is_admitted(&context.view(), &client)? {
+            return Self::end_without_rights(context, user, &client);
+        }
+        if self.is_offline {
+            return self.end(context, EndReason::Revoked);
+        }
         let is_equal =
             |other: &Self| !other.is_offline && other.authorization == self.authorization;
         let (rejected, kept): (Vec<_>, Vec<_>) =
             context.list::<Self>((user, id))?.into_iter().partition(is_equal);
-        end_and_announce(context, &client, &rejected, &kept)
+        end_and_announce(context, &client, &rejected, &[], &kept)
     }
 
-    /// Ends the families of a user for which a client has lost a right. It may have newer ones.
+    /// Ends the families of a user for which a client has lost a right, or which it no longer admits. It may have newer ones.
     pub(crate) fn end_without_rights(
         context: &mut ApplyContext<'_, '_>,
         user: UserId,
         client: &Client,
     ) -> Result<(), StorageError> {
         let (mut rejected, mut kept, mut servers) = (Vec::new(), Vec::new(), BTreeMap::new());
+        let mut refused = Vec::new();
         for family in context.list::<Self>((user, client.id))? {
             let authorization = &family.authorization;
             let server = servers.entry(authorization.access.resource).or_insert(None);
             if server.is_none() {
                 *server = authorization.read_server(&context.view())?;
             }
-            if client.has_kept_rights(authorization, server.as_ref()) {
+            if !authorization.is_admitted(&context.view(), client)? {
+                refused.push(family);
+            } else if client.has_kept_rights(authorization, server.as_ref()) {
                 kept.push(family);
             } else {
                 rejected.push(family);
             }
         }
-        end_and_announce(context, client, &rejected, &kept)
+        if let Some(first) = refused.first() {
+            first.authorization.record_refusal(context)?;
+        }
+        end_and_announce(context, client, &rejected, &refused, &kept)
     }
 }
 
 /// Ends families of one user and client. The client receives a logout token for each browser in which it keeps none.
+/// If it has refused the user, this includes the browsers in which its offline families have started.
 fn end_and_announce(
     context: &mut ApplyContext<'_, '_>,
     client: &Client,
     rejected: &[Family],
+    refused: &[Family],
     kept: &[Family],
 ) -> Result<(), StorageError> {
-    rejected.iter().try_for_each(|family| family.end(context, EndReason::Revoked))?;
-    let sessions: BTreeSet<_> = rejected.iter().map(Family::session_key).collect();
-    for key @ (user, session) in sessions {
-        // The end of a session has its own announcement.
-        if !context.contains::<Session>(key)? {
-            continue;
+    let mut browsers = BTreeMap::new();
+    for (families, is_refused) in [(rejected, false), (refused, true)] {
+        for family @ Family { authorization, .. } in families {
+            // The end of a session has its own announcement.
+            if (is_refused || !family.is_offline)
+                && context.contains::<Session>(family.session_key())?
+            {
+                browsers
+                    .insert((authorization.user, authorization.browser), authorization.subject());
+            }
+            family.end(context, EndReason::Revoked)?;
         }
+    }
+    for (key @ (user, session), subject) in browsers {
         context.record(
             PendingEvent::new(TOKENS_REVOKED, user)
                 .with("sessionId", session.to_string().as_str())
-                .with("clientId", client.client_id().as_str()),
+                .with("clientId", client.event_id().as_str()),
         );
         if kept.iter().all(|family| family.authorization.browser != session) {
-            Logout::enqueue(context, key, std::slice::from_ref(client))?;
+            Logout::enqueue(context, key, &[(client.clone(), subject)])?;
         }
     }
     Ok(())

@@ -282,7 +282,7 @@ impl Grant {
             .with("lastUsedAt", self.last_used.to_string());
         PendingEvent::new(event_type, self.user)
             .with("grantId", self.id.to_string().as_str())
-            .with("clientId", client.client_id().as_str())
+            .with("clientId", client.event_id().as_str())
             .with_snapshot(snapshot)
     }
 }

@@ -4,11 +4,15 @@
 //! grant. Access tokens have no records: they name their family, and are valid while it is alive.
 
 mod access;
+mod admission;
+mod admission_review;
 mod approval;
 mod claims;
 mod client;
 mod client_changes;
 mod client_impact;
+mod client_index;
+mod client_options;
 mod client_removal;
 mod code;
 mod device;
@@ -33,14 +37,14 @@ use janua_state::frame::permission::Permission;
 use janua_state::identity::hooks::Hooks;
 
 pub use self::access::{Access, Denial, Failure, Verdict, scopes};
+pub use self::admission::{AccessReason, AccessRule, AllowList, Applicant, RecordDenial};
 pub use self::approval::{Approval, Authorization, ClientRef};
 pub use self::claims::UserClaims;
-pub use self::client::{
-    AuthMethod, Client, ClientResource, ClientSettings, GrantType, Source, Username,
-};
+pub use self::client::{Client, ClientResource, ClientSettings, Source};
 pub use self::client_changes::{
     CreateClient, DeleteClient, Registration, RotateSecret, UpdateClient,
 };
+pub use self::client_options::{AuthMethod, GrantType, MfaRule, SubjectSource, Username};
 pub use self::code::{CodeBinding, IssueCode, RedeemCode};
 pub use self::device::{
     DEVICE_TTL, DecideDevice, DeviceAuthorization, DeviceRequest, RedeemDevice, StartDevice,
@@ -79,6 +83,7 @@ pub static CAPABILITY: Capability = Capability {
         CommandType::of::<AddKeys>(),
         CommandType::of::<Push>(),
         CommandType::of::<OpenPushed>(),
+        CommandType::of::<RecordDenial>(),
         CommandType::of::<IssueCode>(),
         CommandType::of::<RedeemCode>(),
         CommandType::of::<StartDevice>(),
@@ -95,6 +100,9 @@ pub static CAPABILITY: Capability = Capability {
         RecordType::of::<Client>(),
         RecordType::of::<client_changes::UnusedRegistrations>(),
         RecordType::of::<client_changes::UnusedClient>(),
+        RecordType::of::<client_index::ChosenIdOwner>(),
+        RecordType::of::<client_index::ListedClient>(),
+        RecordType::of::<admission_review::AdmissionReview>(),
         RecordType::of::<client_removal::ClientRemoval>(),
         RecordType::of::<ResourceServer>(),
         RecordType::of::<resource::IdentifierOwner>(),
@@ -119,6 +127,7 @@ pub static CAPABILITY: Capability = Capability {
         revoke_access: Some(grant::revoke_access),
         object_name: Some(events::object_name),
         update_user: Some(claims::update_user),
+        review_access: Some(admission_review::AdmissionReview::start),
         end_session: Some(logout::end_session),
         end_membership: Some(family::end_membership),
         ..Hooks::NONE

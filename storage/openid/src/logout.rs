@@ -117,16 +117,22 @@ impl Logout {
     /// The queues of a tenant. That of self-registered clients is `true`.
     pub const QUEUES: [bool; 2] = [false, true];
 
-    /// Records the notifications of some clients. It follows the event that announces the end.
+    /// Records the notifications of some clients, each with the `sub` of the user. It follows the event that announces the end.
     pub(crate) fn enqueue(
         context: &mut ApplyContext<'_, '_>,
         (user, session): (UserId, SessionId),
-        clients: &[Client],
+        clients: &[(Client, String)],
     ) -> Result<(), StorageError> {
         let mut queues = [Vec::new(), Vec::new()];
-        for client in clients.iter().filter(|it| it.settings.backchannel_logout_uri.is_some()) {
-            let delivery =
-                LogoutDelivery { client: client.id, failures: 0, failing_since: context.now };
+        for (client, subject) in
+            clients.iter().filter(|(it, _)| it.settings.backchannel_logout_uri.is_some())
+        {
+            let delivery = LogoutDelivery {
+                client: client.id,
+                subject: subject.clone(),
+                failures: 0,
+                failing_since: context.now,
+            };
             queues[usize::from(client.is_self_registered())].push(delivery);
         }
         for (queue, deliveries) in Self::QUEUES.into_iter().zip(queues) {
@@ -144,9 +150,11 @@ impl Logout {
 }
 
 /// The pending notification of one client.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LogoutDelivery {
     pub client: ClientId,
+    /// `sub`. The account may end before the delivery.
+    pub subject: String,
     /// Number of failed attempts.
     pub failures: u32,
     /// Time of the first one.
@@ -173,7 +181,7 @@ impl Command for ReportLogout {
             let pending = logout.deliveries.len();
             logout.deliveries.retain(|delivery| delivery.client != self.delivery.client);
             if !self.is_final && logout.deliveries.len() < pending {
-                logout.deliveries.push(self.delivery);
+                logout.deliveries.push(self.delivery.clone());
             }
             if logout.deliveries.is_empty() {
                 context.delete::<Logout>(key);
@@ -192,7 +200,8 @@ pub(crate) fn end_session(
     reason: EndReason,
 ) -> Result<(), StorageError> {
     let key @ (user, id) = (session.user, session.id);
-    if let Some(client) = session.client_id().map(ClientId::of) {
+    if let Some(client) = session.client_id() {
+        let client = ClientId::find(&context.view(), client)?;
         context.delete::<Family>((user, (client, id)));
         return Ok(());
     }
@@ -204,7 +213,10 @@ pub(crate) fn end_session(
     }
     let mut found = Vec::new();
     for client in clients {
-        found.extend(Client::of_user(&context.view(), user, client)?);
+        if let Some(client) = Client::of_user(&context.view(), user, client)? {
+            let external = client.external_subject(&context.view(), user)?;
+            found.push((client, external.unwrap_or_else(|| user.to_string())));
+        }
     }
     Logout::enqueue(context, key, &found)
 }

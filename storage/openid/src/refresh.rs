@@ -105,7 +105,8 @@ impl Refresh {
         }
         require_same_resource(live.resource.as_ref(), self.resource.as_deref())?;
         let mut issuance = live.issue(context, family.id, self.scopes(&live)?)?;
-        issuance.salt = Some(repeated.map_or(self.salt, |rotation| rotation.salt));
+        let rotates = live.client.settings.rotates_refresh_tokens || live.client.is_public();
+        issuance.salt = repeated.map(|rotation| rotation.salt).or(rotates.then_some(self.salt));
         if repeated.is_some() {
             return Ok(issuance);
         }
@@ -119,8 +120,11 @@ impl Refresh {
             live.session.renew(context, self.lifetimes.sliding_ttl_ms)?;
         }
         live.grant.record_use(context)?;
-        let predecessor = std::mem::replace(&mut family.token.secret, self.successor);
-        family.rotation = Some(Rotation { predecessor, salt: self.salt });
+        family.rotation = None;
+        if rotates {
+            let predecessor = std::mem::replace(&mut family.token.secret, self.successor);
+            family.rotation = Some(Rotation { predecessor, salt: self.salt });
+        }
         (family.issued, family.expires) = (now, live.session.expires);
         context.put::<Family>(family.key(), &family)?;
         Ok(issuance)
@@ -129,7 +133,11 @@ impl Refresh {
     /// The scopes of the new access token.
     fn scopes(&self, live: &LiveFamily) -> Result<Vec<String>, Denial> {
         let scopes = match &self.scope {
-            Some(scope) => select(live.kept_scopes(), scope),
+            Some(scope) => {
+                let mut defaults = live.client.settings.default_scopes.clone();
+                defaults.retain(|name| live.authorization.access.has(name));
+                select(live.kept_scopes(), &format!("{scope} {}", defaults.join(" ")))
+            }
             None => live.scopes(),
         };
         let is_within = scopes.iter().all(|name| live.authorization.access.has(name));

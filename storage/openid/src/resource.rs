@@ -102,7 +102,7 @@ impl ResourceServer {
     }
 }
 
-/// Creates a resource server. A taken identifier is `AlreadyExists`.
+/// Creates a resource server. A taken identifier is `IdentifierTaken`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateResourceServer(pub ResourceServer);
 
@@ -130,7 +130,7 @@ impl Command for CreateResourceServer {
         let Self(server) = self;
         let key = without_final_slash(&server.identifier);
         if context.contains::<IdentifierOwner>(key)? {
-            return Err(Rejection::AlreadyExists.into());
+            return Err(Rejection::IdentifierTaken.into());
         }
         context.put::<IdentifierOwner>(key, &IdentifierOwner(server.id))?;
         context.put::<ResourceServer>(server.id, &server)?;

@@ -112,8 +112,12 @@ async fn a_user_is_found_by_address_id_and_external_id() {
     };
     set(json!("77")).await;
     assert_eq!(find("externalId=7").await, json!([jim]));
-    set(json!("7")).await;
-    assert_eq!(find("externalId=7").await, json!([bob, jim]));
+    for (id, status, code) in [("7", 409, "identifier_taken"), ("usr_7", 400, "validation_error")] {
+        let body = json!({ "externalId": id });
+        product.call(&format!("PATCH /users/{bob}"), body).await.expect_error(status, code);
+    }
+    set(json!("8")).await;
+    assert_eq!(find("externalId=8").await, json!([bob]));
     assert_eq!(find("externalId=77").await, json!([]));
     set(Value::Null).await;
     product.must(&format!("DELETE /users/{jim}"), Value::Null).await;

@@ -99,7 +99,9 @@ impl Search {
         } else if let Some(email) = &self.email {
             view.user_by_email(email.as_str())?.filter(|user| self.matches(user))
         } else if let Some(id) = &self.external_id {
-            return self.page_of(view, view.users_with_external_id(id)?, request).map(Some);
+            return self
+                .page_of(view, Vec::from_iter(view.external_id_holder(id)?), request)
+                .map(Some);
         } else {
             return Ok(None);
         };

@@ -2,6 +2,7 @@
 
 mod organization;
 mod pending;
+mod rule;
 mod steps;
 
 use std::time::Duration;

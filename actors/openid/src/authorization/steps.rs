@@ -8,14 +8,13 @@ use std::net::IpAddr;
 use janua_actors::runtime::SessionCaller;
 use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;
-use janua_openid_state::{Client, Grant};
+use janua_openid_state::{AccessReason, Client, Grant, MfaRule};
 use janua_services::upstream::LoginDemand;
 use janua_state::identity::organizations::Organization;
 use janua_state::identity::organizations::access::SessionRequest;
-use janua_state::identity::sessions::Session;
 
-use super::AuthorizationRequest;
 use super::organization::{self, Selection};
+use super::{AuthorizationRequest, rule};
 use crate::{ErrorCode, OAuthError, Provider};
 
 /// The next step of a request.
@@ -23,6 +22,12 @@ use crate::{ErrorCode, OAuthError, Provider};
 pub enum Step {
     /// The user must sign in again.
     Login,
+    /// The client does not admit the user.
+    Denied(AccessReason),
+    /// The client requires a factor that the user does not have.
+    SetUpFactor(MfaRule),
+    /// The user must sign in again, with a passkey.
+    UsePasskey,
     /// The user must select one of these organizations.
     SelectOrganization(Vec<Organization>),
     /// The organization with this name requires a second factor, and the user has none.
@@ -44,7 +49,16 @@ impl Step {
     pub fn error_without_page(&self) -> Option<OAuthError> {
         let (code, reason) = match self {
             Self::Ready(_) => return None,
-            Self::Login => (ErrorCode::LoginRequired, "The user must sign in"),
+            Self::Denied(_) => {
+                return Some(OAuthError::new(
+                    ErrorCode::AccessDenied,
+                    "The user has no access to this client",
+                ));
+            }
+            Self::SetUpFactor(_) => {
+                (ErrorCode::InteractionRequired, "The user must set up a second factor")
+            }
+            Self::Login | Self::UsePasskey => (ErrorCode::LoginRequired, "The user must sign in"),
             Self::Consent(_) | Self::ConsentBeforeError(_) => {
                 (ErrorCode::ConsentRequired, "The user must give consent")
             }
@@ -78,6 +92,9 @@ impl Provider {
         let records = self.tenant.shard().read().await?;
         let view = self.tenant.view(&records);
         let session = SessionRequest { session: &active.session, address: Some(address), now };
+        if let Some(step) = rule::step(&view, request, client, &active.user, session)? {
+            return Ok(step);
+        }
         let selection = organization::select(&view, request, client, &active.user, session);
         let grant = view.get::<Grant>((caller.user(), client.id))?;
         let is_granted = grant.is_some_and(|grant| match &selection {
@@ -152,12 +169,5 @@ fn needs_login(
     let is_too_old = required.max_age.is_some_and(|max| now.since(session.auth_time) >= max);
     // The browser may have reached the upstream provider without the demand for a new login.
     let is_repeated = is_new && !LoginDemand(request.started).is_ignored(Some(session.auth_time));
-    let lacks_second_factor = required.wants_second_factor
-        && caller.active.user.profile.mfa_enabled
-        && !has_second_factor(session);
-    Ok((is_too_old && !is_repeated) || lacks_second_factor)
-}
-
-fn has_second_factor(session: &Session) -> bool {
-    session.methods.iter().any(|method| method.is_second_factor())
+    Ok(is_too_old && !is_repeated)
 }

@@ -5,7 +5,7 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error, NEW_PASSWORD};
 use janua_http::fields::{
-    Email, ExternalId, FieldValue, HttpsUrl, Locale, Metadata, Name, Password, Phone, Time,
+    Email, ExternalUserId, FieldValue, HttpsUrl, Locale, Metadata, Name, Password, Phone, Time,
 };
 use janua_http::input::{Empty, Json};
 use janua_http::json;
@@ -37,7 +37,7 @@ pub fn admin_endpoints() -> Vec<Endpoint> {
         post("/users", WRITE, Limit::Api, create)
             .describes("Create a user")
             .errors(NEW_PASSWORD)
-            .errors(&[Code::EmailAlreadyExists]),
+            .errors(&[Code::EmailAlreadyExists, Code::IdentifierTaken]),
         post("/users/import", WRITE, Limit::Api, import::import)
             .describes("Import or update users of another system, one JSON object per line")
             .errors(&[Code::ReauthenticationRequired]),
@@ -45,7 +45,11 @@ pub fn admin_endpoints() -> Vec<Endpoint> {
         patch("/users/{userId}", WRITE, Limit::Api, update)
             .describes("Update a user; a new password ends all sessions")
             .errors(NEW_PASSWORD)
-            .errors(&[Code::EmailAlreadyExists, Code::ReauthenticationRequired]),
+            .errors(&[
+                Code::EmailAlreadyExists,
+                Code::IdentifierTaken,
+                Code::ReauthenticationRequired,
+            ]),
         delete("/users/{userId}", DELETE, Limit::Api, remove)
             .describes("Delete a user and all personal data")
             .errors(&[Code::LastOwner]),
@@ -265,7 +269,7 @@ pub struct CreateUserRequest {
     phone_verified: bool,
     /// Id in another system.
     #[garde(dive)]
-    external_id: Option<ExternalId>,
+    external_id: Option<ExternalUserId>,
     #[garde(dive)]
     metadata: Option<Metadata>,
     /// Custom data that users cannot change.
@@ -311,7 +315,7 @@ pub struct UpdateUserRequest {
     /// Id in another system.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
-    external_id: Option<Option<ExternalId>>,
+    external_id: Option<Option<ExternalUserId>>,
     /// New password. Setting it revokes all sessions.
     #[garde(dive)]
     password: Option<Password>,

@@ -1,4 +1,4 @@
-//! Hosted page of the applications that the user has authorized.
+//! Hosted page of the applications that the user may open or has authorized.
 
 use askama::Template;
 use garde::Validate;
@@ -45,7 +45,15 @@ struct Applications<'a> {
     page: &'a Frame,
     t: &'a OpenidTexts,
     done: Option<&'a str>,
+    /// The name and the URL of each application that admits the user.
+    homes: Vec<(String, String)>,
     applications: Vec<Application>,
+}
+
+impl Applications<'_> {
+    fn initial(&self, name: &str) -> String {
+        name.chars().take(1).flat_map(char::to_uppercase).collect()
+    }
 }
 
 /// An application in the list.
@@ -76,9 +84,10 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let grants = protocol::provider(&call)?.grants_of_user(user, &PageRequest::all()).await?;
     let mut applications: Vec<_> = grants.items.into_iter().map(Application::of).collect();
     applications.sort_by_key(|application| std::cmp::Reverse(application.last_used));
+    let homes = protocol::provider(&call)?.homes(call.session()?).await?;
     let t = &page.frame.t.openid;
     let done = parameter(&call.query, "done").map(|_| t.application_revoked.as_str());
-    page.show(StatusCode::OK, &Applications { page: &page.frame, t, done, applications })
+    page.show(StatusCode::OK, &Applications { page: &page.frame, t, done, homes, applications })
 }
 
 async fn revoke(call: Call, Form(form): Form<RevocationForm>) -> Result<Raw, Error> {
@@ -106,9 +115,5 @@ impl Application {
             .iter()
             .map(|scope| super::views::scope_text(t, scope).unwrap_or(scope.as_str()))
             .collect()
-    }
-
-    fn initial(&self) -> String {
-        self.name.chars().take(1).flat_map(char::to_uppercase).collect()
     }
 }

@@ -143,6 +143,9 @@ impl Interaction<'_> {
             Ok(step) => step,
             Err(error) => return self.fail(error).await,
         };
+        if let (Step::Denied(_), Some(caller)) = (&step, &self.caller) {
+            self.provider.record_denial(&self.call.context(), caller, self.client.id).await?;
+        }
         if let Some(error) = step.error_without_page().filter(|_| prompt.none) {
             return self.fail(error).await;
         }

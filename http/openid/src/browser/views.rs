@@ -6,7 +6,7 @@ use http::header::SET_COOKIE;
 use janua_http::error::Error;
 use janua_http::output::Raw;
 use janua_openid_actors::{OAuthError, Step, Target, shorten};
-use janua_openid_state::{Client, ResourceServer, Source, scopes};
+use janua_openid_state::{AccessReason, Client, MfaRule, ResourceServer, Source, scopes};
 use janua_pages::frame::Frame;
 use janua_pages::hosted_flow::{HostedFlow, parameter, receiver_of};
 use janua_pages::notice::{Anchor, Notice};
@@ -86,6 +86,8 @@ struct Requirement<'a> {
     verify: Option<&'a str>,
     /// The first link is the main one, unless the page has the button.
     links: Vec<Anchor>,
+    /// True if the client does not admit the user.
+    is_denied: bool,
 }
 
 /// Shows the page of a step.
@@ -107,6 +109,7 @@ pub(super) async fn step(interaction: Interaction<'_>, step: Step) -> Result<Raw
         done: None,
         verify: None,
         links: Vec::new(),
+        is_denied: matches!(step, Step::Denied(_)),
         visitor,
     };
     match step {
@@ -122,6 +125,32 @@ pub(super) async fn step(interaction: Interaction<'_>, step: Step) -> Result<Raw
                 link(frame.flow.to("/ui/authenticator"), &t.mfa_set_up),
                 link(frame.sign_in_again(), &t.mfa_passkey),
             ];
+        }
+        Step::Denied(reason) => {
+            let lead = if reason == AccessReason::IpNotAllowed {
+                &t.denied_network
+            } else {
+                &t.denied_lead
+            };
+            (template.title, template.lead) = (t.denied_title.as_str(), of_client(lead));
+            template.links = vec![link(template.visitor.switch.clone(), &t.denied_switch)];
+        }
+        Step::SetUpFactor(MfaRule::Passkey) => {
+            (template.title, template.lead) =
+                (t.passkey_title.as_str(), of_client(&t.passkey_lead));
+            template.links = vec![link(frame.flow.to("/ui/passkeys"), &frame.t.passkey_add)];
+        }
+        Step::SetUpFactor(_) => {
+            (template.title, template.lead) = (t.mfa_title.as_str(), of_client(&t.mfa_lead_client));
+            template.links = vec![
+                link(frame.flow.to("/ui/authenticator"), &t.mfa_set_up),
+                link(frame.flow.to("/ui/passkeys"), &frame.t.passkey_add),
+            ];
+        }
+        Step::UsePasskey => {
+            (template.title, template.lead) =
+                (t.passkey_title.as_str(), of_client(&t.passkey_lead));
+            template.links = vec![link(frame.sign_in_again(), &t.mfa_passkey)];
         }
         Step::SingleSignOn(name) => {
             (template.title, template.lead) =

@@ -9,12 +9,12 @@ use janua_http::input::{Empty, StrictJson};
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::serialize;
-use janua_openid_state::ClientSettings;
+use janua_openid_state::{ClientId, ClientSettings};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::client_types::{Client, ClientRequest};
-use super::{READ, WRITE};
+use super::{READ, WRITE, client_access};
 use crate::protocol::provider;
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
@@ -22,7 +22,8 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/clients", READ, Limit::Api, list).describes("List the OAuth clients"),
         post("/clients", WRITE, Limit::Api, create)
-            .describes("Create an OAuth client. Its secret is returned only once."),
+            .describes("Create an OAuth client. Its secret is returned only once.")
+            .errors(&[Code::IdentifierTaken]),
         get("/clients/{clientId}", READ, Limit::Api, show)
             .describes("Get an OAuth client")
             .errors(not_found),
@@ -31,6 +32,10 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .errors(not_found),
         delete("/clients/{clientId}", WRITE, Limit::Api, remove)
             .describes("Delete an OAuth client with its grants and tokens")
+            .errors(not_found),
+        post("/clients/{clientId}/access/check", READ, Limit::Api, client_access::check)
+            .describes("Check if a user may use an OAuth client")
+            .idempotent()
             .errors(not_found),
         post("/clients/{clientId}/rotate-secret", WRITE, Limit::Api, rotate_secret)
             .describes("Replace the secret; the previous one remains valid for 24 hours")
@@ -78,6 +83,11 @@ struct ClientQuery {
     search: Option<String>,
 }
 
+/// Returns the client that the path names by `id` or by `clientId`.
+pub(super) async fn client_of_path(call: &Call) -> Result<ClientId, Error> {
+    Ok(provider(call)?.find_client_id(&call.parameter::<String>("clientId")?).await?)
+}
+
 async fn list(
     call: Call,
     Filtered(query, page): Filtered<ClientQuery>,
@@ -98,31 +108,33 @@ async fn create(
     let mut settings = ClientSettings::default();
     body.changes()?(&mut settings);
     let resources = body.resources().unwrap_or_default();
-    let (client, secret) =
-        provider(&call)?.create_client(&call.context(), settings, &resources).await?;
+    let (client, secret) = provider(&call)?
+        .create_client(&call.context(), settings, &resources, body.credentials())
+        .await?;
     Ok(Created(ClientWithSecret { client: client.into(), secret }))
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<Client>, Error> {
-    Ok(Data(provider(&call)?.stored_client(call.parameter("clientId")?).await?.into()))
+    Ok(Data(provider(&call)?.stored_client(client_of_path(&call).await?).await?.into()))
 }
 
 async fn update(
     call: Call,
     StrictJson(body, _): StrictJson<ClientRequest, Client>,
 ) -> Result<Data<ClientWithSecret>, Error> {
-    let (id, change, resources) = (call.parameter("clientId")?, body.changes()?, body.resources());
+    let (id, change, resources) = (client_of_path(&call).await?, body.changes()?, body.resources());
+    body.credentials().require_unchanged(&provider(&call)?.stored_client(id).await?)?;
     let (client, secret) =
         provider(&call)?.update_client(&call.context(), id, &change, resources.as_deref()).await?;
     Ok(Data(ClientWithSecret { client: client.into(), secret }))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
-    provider(&call)?.delete_client(&call.context(), call.parameter("clientId")?).await?;
+    provider(&call)?.delete_client(&call.context(), client_of_path(&call).await?).await?;
     Ok(Done("Client deleted successfully"))
 }
 
 async fn rotate_secret(call: Call, _: Empty) -> Result<Data<ClientSecret>, Error> {
-    let id = call.parameter("clientId")?;
+    let id = client_of_path(&call).await?;
     Ok(Data(ClientSecret { secret: provider(&call)?.rotate_secret(&call.context(), id).await? }))
 }

@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 use utoipa::ToSchema;
 
 use super::READ;
+use super::clients::client_of_path;
 use crate::protocol::provider;
 
 const USERS_READ: &Permission = &Permission::new("users:read");
@@ -120,7 +121,7 @@ pub(super) fn export(call: &Call) -> BoxFuture<'_, Result<Vec<Value>, Error>> {
 }
 
 async fn list_of_client(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Grants>, Error> {
-    let client = call.parameter("clientId")?;
+    let client = client_of_path(&call).await?;
     let list = ListId::new(&call, "clientGrants", &client);
     let found = provider(&call)?.grants_of_client(client, &list.request(page)?).await?;
     let (mut grants, page) = list.split::<_, Grant>(found);

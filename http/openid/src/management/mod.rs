@@ -1,5 +1,7 @@
 //! The management API: clients, resource servers and grants.
 
+mod client_access;
+mod client_options;
 mod client_types;
 mod clients;
 mod grants;

@@ -1,11 +1,9 @@
 //! Endpoints for resource servers.
 
 use garde::Validate;
-use http::StatusCode;
-use janua_actors::error::RequestError;
 use janua_http::call::Call;
 use janua_http::endpoint::{Endpoint, Limit, delete, get, patch, post};
-use janua_http::error::{Code, Detail, Error, row};
+use janua_http::error::{Code, Detail, Error};
 use janua_http::fields::{FieldValue, RequiredName};
 use janua_http::input::{Empty, StrictJson};
 use janua_http::output::{Created, Data, Done};
@@ -14,18 +12,11 @@ use janua_http::query::Query;
 use janua_http::{json, validation};
 use janua_openid_actors::NewResourceServer;
 use janua_openid_state::{self as records, Scope, UpdateResourceServer};
-use janua_state::frame::command::Rejection;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{READ, WRITE};
 use crate::protocol::provider;
-
-const IDENTIFIER_TAKEN: Code = Code::Extension(&row(
-    StatusCode::CONFLICT,
-    "identifier_taken",
-    "Another resource server has this identifier",
-));
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     const ONE: &str = "/resource-servers/{resourceServerId}";
@@ -34,7 +25,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         get("/resource-servers", READ, Limit::Api, list).describes("List the resource servers"),
         post("/resource-servers", WRITE, Limit::Api, create)
             .describes("Create a resource server: an API for which clients request access tokens")
-            .errors(&[IDENTIFIER_TAKEN]),
+            .errors(&[Code::IdentifierTaken]),
         get(ONE, READ, Limit::Api, show).describes("Get a resource server").errors(not_found),
         patch(ONE, WRITE, Limit::Api, update)
             .describes("Change a resource server")
@@ -182,10 +173,7 @@ async fn create(
         access_ttl: body.access_ttl,
         allows_self_registered: body.allows_self_registered.unwrap_or_default(),
     };
-    match provider(&call)?.create_resource_server(&call.context(), new).await {
-        Err(RequestError::Rejected(Rejection::AlreadyExists, _)) => Err(IDENTIFIER_TAKEN.into()),
-        created => Ok(Created(created?.into())),
-    }
+    Ok(Created(provider(&call)?.create_resource_server(&call.context(), new).await?.into()))
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<ResourceServer>, Error> {

@@ -11,7 +11,7 @@ use janua_http::error::Error;
 use janua_openid_actors::{
     ASSERTION_TYPE, Credentials, DpopProof, ErrorCode, OAuthError, Provider, claimed_subject,
 };
-use janua_openid_state::{Client, ClientId};
+use janua_openid_state::Client;
 use percent_encoding::percent_decode_str;
 
 use super::oauth_error;
@@ -25,13 +25,14 @@ pub(crate) fn authorization<'a>(headers: &'a HeaderMap, scheme: &str) -> Option<
     sent.eq_ignore_ascii_case(scheme).then(|| value.trim())
 }
 
-/// Decodes Basic credentials, whose parts are form-encoded (RFC 6749 §2.3.1).
-fn decode_basic(encoded: &str) -> Option<(String, Secret)> {
+/// Decodes Basic credentials, whose parts are form-encoded (RFC 6749 §2.3.1). Many libraries omit that encoding, and a
+/// chosen secret may contain `+` or `%`, so the secret has two readings.
+fn decode_basic(encoded: &str) -> Option<(String, Vec<Secret>)> {
     let bytes = STANDARD_NO_PAD.decode(encoded.trim_end_matches('=')).ok()?;
     let (id, secret) = str::from_utf8(&bytes).ok()?.split_once(':')?;
     let decode =
         |text: &str| percent_decode_str(&text.replace('+', " ")).decode_utf8_lossy().into_owned();
-    Some((decode(id), Secret::given(&decode(secret))))
+    Some((decode(id), vec![Secret::given(&decode(secret)), Secret::given(secret)]))
 }
 
 /// Returns the client that a request names. Nothing is verified.
@@ -41,7 +42,7 @@ pub(super) fn claimed_client(
     endpoint: &Endpoint,
     headers: &HeaderMap,
     body: &[u8],
-) -> Option<ClientId> {
+) -> Option<String> {
     if endpoint.path == userinfo::PATH {
         return match authorization(headers, "Bearer").or_else(|| authorization(headers, "DPoP")) {
             Some(token) => janua_openid_actors::claimed_client(token),
@@ -55,9 +56,9 @@ pub(super) fn claimed_client(
 }
 
 /// Returns the client that the unverified credentials of a request name.
-pub(crate) fn client_of_form(headers: &HeaderMap, form: &Parameters) -> Option<ClientId> {
+pub(crate) fn client_of_form(headers: &HeaderMap, form: &Parameters) -> Option<String> {
     let (id, _) = read(headers, form).ok()?;
-    Some(ClientId::of(&id))
+    Some(id)
 }
 
 /// Reads the `client_id` and the credentials. A request may use only one method (RFC 6749 §2.3).
@@ -70,7 +71,7 @@ fn read<'a>(
     let (secret, assertion) = (form.get("client_secret"), form.get("client_assertion"));
     let (named, credentials) = match (authorization(headers, "Basic"), secret, assertion) {
         (None, None, None) => (None, Credentials::None),
-        (None, Some(secret), None) => (None, Credentials::Secret(Secret::given(secret))),
+        (None, Some(secret), None) => (None, Credentials::Secret(vec![Secret::given(secret)])),
         (None, None, Some(_)) if form.get("client_assertion_type") != Some(ASSERTION_TYPE) => {
             let description = format!("client_assertion_type must be {ASSERTION_TYPE}");
             return Err(OAuthError::new(ErrorCode::InvalidClient, description));
@@ -80,7 +81,7 @@ fn read<'a>(
             let malformed = || invalid("Basic credentials are client_id:client_secret in base64");
             let (id, secret) = decode_basic(encoded).ok_or_else(malformed)?;
             // Some libraries send an empty secret for a public client.
-            let is_empty = secret.expose().is_empty();
+            let is_empty = secret.iter().all(|reading| reading.expose().is_empty());
             (Some(id), if is_empty { Credentials::None } else { Credentials::Secret(secret) })
         }
         _ => {

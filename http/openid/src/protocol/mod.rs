@@ -104,8 +104,8 @@ impl Protocol for OAuthProtocol {
             let named =
                 credentials::claimed_client(request.endpoint, request.headers, request.body);
             let client = match named {
-                Some(id) if Provider::of(&tenant)?.has_own_limit(id)? => Some(id),
-                _ => None,
+                Some(id) => Provider::of(&tenant)?.client_with_own_limit(&id)?,
+                None => None,
             };
             let claimed = ClaimedClient { tenant: tenant.number(), client };
             request.accept(tenant, Arc::new(claimed)).await

@@ -1,5 +1,6 @@
 //! Steps that the tests of the OpenID provider share, and the tests of its small records.
 
+mod admission;
 mod clients;
 mod families;
 mod strangers;
@@ -57,7 +58,7 @@ fn create_client(id: ClientId, max_unused: Option<u32>) -> CreateClient {
         max_unused,
         max_of_sender: 10,
     });
-    CreateClient { id, settings: settings(), secret: token(0), registration }
+    CreateClient { id, chosen_id: None, settings: settings(), secret: token(0), registration }
 }
 
 fn access(scope: &str) -> Access {
@@ -210,6 +211,7 @@ fn a_device_receives_tokens_once_after_the_approval() {
     let start = |number: u8| StartDevice {
         device_code: token(number),
         request: DeviceRequest {
+            client: APP,
             client_id: APP.to_string(),
             access: access("openid"),
             user_code: number.to_string(),
@@ -298,9 +300,14 @@ fn a_logout_remains_until_its_last_attempt() {
         panic!("no logout");
     };
     assert_eq!((*ended, deliveries.len()), (session(1), 1));
-    let delivery = LogoutDelivery { failures: 1, ..deliveries[0] };
-    scene.propose(ReportLogout { sequence: *sequence, delivery, is_final: false }).unwrap();
-    assert_eq!(scene.get::<Logout>((false, *sequence)).unwrap().deliveries, [delivery]);
+    let delivery = LogoutDelivery { failures: 1, ..deliveries[0].clone() };
+    scene
+        .propose(ReportLogout { sequence: *sequence, delivery: delivery.clone(), is_final: false })
+        .unwrap();
+    assert_eq!(
+        scene.get::<Logout>((false, *sequence)).unwrap().deliveries,
+        std::slice::from_ref(&delivery)
+    );
     scene.propose(ReportLogout { sequence: *sequence, delivery, is_final: true }).unwrap();
     assert_eq!(scene.count::<Logout>(), 0);
 }
@@ -343,7 +350,7 @@ fn a_resource_server_limits_the_scopes_and_the_life_of_its_tokens() {
     };
     scene.propose(create(API, "https://api.example")).unwrap();
     let twin = create(ResourceServerId::new(1, 1), "https://api.example/");
-    assert_eq!(scene.propose(twin), Err(Rejection::AlreadyExists));
+    assert_eq!(scene.propose(twin), Err(Rejection::IdentifierTaken));
     let (identifier, scopes) = ("https://api.example".into(), access("read write").scopes);
     let client = scene.change_client(|client| {
         client.resources = vec![ClientResource { server: API, identifier, scopes }];

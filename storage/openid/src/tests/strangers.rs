@@ -90,6 +90,7 @@ fn a_visitor_does_not_fill_the_reserve_of_the_disk_with_temporary_records() {
         );
     }
     let request = DeviceRequest {
+        client: APP,
         client_id: APP.to_string(),
         access: access("openid"),
         user_code: "1".into(),

@@ -172,7 +172,7 @@ pub(super) fn keep_directory_id(
     };
     let is_change = has_priority && id != account.directory_id;
     if is_change {
-        account.directory_id = id;
+        account.set_directory_id(context, id)?;
         account.save(context)?;
     }
     Ok(is_change)

@@ -283,6 +283,8 @@ pub enum Rejection {
     MemberLimitReached,
     /// Another organization has the external id.
     ExternalIdTaken,
+    /// Another user, client or resource server has the identifier.
+    IdentifierTaken,
     /// The organization would have no owner.
     LastOwner,
     /// Members of an organization of the user must sign in by single sign-on.
@@ -360,6 +362,7 @@ impl Rejection {
                 | Self::TooMany
                 | Self::SlugTaken
                 | Self::ExternalIdTaken
+                | Self::IdentifierTaken
                 | Self::OrganizationNotFound
                 | Self::MemberAlreadyExists
                 | Self::LastOwner

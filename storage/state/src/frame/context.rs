@@ -58,6 +58,8 @@ pub struct ApplyContext<'c, 't> {
     pub(crate) seed: [u8; 32],
     /// The organizations of the users whom the command has deleted. They receive its events.
     pub(crate) deleted_users: Vec<(UserId, Relations)>,
+    /// The users whose membership in an organization or in a group of the tenant has ended or is suspended.
+    pub(crate) former_members: Vec<(TenantNumber, UserId)>,
     /// The organization in which the party acts.
     organization: Option<OrganizationId>,
     /// Events of the command, each with its tenant.
@@ -95,6 +97,7 @@ impl<'c, 't> ApplyContext<'c, 't> {
             default_self_service: Features::default(),
             seed: [0; 32],
             deleted_users: Vec::new(),
+            former_members: Vec::new(),
             organization,
             events: Vec::new(),
             reads: 0,

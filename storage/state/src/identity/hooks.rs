@@ -30,6 +30,8 @@ pub struct Hooks {
     pub revoke_access: Option<RevokeAccess>,
     /// Runs after a command, for each account that it has changed.
     pub update_user: Option<UpdateUser>,
+    /// Runs after a command, for each user who has lost an organization or a group of the tenant.
+    pub review_access: Option<UpdateUser>,
     /// Returns the source whose decision a registration or login needs, if the tenant has one.
     pub decider: Option<FindDecider>,
     /// Runs after a session has ended, for any reason.
@@ -74,6 +76,7 @@ impl Hooks {
         erase_user: None,
         revoke_access: None,
         update_user: None,
+        review_access: None,
         decider: None,
         end_session: None,
         end_membership: None,
@@ -106,7 +109,14 @@ impl ApplyContext<'_, '_> {
         for user in self.subjects_of(users::UPDATED) {
             declared(|hooks| hooks.update_user).try_for_each(|hook| hook(self, user))?;
         }
-        Ok(())
+        let (own, mut former) = (self.tenant, std::mem::take(&mut self.former_members));
+        former.dedup();
+        let reviewed = former.into_iter().try_for_each(|(tenant, user)| {
+            self.tenant = tenant;
+            declared(|hooks| hooks.review_access).try_for_each(|hook| hook(self, user))
+        });
+        self.tenant = own;
+        reviewed
     }
 
     pub(crate) fn end_session(
@@ -118,6 +128,7 @@ impl ApplyContext<'_, '_> {
     }
 
     pub(crate) fn end_membership(&mut self, member: &Member) -> Result<(), ApplyError> {
+        self.former_members.push((self.tenant, member.user));
         declared(|hooks| hooks.end_membership).try_for_each(|hook| hook(self, member))
     }
 

@@ -14,7 +14,7 @@ use janua_http::lines::Line;
 use janua_http::{input, json};
 use janua_identity::mfa::Seed;
 use janua_identity::users::{ForeignHash, ImportedUser};
-use janua_state::identity::users::Changes;
+use janua_state::identity::users::{Changes, User};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use utoipa::openapi::schema::{Schema, SchemaType, Type};
@@ -91,7 +91,12 @@ fn parse(line: u64, fields: Map<String, Value>) -> Result<ImportedUser, Error> {
         serde_path_to_error::deserialize(Value::Object(fields)).map_err(json::explain)?;
     input::validate(&body)?;
     let kept_id = body.id.as_deref().and_then(|id| id.parse().ok());
-    let external_id = body.external_id.or(body.id.filter(|_| kept_id.is_none()));
+    if body.external_id.as_deref().is_some_and(User::reserves_external_id) {
+        return Err(Error::invalid(vec![Detail::new("externalId", "must not begin with usr_")]));
+    }
+    let escape =
+        |id: String| if User::reserves_external_id(&id) { format!("import:{id}") } else { id };
+    let external_id = body.external_id.or(body.id.filter(|_| kept_id.is_none()).map(escape));
     let identities = body.identities.into_iter().flatten();
     Ok(ImportedUser {
         line,

@@ -126,6 +126,7 @@ impl Command for UpdateAccount {
         let phone_verified = self.phone_verified.map(|verified| verified && has_number);
         set("phoneVerified", &mut user.profile.phone_verified, phone_verified, &mut fields);
         if let Some(id) = self.external_id.filter(|id| *id != user.external_id) {
+            context.require(Impact::DelegateAuthority)?;
             user.set_external_id(context, id)?;
             fields.push("externalId");
         }

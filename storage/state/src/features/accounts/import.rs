@@ -208,7 +208,7 @@ impl ImportedUser {
     ///
     /// An account whose id has the same random bits was created by an earlier attempt of this request.
     fn find(&self, view: &View<'_>, holder: Option<&User>) -> Result<Option<User>, StorageError> {
-        let kept_id = self.kept_id.map(|id| id.to_string());
+        let kept_id = self.kept_id.map(|id| format!("import:{id}"));
         let external_id = self.external_id.as_ref().or(kept_id.as_ref());
         let is_same = |user: &&User| {
             id_of(user).random() == self.id.random()
@@ -216,7 +216,9 @@ impl ImportedUser {
                 || (external_id.is_some() && user.external_id.as_ref() == external_id)
         };
         match (holder.filter(is_same), &self.external_id) {
-            (None, Some(id)) => view.first_user_with_external_id(id),
+            (None, Some(id)) => {
+                view.external_id_holder(id)?.map_or(Ok(None), |user| view.get::<User>(user))
+            }
             (holder, _) => Ok(holder.cloned()),
         }
     }
@@ -225,8 +227,12 @@ impl ImportedUser {
         let (mut id, mut external_id) = (self.id, self.external_id.clone());
         match self.kept_id {
             Some(kept) if !context.contains::<User>(kept)? => id = kept,
-            Some(kept) => external_id = external_id.or(Some(kept.to_string())),
-            None => {}
+            Some(kept) if external_id.is_none() => {
+                let former = format!("import:{kept}");
+                external_id =
+                    context.view().external_id_holder(&former)?.is_none().then_some(former);
+            }
+            _ => {}
         }
         let (profile, defaults) =
             (self.profile.clone(), NewUser::with_email(id, self.email.clone()));

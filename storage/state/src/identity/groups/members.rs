@@ -50,6 +50,9 @@ pub fn remove_member(
 ) {
     context.delete::<GroupMember>((scope, (group, user)));
     context.delete::<UserGroup>((scope, (user, group)));
+    if scope == Scope::Tenant {
+        context.former_members.push((context.tenant, user));
+    }
 }
 
 /// Records the users who have joined and left a group. The event of the request lists the first ones.

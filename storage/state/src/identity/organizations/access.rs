@@ -139,7 +139,9 @@ fn require_rules(
     if member.is_suspended {
         return Err(Rejection::AccountSuspended.into());
     }
-    require_address(organization, address)?;
+    if !allows_address(&organization.settings.allowed_ip_ranges, address) {
+        return Err(Rejection::IpNotAllowed.into());
+    }
     require_single_sign_on(view, organization, member, session.into())?;
     if organization.settings.mfa_required && !has_second_factor(organization.id, session) {
         return Err(Rejection::MfaRequired.into());
@@ -195,15 +197,14 @@ pub(crate) fn accept_login(view: &View<'_>, login: Authentication<'_>) -> Result
     Ok(())
 }
 
-fn require_address(organization: &Organization, address: Option<IpAddr>) -> Result<(), Rejection> {
-    let ranges = &organization.settings.allowed_ip_ranges;
-    let is_allowed = ranges.is_empty()
+/// True if a list `allowedIpRanges` is empty, or contains an IP address.
+pub fn allows_address(ranges: &[String], address: Option<IpAddr>) -> bool {
+    ranges.is_empty()
         || address.is_some_and(|address| {
             let address = address.to_canonical();
             let ranges = ranges.iter().filter_map(|range| range.parse::<IpNet>().ok());
             ranges.into_iter().any(|range| range.contains(&address))
-        });
-    if is_allowed { Ok(()) } else { Err(Rejection::IpNotAllowed) }
+        })
 }
 
 /// Single sign-on is a login by a connection of the organization. While it has none, it is a login by a provider of

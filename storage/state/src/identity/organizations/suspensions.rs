@@ -57,6 +57,7 @@ impl Member {
     /// Records the start or the end of a suspension. Only a request in the organization shows its origin there.
     pub(super) fn record_suspension(&self, context: &mut ApplyContext<'_, '_>, is_suspended: bool) {
         let event_type = if is_suspended { MEMBER_SUSPENDED } else { MEMBER_REACTIVATED };
+        context.former_members.extend(is_suspended.then_some((context.tenant, self.user)));
         let has_origin = context.organization_id() == Some(self.organization);
         context
             .record(PendingEvent { has_origin, ..event(event_type, self.user, self.organization) });

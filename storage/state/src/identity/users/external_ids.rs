@@ -1,4 +1,6 @@
-//! Index of users by their id in another system. Several users may have the same one.
+//! Index of users by their id in another system.
+//!
+//! Invariant: such an id can be the `sub` of tokens. It has one holder, and differs from the id of every user.
 
 use std::time::Duration;
 
@@ -9,12 +11,13 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::User;
+use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::pagination::MAX_RECORDS_READ;
 use crate::frame::record::{Bound, Record};
 use crate::frame::snapshot::Snapshot;
 use crate::frame::view::View;
 use crate::identity::groups::Scope;
+use crate::identity::impact::Impact;
 
 /// Entry of the index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,11 +26,21 @@ pub struct ExternalIdHolder(UserId);
 impl Record for ExternalIdHolder {
     const KIND: u16 = 132;
     const BOUND: Bound = Bound::Per("User");
-    /// The external id, a zero byte as its end, and the user.
-    type Key<'a> = ((&'a str, u8), UserId);
+    type Key<'a> = &'a str;
 }
 
 impl User {
+    /// True for a text that is no valid external id, because it resembles the id of a user.
+    pub fn reserves_external_id(id: &str) -> bool {
+        id.starts_with("usr_")
+    }
+
+    /// The external id that identifies the user in applications.
+    pub fn external_subject(&self, view: &View<'_>) -> Result<Option<String>, StorageError> {
+        let Some(id) = self.shown_external_id() else { return Ok(None) };
+        Ok((view.external_id_holder(id)? == Some(self.profile.id)).then(|| id.into()))
+    }
+
     /// The account's own external id, else that of the tenant's directory.
     ///
     /// Invariant: no organization chooses it. The tenant's application identifies its customers by this id.
@@ -47,32 +60,60 @@ impl User {
         &mut self,
         context: &mut ApplyContext<'_, '_>,
         id: Option<String>,
-    ) -> Result<(), StorageError> {
-        let user = self.profile.id;
-        if let Some(former) = std::mem::replace(&mut self.external_id, id) {
-            context.delete::<ExternalIdHolder>(((&former, 0), user));
+    ) -> Result<(), ApplyError> {
+        if id.as_deref().is_some_and(Self::reserves_external_id) {
+            return Err(Rejection::InvalidInput.into());
         }
-        let Some(id) = &self.external_id else { return Ok(()) };
-        context.put::<ExternalIdHolder>(((id, 0), user), &ExternalIdHolder(user))
+        self.release_external_id(context)?;
+        self.external_id = id;
+        if self.external_id.is_some() && !self.hold_external_id(context)? {
+            return Err(Rejection::IdentifierTaken.into());
+        }
+        Ok(())
+    }
+
+    /// Changes the id that a directory has for the user. The caller saves the user.
+    ///
+    /// Decision: SCIM allows duplicates, and `scim:write` alone gives nobody another identity. The id of the tenant's
+    /// directory therefore enters the index only if it is free, and if its writer could also set a password.
+    pub fn set_directory_id(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+        id: Option<(Scope, String)>,
+    ) -> Result<(), ApplyError> {
+        self.release_external_id(context)?;
+        self.directory_id = id;
+        if self.external_id.is_some() || context.is_server_for(Impact::RouteLogins)? {
+            self.hold_external_id(context)?;
+        }
+        Ok(())
+    }
+
+    /// Adds the shown id to the index. Returns false if it is not available.
+    fn hold_external_id(&self, context: &mut ApplyContext<'_, '_>) -> Result<bool, StorageError> {
+        let Some(id) = self.shown_external_id() else { return Ok(false) };
+        if id.is_empty()
+            || Self::reserves_external_id(id)
+            || context.contains::<ExternalIdHolder>(id)?
+        {
+            return Ok(false);
+        }
+        context.put::<ExternalIdHolder>(id, &ExternalIdHolder(self.profile.id))?;
+        Ok(true)
+    }
+
+    fn release_external_id(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        if let Some(id) = self.external_subject(&context.view())? {
+            context.delete::<ExternalIdHolder>(&id);
+        }
+        Ok(())
     }
 }
 
 impl View<'_> {
-    /// The oldest user with an external id.
-    pub(crate) fn first_user_with_external_id(
-        &self,
-        id: &str,
-    ) -> Result<Option<User>, StorageError> {
-        match self.first::<ExternalIdHolder>((id, 0_u8), 1)?.pop() {
-            Some((_, ExternalIdHolder(user))) => self.get(user),
-            None => Ok(None),
-        }
-    }
-
-    /// The users with an external id, up to the number of records that a request reads.
-    pub fn users_with_external_id(&self, id: &str) -> Result<Vec<UserId>, StorageError> {
-        let entries = self.first::<ExternalIdHolder>((id, 0_u8), MAX_RECORDS_READ)?;
-        Ok(entries.into_iter().map(|(_, ExternalIdHolder(user))| user).collect())
+    /// The user with an external id.
+    pub fn external_id_holder(&self, id: &str) -> Result<Option<UserId>, StorageError> {
+        Ok(self.get::<ExternalIdHolder>(id)?.map(|holder| holder.0))
     }
 }
 

@@ -1,0 +1,65 @@
+//! The access rules of clients, for servers and for the pages of users.
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::runtime::SessionCaller;
+use janua_base::ids::UserId;
+use janua_openid_state::{AccessReason, AccessRule, Client, ClientId, RecordDenial};
+use janua_services::fair::Party;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::users::User;
+
+use crate::Provider;
+
+impl Provider {
+    /// Returns the reason for which a client admits or refuses a user, whatever the login.
+    pub async fn check_access(
+        &self,
+        client: ClientId,
+        user: UserId,
+    ) -> Result<AccessReason, RequestError> {
+        let reason = self.read(|view| {
+            let found = view.get::<Client>(client)?.zip(view.get::<User>(user)?);
+            found.map(|(client, user)| client.check_user(view, &user)).transpose()
+        });
+        Ok(reason.await?.ok_or(Rejection::NotFound)?)
+    }
+
+    /// Lists the name and the `homeUrl` of each client that admits the current user.
+    pub async fn homes(
+        &self,
+        caller: &SessionCaller,
+    ) -> Result<Vec<(String, String)>, RequestError> {
+        let (tenant, user) = (self.tenant.clone(), caller.active.user.clone());
+        let records = tenant.shard().read().await?;
+        let party = Party::of_user(tenant.number(), caller.user());
+        self.tenant.scan(party, move || Ok(Client::homes_of(&tenant.view(&records), &user)?)).await
+    }
+
+    /// Records that a client refuses a browser. Beyond the user's budget, the denial has no event.
+    pub async fn record_denial(
+        &self,
+        context: &Context,
+        caller: &SessionCaller,
+        client: ClientId,
+    ) -> Result<(), RequestError> {
+        let context = context.for_step().in_session(caller.user(), caller.session());
+        match self.tenant.propose(&context, RecordDenial { client, address: context.ip }).await {
+            Err(RequestError::Rejected(..)) => Ok(()),
+            recorded => recorded,
+        }
+    }
+
+    /// Rejects a rule with an id that names nothing in the tenant.
+    pub(crate) async fn require_known_ids(
+        &self,
+        rule: &mut AccessRule,
+    ) -> Result<(), RequestError> {
+        match self.read(|view| rule.remove_unknown(view)).await? {
+            Some(list) => {
+                Err(RequestError::field(&format!("access.allow.{list}"), "contains an unknown id"))
+            }
+            None => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,108 @@
+//! The access rule of a client, and its check for one user.
+
+use std::str::FromStr;
+
+use garde::Validate;
+use janua_http::call::Call;
+use janua_http::error::{Detail, Error};
+use janua_http::fields::{FieldValue, IpRanges, UserId};
+use janua_http::input::StrictJson;
+use janua_http::json;
+use janua_http::output::Data;
+use janua_openid_state::{AccessRule, AllowList, MfaRule};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::client_options::ClientMfa;
+use super::client_types::set;
+use super::clients::client_of_path;
+use crate::protocol::provider;
+
+/// The rule for the users of a client. In a change, absent fields stay.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub struct ClientAccess {
+    /// `null` admits every user.
+    #[serde(deserialize_with = "json::nullable_object")]
+    #[garde(dive)]
+    allow: Option<Option<ClientAllowList>>,
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(skip)]
+    mfa: Option<Option<ClientMfa>>,
+    /// An empty list allows every IP address.
+    #[serde(deserialize_with = "json::clearable")]
+    #[garde(dive)]
+    allowed_ip_ranges: Option<IpRanges>,
+}
+
+/// One match admits. A missing list is empty, and empty lists admit nobody.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub struct ClientAllowList {
+    #[garde(length(max = 100))]
+    #[schema(max_items = 100, example = json!(["grp_01jhmz5ajs9p9tbgc0n4d5x9xq"]))]
+    group_ids: Option<Vec<String>>,
+    #[garde(length(max = 1000))]
+    #[schema(max_items = 1000, example = json!(["usr_01jhmz5ajs9p9tbgc0n4d5x9xq"]))]
+    user_ids: Option<Vec<String>>,
+    #[garde(length(max = 100))]
+    #[schema(max_items = 100, example = json!(["org_01jhmz5ajs9p9tbgc0n4d5x9xq"]))]
+    organization_ids: Option<Vec<String>>,
+}
+
+fn parse_ids<T: FromStr>(list: &str, texts: &Option<Vec<String>>) -> Result<Vec<T>, Error> {
+    let ids: Result<_, _> = texts.iter().flatten().map(|text| text.parse::<T>()).collect();
+    ids.map_err(|_| {
+        Error::invalid(vec![Detail::new(format!("access.allow.{list}"), "contains an invalid id")])
+    })
+}
+
+impl ClientAccess {
+    /// Returns a function that applies the sent fields.
+    pub fn changes(&self) -> Result<impl Fn(&mut AccessRule) + Sync + use<>, Error> {
+        let allow = match &self.allow {
+            Some(Some(lists)) => Some(Some(AllowList {
+                groups: parse_ids("groupIds", &lists.group_ids)?,
+                users: parse_ids("userIds", &lists.user_ids)?,
+                organizations: parse_ids("organizationIds", &lists.organization_ids)?,
+            })),
+            Some(None) => Some(None),
+            None => None,
+        };
+        let mfa = self.mfa.map(|mfa| mfa.map_or(MfaRule::Optional, Into::into));
+        let ip_ranges = self.allowed_ip_ranges.value()?;
+        Ok(move |rule: &mut AccessRule| {
+            set(&mut rule.allow, &allow);
+            set(&mut rule.mfa, &mfa);
+            set(&mut rule.ip_ranges, &ip_ranges);
+        })
+    }
+}
+
+/// The user whose access is checked.
+#[derive(Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct AccessCheckRequest {
+    #[serde(default)]
+    #[garde(dive)]
+    #[schema(required = true)]
+    user_id: UserId,
+}
+
+/// The access of a user. Each login must also meet `mfa` and `allowedIpRanges`.
+#[derive(Serialize, ToSchema)]
+pub struct AccessCheck {
+    granted: bool,
+    /// `everyone`, `user`, `group`, `organization`; `not_allowed`, `not_member`, `user_inactive`, `client_disabled`.
+    #[schema(example = "group")]
+    reason: &'static str,
+}
+
+pub(super) async fn check(
+    call: Call,
+    StrictJson(body, _): StrictJson<AccessCheckRequest, AccessCheck>,
+) -> Result<Data<AccessCheck>, Error> {
+    let (client, user) = (client_of_path(&call).await?, body.user_id.value()?);
+    let reason = provider(&call)?.check_access(client, user).await?;
+    Ok(Data(AccessCheck { granted: reason.is_granted(), reason: reason.name() }))
+}

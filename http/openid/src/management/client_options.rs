@@ -1,0 +1,94 @@
+//! The options of a client that have a fixed set of values.
+
+use janua_openid_state as records;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// Declares an enum of the API with the variants of a stored one, and the conversions between them.
+macro_rules! mirror {
+    ($(#[$doc:meta])* $name:ident = $stored:path { $($variant:ident = $text:tt,)* }) => {
+        $(#[$doc])*
+        #[derive(Clone, Copy, Serialize, Deserialize, ToSchema)]
+        pub enum $name {
+            $(#[serde(rename = $text)] $variant,)*
+        }
+
+        impl From<$name> for $stored {
+            fn from(value: $name) -> Self {
+                match value {
+                    $($name::$variant => Self::$variant,)*
+                }
+            }
+        }
+
+        impl From<$stored> for $name {
+            fn from(value: $stored) -> Self {
+                use $stored as Stored;
+                match value {
+                    $(Stored::$variant => Self::$variant,)*
+                }
+            }
+        }
+    };
+}
+
+mirror! {
+    /// Authentication method of a client. The two methods with a secret accept each other.
+    ClientAuthMethod = records::AuthMethod {
+        SecretBasic = "client_secret_basic",
+        SecretPost = "client_secret_post",
+        PrivateKeyJwt = "private_key_jwt",
+        None = "none",
+    }
+}
+
+mirror! {
+    /// A grant type that a client may use.
+    ClientGrantType = records::GrantType {
+        AuthorizationCode = "authorization_code",
+        RefreshToken = "refresh_token",
+        ClientCredentials = "client_credentials",
+        DeviceCode = "urn:ietf:params:oauth:grant-type:device_code",
+    }
+}
+
+mirror! {
+    /// Source of the claim `preferred_username`. `localPart` is not unique across domains.
+    ClientUsername = records::Username {
+        Email = "email",
+        Id = "id",
+        LocalPart = "localPart",
+    }
+}
+
+mirror! {
+    /// Source of the claim `sub`. A user without an `externalId` has the id.
+    ClientSubject = records::SubjectSource {
+        Id = "id",
+        ExternalId = "externalId",
+    }
+}
+
+mirror! {
+    /// The factor that a login needs.
+    ClientMfa = records::MfaRule {
+        Optional = "optional",
+        Required = "required",
+        Passkey = "passkey",
+    }
+}
+
+/// Signature algorithm of ID tokens and logout tokens.
+#[derive(Clone, Copy, Serialize, Deserialize, ToSchema)]
+pub enum IdTokenAlgorithm {
+    RS256,
+    ES256,
+}
+
+/// Origin of a client.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum ClientSource {
+    Api,
+    Registration,
+}

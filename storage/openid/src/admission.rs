@@ -1,0 +1,273 @@
+//! The rule that decides who may use a client.
+//!
+//! Invariant: [`AccessRule::refusal`] is the only evaluation of the rule. Approvals and each use of a token pass it.
+
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_state::frame::command::{ApplyError, Charge, Command, Rejection};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::event::PendingEvent;
+use janua_state::frame::view::View;
+use janua_state::identity::groups::{GroupId, ScimGroup, Scope};
+use janua_state::identity::organizations::access::allows_address;
+use janua_state::identity::organizations::{Member, Organization};
+use janua_state::identity::sessions::{Method, Session};
+use janua_state::identity::users::{Status, User};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::client_options::named_enum;
+use crate::events::ACCESS_DENIED;
+use crate::{Authorization, Client, ClientId, Family, MfaRule};
+
+/// The field `access` of a client.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AccessRule {
+    /// `None` admits every user.
+    pub allow: Option<AllowList>,
+    pub mfa: MfaRule,
+    /// An empty list allows every IP address.
+    pub ip_ranges: Vec<String>,
+}
+
+/// The users of a client. One match admits, so empty lists admit nobody.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AllowList {
+    pub groups: Vec<GroupId>,
+    pub users: Vec<UserId>,
+    pub organizations: Vec<OrganizationId>,
+}
+
+named_enum! {
+    /// The reason for which a client admits or refuses a user.
+    AccessReason {
+        Everyone = "everyone",
+        User = "user",
+        Group = "group",
+        Organization = "organization",
+        NotAllowed = "not_allowed",
+        NotMember = "not_member",
+        UserInactive = "user_inactive",
+        ClientDisabled = "client_disabled",
+        IpNotAllowed = "ip_not_allowed",
+        MfaRequired = "mfa_required",
+    }
+}
+
+impl AccessReason {
+    /// True if the client admits the user.
+    pub fn is_granted(self) -> bool {
+        matches!(self, Self::Everyone | Self::User | Self::Group | Self::Organization)
+    }
+}
+
+/// The part of a login that the rule concerns.
+#[derive(Debug, Clone, Copy)]
+pub struct Applicant<'a> {
+    user: UserId,
+    methods: &'a [Method],
+    /// IP addresses of the login and of the approval. A cookie that has left the network then opens no application.
+    addresses: [Option<IpAddr>; 2],
+}
+
+impl<'a> Applicant<'a> {
+    /// A browser with its present IP address.
+    pub fn of(session: &'a Session, address: Option<IpAddr>) -> Self {
+        let addresses = [login_address(session), address];
+        Self { user: session.user, methods: &session.methods, addresses }
+    }
+}
+
+pub(crate) fn login_address(session: &Session) -> Option<IpAddr> {
+    session.origin.ip_address.as_ref()?.parse().ok()
+}
+
+impl Authorization {
+    /// The reason for which a client no longer admits this login.
+    pub(crate) fn refusal(
+        &self,
+        view: &View<'_>,
+        client: &Client,
+    ) -> Result<Option<AccessReason>, StorageError> {
+        let addresses = [self.login_address, self.address];
+        let applicant = Applicant { user: self.user, methods: &self.methods, addresses };
+        client.settings.access.refusal(view, applicant)
+    }
+
+    /// True if a client still admits this login, under the same `sub`. Another user may have received the former one.
+    pub(crate) fn is_admitted(
+        &self,
+        view: &View<'_>,
+        client: &Client,
+    ) -> Result<bool, StorageError> {
+        Ok(self.refusal(view, client)?.is_none()
+            && client.external_subject(view, self.user)? == self.external_subject)
+    }
+
+    /// Writes the event of a denial, if the client no longer admits this login.
+    pub(crate) fn record_refusal(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+    ) -> Result<(), StorageError> {
+        if let Some(client) = context.get::<Client>(self.client)?
+            && let Some(reason) = self.refusal(&context.view(), &client)?
+        {
+            context.record(client.denial_event(self.user, reason));
+        }
+        Ok(())
+    }
+}
+
+impl MfaRule {
+    /// True if a login with these methods meets the rule.
+    pub fn is_met(self, methods: &[Method]) -> bool {
+        match self {
+            Self::Optional => true,
+            Self::Required => methods.iter().any(|method| method.is_second_factor()),
+            Self::Passkey => methods.contains(&Method::Passkey),
+        }
+    }
+}
+
+impl AccessRule {
+    /// The rule that admits every login.
+    pub const OPEN: Self = Self { allow: None, mfa: MfaRule::Optional, ip_ranges: Vec::new() };
+
+    /// The reason for which the rule refuses a login. A missing factor is the last one: the user can add it.
+    pub fn refusal(
+        &self,
+        view: &View<'_>,
+        applicant: Applicant<'_>,
+    ) -> Result<Option<AccessReason>, StorageError> {
+        if !self.find_user(view, applicant.user)?.is_granted() {
+            return Ok(Some(AccessReason::NotAllowed));
+        }
+        if !applicant.addresses.iter().all(|address| allows_address(&self.ip_ranges, *address)) {
+            return Ok(Some(AccessReason::IpNotAllowed));
+        }
+        Ok((!self.mfa.is_met(applicant.methods)).then_some(AccessReason::MfaRequired))
+    }
+
+    fn find_user(&self, view: &View<'_>, user: UserId) -> Result<AccessReason, StorageError> {
+        let Some(allow) = &self.allow else { return Ok(AccessReason::Everyone) };
+        if allow.users.contains(&user) {
+            return Ok(AccessReason::User);
+        }
+        if !allow.groups.is_empty() {
+            for group in view.scim_groups_of(Scope::Tenant, user)? {
+                if allow.groups.contains(&group?.id) {
+                    return Ok(AccessReason::Group);
+                }
+            }
+        }
+        for organization in &allow.organizations {
+            if is_active_member(view, *organization, user)? {
+                return Ok(AccessReason::Organization);
+            }
+        }
+        Ok(AccessReason::NotAllowed)
+    }
+
+    /// Removes repeated ids, and those that name nothing in the tenant. Returns the field of an unknown one.
+    pub fn remove_unknown(
+        &mut self,
+        view: &View<'_>,
+    ) -> Result<Option<&'static str>, StorageError> {
+        let Some(AllowList { groups, users, organizations }) = &mut self.allow else {
+            return Ok(None);
+        };
+        let lists = [
+            ("groupIds", prune(groups, |id| view.contains::<ScimGroup>((Scope::Tenant, id)))?),
+            ("userIds", prune(users, |id| view.contains::<User>(id))?),
+            ("organizationIds", prune(organizations, |id| view.contains::<Organization>(id))?),
+        ];
+        Ok(lists.into_iter().find_map(|(field, has_unknown)| has_unknown.then_some(field)))
+    }
+
+    /// The rule as responses and events show it.
+    pub fn to_json(&self) -> Value {
+        fn texts(ids: &[impl ToString]) -> Vec<String> {
+            ids.iter().map(ToString::to_string).collect()
+        }
+        let allow = self.allow.as_ref().map(|allow| {
+            json!({
+                "groupIds": texts(&allow.groups),
+                "userIds": texts(&allow.users),
+                "organizationIds": texts(&allow.organizations),
+            })
+        });
+        json!({ "allow": allow, "mfa": self.mfa.name(), "allowedIpRanges": self.ip_ranges })
+    }
+}
+
+/// Keeps each existing id once. Returns true if one does not exist.
+fn prune<T: Copy + Ord>(
+    ids: &mut Vec<T>,
+    exists: impl Fn(T) -> Result<bool, StorageError>,
+) -> Result<bool, StorageError> {
+    let mut seen = BTreeSet::new();
+    for id in std::mem::take(ids) {
+        if seen.insert(id) && exists(id)? {
+            ids.push(id);
+        }
+    }
+    Ok(ids.len() < seen.len())
+}
+
+fn is_active_member(
+    view: &View<'_>,
+    id: OrganizationId,
+    user: UserId,
+) -> Result<bool, StorageError> {
+    let member = view.get::<Member>((id, user))?;
+    Ok(member.is_some_and(|member| !member.is_suspended) && view.contains::<Organization>(id)?)
+}
+
+impl Client {
+    /// Checks the conditions that do not depend on a login.
+    pub fn check_user(&self, view: &View<'_>, user: &User) -> Result<AccessReason, StorageError> {
+        match self.settings.organization {
+            _ if !self.settings.is_enabled => Ok(AccessReason::ClientDisabled),
+            _ if user.status != Status::Active => Ok(AccessReason::UserInactive),
+            Some(id) if !is_active_member(view, id, user.profile.id)? => {
+                Ok(AccessReason::NotMember)
+            }
+            _ => self.settings.access.find_user(view, user.profile.id),
+        }
+    }
+
+    fn denial_event(&self, user: UserId, reason: AccessReason) -> PendingEvent {
+        PendingEvent::new(ACCESS_DENIED, user)
+            .with("clientId", self.event_id().as_str())
+            .with("reason", reason.name())
+    }
+}
+
+/// Records that a client refuses the current session.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordDenial {
+    pub client: ClientId,
+    /// IP address of the browser.
+    pub address: Option<IpAddr>,
+}
+
+impl Command for RecordDenial {
+    const NAME: &'static str = "openid.record_denial";
+    const CHARGE: Charge = Charge::Separate;
+    const ALLOWS_RESTRICTED_SESSION: bool = true;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let session = context.session()?;
+        let client = context.get::<Client>(self.client)?.ok_or(Rejection::NotFound)?;
+        let applicant = Applicant::of(&session, self.address);
+        if let Some(reason) = client.settings.access.refusal(&context.view(), applicant)? {
+            context.record(client.denial_event(session.user, reason));
+            Family::end_without_rights(context, session.user, &client)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,104 @@
+//! Indexes of clients.
+//!
+//! Invariant: records and access tokens name a client by its own id. A reused `client_id` therefore inherits nothing.
+
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::view::View;
+use janua_state::identity::users::User;
+use serde::{Deserialize, Serialize};
+
+use crate::{Client, ClientId, SubjectSource};
+
+/// Maximum number of clients that the page of a user's applications considers.
+const MAX_HOMES: usize = 1000;
+
+/// The client with a chosen `client_id`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ChosenIdOwner(pub ClientId);
+
+impl Record for ChosenIdOwner {
+    const KIND: u16 = 246;
+    const BOUND: Bound = Bound::Per("Client");
+    type Key<'a> = &'a str;
+}
+
+/// A client with an option that only servers set. Readers of such a list skip all registrations of strangers.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ListedClient(ClientId);
+
+impl Record for ListedClient {
+    const KIND: u16 = 247;
+    const BOUND: Bound = Bound::Per("Client");
+    /// The list and the client.
+    type Key<'a> = (u8, ClientId);
+}
+
+impl ListedClient {
+    /// The clients with a `homeUrl`.
+    const WITH_HOME: u8 = 0;
+    /// The clients whose tokens end after some changes of a user or a membership.
+    pub(crate) const SELECTIVE: u8 = 1;
+}
+
+impl ClientId {
+    /// True if a server may choose this `client_id`. It is the `sub` of the client's own tokens, so it is no user's id.
+    pub fn can_be_chosen(text: &str) -> bool {
+        !text.starts_with("cli_")
+            && (3..=64).contains(&text.len())
+            && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
+            && text.parse::<UserId>().is_err()
+    }
+
+    /// The id behind a `client_id`. An unknown one yields an id that no client has.
+    pub fn find(view: &View<'_>, client_id: &str) -> Result<Self, StorageError> {
+        if Self::can_be_chosen(client_id)
+            && let Some(ChosenIdOwner(id)) = view.get::<ChosenIdOwner>(client_id)?
+        {
+            return Ok(id);
+        }
+        Ok(Self::of(client_id))
+    }
+}
+
+impl Client {
+    /// Updates the lists for a client that is saved or deleted.
+    pub(crate) fn update_lists(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        exists: bool,
+    ) -> Result<(), StorageError> {
+        let settings = &self.settings;
+        let is_selective = settings.access.allow.is_some() || settings.subject != SubjectSource::Id;
+        for (list, is_listed) in [
+            (ListedClient::WITH_HOME, settings.home_url.is_some()),
+            (ListedClient::SELECTIVE, is_selective),
+        ] {
+            if exists && is_listed {
+                context.put::<ListedClient>((list, self.id), &ListedClient(self.id))?;
+            } else if context.contains::<ListedClient>((list, self.id))? {
+                context.delete::<ListedClient>((list, self.id));
+            }
+        }
+        Ok(())
+    }
+
+    /// The name and the `homeUrl` of each client that has one and admits a user.
+    pub fn homes_of(view: &View<'_>, user: &User) -> Result<Vec<(String, String)>, StorageError> {
+        let mut homes = Vec::new();
+        for (_, ListedClient(id)) in
+            view.first::<ListedClient>(ListedClient::WITH_HOME, MAX_HOMES)?
+        {
+            if let Some(client) = view.get::<Self>(id)?
+                && client.check_user(view, user)?.is_granted()
+                && let Some(url) = client.settings.home_url
+            {
+                homes.push((client.settings.name, url));
+            }
+        }
+        homes.sort_by_cached_key(|(name, _)| name.to_lowercase());
+        Ok(homes)
+    }
+}

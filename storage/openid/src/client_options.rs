@@ -1,0 +1,97 @@
+//! The options of a client that have a fixed set of values.
+
+use janua_state::identity::users::Profile;
+use serde::{Deserialize, Serialize};
+
+/// Declares an append-only enum whose variants have names in the API.
+macro_rules! named_enum {
+    ($(#[$doc:meta])* $name:ident { $($variant:ident = $text:literal,)* }) => {
+        $(#[$doc])*
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+        pub enum $name {
+            $(#[doc = $text] $variant,)*
+        }
+
+        impl $name {
+            /// All variants.
+            pub const ALL: [Self; [$($text),*].len()] = [$(Self::$variant),*];
+
+            /// The name in requests and responses.
+            pub const fn name(self) -> &'static str {
+                match self {
+                    $(Self::$variant => $text,)*
+                }
+            }
+
+            /// Finds the variant with this name.
+            pub fn parse(name: &str) -> Option<Self> {
+                Self::ALL.into_iter().find(|known| known.name() == name)
+            }
+        }
+    };
+}
+pub(crate) use named_enum;
+
+named_enum! {
+    /// Authentication method of a client (RFC 7591 §2).
+    AuthMethod {
+        SecretBasic = "client_secret_basic",
+        SecretPost = "client_secret_post",
+        PrivateKeyJwt = "private_key_jwt",
+        None = "none",
+    }
+}
+
+named_enum! {
+    /// Grant type of a token request.
+    GrantType {
+        AuthorizationCode = "authorization_code",
+        RefreshToken = "refresh_token",
+        ClientCredentials = "client_credentials",
+        DeviceCode = "urn:ietf:params:oauth:grant-type:device_code",
+    }
+}
+
+named_enum! {
+    /// Source of the claim `preferred_username`.
+    Username {
+        Email = "email",
+        Id = "id",
+        LocalPart = "localPart",
+    }
+}
+
+named_enum! {
+    /// Source of the claim `sub`.
+    SubjectSource {
+        Id = "id",
+        ExternalId = "externalId",
+    }
+}
+
+named_enum! {
+    /// The factor that a login needs, from the weakest rule to the strongest.
+    MfaRule {
+        Optional = "optional",
+        Required = "required",
+        Passkey = "passkey",
+    }
+}
+
+impl Username {
+    /// The username of a user.
+    pub fn of(self, profile: &Profile) -> String {
+        match self {
+            Self::Email => profile.email.clone(),
+            Self::Id => profile.id.to_string(),
+            Self::LocalPart => profile.email.rsplit_once('@').unwrap_or_default().0.into(),
+        }
+    }
+}
+
+impl AuthMethod {
+    /// True if the client authenticates with a secret.
+    pub fn has_secret(self) -> bool {
+        matches!(self, Self::SecretBasic | Self::SecretPost)
+    }
+}
