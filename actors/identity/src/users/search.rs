@@ -239,6 +239,7 @@ mod tests {
             devices: Vec::new(),
             sessions: 0,
             owner_verified: false,
+            is_self_registered: false,
             password_removed: false,
             password_migration: false,
             external_id: None,

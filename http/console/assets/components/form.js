@@ -28,6 +28,7 @@ import {
 } from '../lib/index.js';
 import { CopyButton } from './display.js';
 import { Duration } from './duration.js';
+import { GroupPicker } from './group-picker.js';
 import { Icon } from './icon.js';
 import { Card } from './layout.js';
 import { showToast } from './overlays.js';
@@ -245,6 +246,8 @@ function Control({
     }
     case 'seconds':
       return html`<${Duration} input=${input} onInput=${onInput} attributes=${typed} />`;
+    case 'groups':
+      return html`<${GroupPicker} input=${input} onInput=${onInput} attributes=${attributes} />`;
     case 'color': {
       const color = /^#[\da-f]{6}$/i.test(input) ? input : placeholder;
       return html`
@@ -334,7 +337,7 @@ function Source({ field, input, onInput }) {
 function describe({ type, choices }, input) {
   if (type === 'checkbox') return input ? t('on') : t('off');
   if (type === 'seconds') return formatDuration(Number(input));
-  if (type === 'checks') {
+  if (type === 'checks' || type === 'groups') {
     const chosen = choices?.filter(({ value }) => input.includes(value)) ?? [];
     return chosen.map(({ label }) => label).join(', ') || t('none');
   }

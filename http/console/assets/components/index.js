@@ -4,6 +4,7 @@ export * from './action.js';
 export * from './chart.js';
 export * from './display.js';
 export * from './form.js';
+export * from './group-picker.js';
 export * from './icon.js';
 export * from './layout.js';
 export * from './overlays.js';

@@ -29,6 +29,8 @@ export const FIELD_TYPES = {
   checkbox: { format: Boolean, parse: Boolean },
   /** Any number of `choices`. */
   checks: { format: (value) => value ?? [], parse: (input) => input },
+  /** Ids of any number of the tenant's groups. */
+  groups: { format: (value) => value ?? [], parse: (input) => input },
   /** A list with one item on each line. */
   lines: {
     format: (value) => (value ?? []).join('\n'),

@@ -3,6 +3,7 @@
 mod members;
 mod remapping;
 mod roles;
+mod tenant;
 
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::key_part::KeyPart;

@@ -172,6 +172,8 @@ pub struct User {
     ///
     /// Invariant: the address is verified then.
     pub owner_verified: bool,
+    /// True unless a server has created the account. Anybody may then have typed its address.
+    pub is_self_registered: bool,
     /// True from the removal of the password by a proof of the address until a login has reported it.
     pub password_removed: bool,
     /// Id in another system.

@@ -127,6 +127,8 @@ impl NewUser {
             devices: Vec::new(),
             sessions: 0,
             owner_verified: self.email_verified,
+            is_self_registered: !matches!(source, AccountSource::Server(_))
+                || !context.principal.is_server(),
             password_removed: false,
             external_id: None,
             directory_id: None,
