@@ -27,11 +27,15 @@ jobs:
             command: tests/soak
           - name: packages
             command: tests/packages
+          - name: applications
+            command: tests/applications
+            # The guide is for Dovecot 2.3.
+            debian: bookworm
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     # The tests install Debian's packages, create network namespaces and mount file systems.
     container:
-      image: rust:1.95-trixie
+      image: rust:1.95-${{ matrix.debian || 'trixie' }}
       options: --privileged --init --shm-size 2g
     steps:
       - uses: actions/checkout@v5
