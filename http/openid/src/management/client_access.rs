@@ -19,7 +19,7 @@ use super::clients::client_of_path;
 use crate::protocol::provider;
 
 /// The rule for the users of a client. In a change, absent fields stay.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Serialize, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ClientAccess {
     /// `null` admits every user.
@@ -36,7 +36,7 @@ pub struct ClientAccess {
 }
 
 /// One match admits. A missing list is empty, and empty lists admit nobody.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Serialize, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ClientAllowList {
     #[garde(length(max = 100))]

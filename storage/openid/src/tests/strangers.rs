@@ -70,7 +70,9 @@ fn the_client_of_a_document_is_notified_from_the_queue_of_self_registered_client
     for (queue, client) in [(true, document.id), (false, APP)] {
         let Logout { sequence, deliveries, .. } = scene.list::<Logout>(queue).remove(0);
         assert_eq!(deliveries.iter().map(|it| it.client).collect::<Vec<_>>(), [client]);
-        scene.propose(ReportLogout { sequence, delivery: deliveries[0], is_final: true }).unwrap();
+        scene
+            .propose(ReportLogout { sequence, delivery: deliveries[0].clone(), is_final: true })
+            .unwrap();
     }
     assert_eq!(scene.count::<Logout>(), 0);
 }
