@@ -115,8 +115,9 @@ impl Hooks<'_> {
         let mut signatures = Vec::new();
         for secret in [&hook.secret].into_iter().chain(previous.map(|(secret, _)| secret)) {
             let secret = crate::manage::decrypt(&key, secret)?;
-            signatures.push(outbound::signature(
-                secret.expose().as_bytes(),
+            signatures.push(outbound::standard_signature(
+                &secret,
+                &request.id,
                 now.unix_seconds(),
                 &body,
             ));

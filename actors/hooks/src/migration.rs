@@ -73,6 +73,14 @@ impl PasswordVerifier for Handlers {
                 Ok(generation) => Ok(ExternalPassword::Correct { user: id, generation }),
                 // Another request has stored a password meanwhile, which now decides.
                 Err(RequestError::Rejected(Rejection::Stale, _)) => Ok(ExternalPassword::Unknown),
+                Err(RequestError::Rejected(
+                    Rejection::InvalidInput | Rejection::IdentifierTaken,
+                    _,
+                )) => {
+                    let reason = "user.externalId is reserved or taken";
+                    tracing::warn!(tenant = %tenant.id(), point = "password", reason, "a hook has failed");
+                    Err(Rejection::HookFailed.into())
+                }
                 Err(error) => Err(error),
             }
         })
