@@ -102,6 +102,8 @@ declare global {
   interface Action<O extends Operation = any> {
     operation: O;
     path?: sdk.Input<O>['path'];
+    /** Parameters of the path that the form asks for. */
+    pathOf?: (values: Values) => sdk.Input<O>['path'];
     organization?: string;
     /** Lowest role that may perform the action. */
     role: AdminRole;

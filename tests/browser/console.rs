@@ -40,6 +40,12 @@ fn an_administrator_sets_the_policy_by_clicking() {
 }
 
 #[test]
+fn mail_and_texts_are_set_up_by_clicking() {
+    require(Requirement::Pip);
+    pass("mail.test.mjs");
+}
+
+#[test]
 fn the_console_reports_lost_nodes_and_recovers() {
     pass("cluster.test.mjs");
 }

@@ -166,6 +166,8 @@ export function tenantPages({ user, organization, connection, client, webhook, d
     ...tabs('administrators', 'team', 'account'),
     'applications?view=settings',
     'branding',
+    'texts?search=sign_in_t&row=sign_in_title',
+    'delivery',
   ];
 }
 

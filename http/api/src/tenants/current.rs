@@ -113,6 +113,7 @@ impl CurrentTenant {
         let tenant = call.tenant()?;
         let providers = UpstreamLogins::of(tenant).provider_setups().await?;
         let mail_server = match call.app.runtime()?.is_mail_server_working() {
+            _ if info.settings.mail.has_own_delivery() => MailServerState::Own,
             None => MailServerState::None,
             Some(true) => MailServerState::Working,
             Some(false) => MailServerState::Failing,
@@ -139,6 +140,8 @@ pub enum MailServerState {
     Working,
     /// The last attempt to reach it has failed.
     Failing,
+    /// The tenant uses its own delivery.
+    Own,
 }
 
 /// An identity provider that the tenant can use.

@@ -37,8 +37,13 @@ export function obstacleOf({ role, obstacle }) {
  * @param {Action} action
  * @param {Values} values
  */
-export function requestOf({ operation, path, organization, fields, body }, values) {
-  return request(operation, { path, query: undefined, organization, body: body ? body(values) : fields && values });
+export function requestOf({ operation, path, pathOf, organization, fields, body }, values) {
+  return request(operation, {
+    path: pathOf?.(values) ?? path,
+    query: undefined,
+    organization,
+    body: body ? body(values) : fields && values,
+  });
 }
 
 /**

@@ -14,7 +14,9 @@ import { Organization, Organizations } from './organizations/organizations.js';
 import { Overview } from './overview/overview.js';
 import { Permissions } from './permissions.js';
 import { Branding, brandingPlaces } from './settings/branding.js';
+import { Delivery } from './settings/delivery.js';
 import { SignIn, signInPlaces } from './settings/sign-in.js';
+import { Texts } from './settings/texts.js';
 import { Tenants } from './tenants.js';
 import { Users } from './users/list.js';
 import { User } from './users/user.js';
@@ -72,6 +74,22 @@ export const NAVIGATION = [
         role: 'viewer',
         component: Branding,
         places: brandingPlaces,
+      },
+      {
+        name: 'texts',
+        label: t('Texts'),
+        icon: 'globe',
+        role: 'viewer',
+        component: Texts,
+        places: () => [{ label: t('Default language') }],
+      },
+      {
+        name: 'delivery',
+        label: t('Email delivery'),
+        icon: 'mail',
+        role: 'viewer',
+        component: Delivery,
+        places: () => [{ label: t('Set up SMTP') }],
       },
       { name: 'permissions', label: t('Permissions'), icon: 'lock', role: 'viewer', component: Permissions },
       {

@@ -30,19 +30,7 @@ const COLUMNS = [
 export function Mail({ params: { cursor } }) {
   const server = useQuery(request('GET /admin/mail', {}));
   const outbox = useQuery(request('GET /admin/outbox', { query: { cursor, limit: PAGE_SIZE } }));
-  const sendTest = action({
-    operation: 'POST /admin/mail/test',
-    role: 'operator',
-    label: t('Send test email'),
-    icon: 'send',
-    initial: { to: session.administrator?.email },
-    fields: [{ name: 'to', label: t('Email address'), type: 'email', isRequired: true }],
-    result: ({ delivered, reply }) => html`
-      <${Notice} tone=${delivered ? 'good' : 'bad'}>
-        ${delivered ? t('The mail server has accepted the email.') : t('The email was not delivered.')}
-      <//>
-      <${CodeBlock} code=${reply} />`,
-  });
+  const sendTest = testMail('POST /admin/mail/test', 'operator');
   const lead = t('Verification, password resets and invitations depend on it.');
   return html`
     <${Page} title=${t('Mail')} lead=${lead} actions=${actionButton(sendTest, 'primary')}>
@@ -68,7 +56,10 @@ export function Mail({ params: { cursor } }) {
 function serverState({ host, from, waiting, failingSince, lastError }) {
   const state = failingSince ? status('bad', t('Failing')) : status('good', t('Healthy'));
   const setting = html`<code>mail.smtp_url</code>`;
-  const missing = fill(t('Users receive no emails until you set {setting} in the configuration.'), { setting });
+  const missing = fill(
+    t('Tenants without their own email delivery send nothing until you set {setting} in the configuration.'),
+    { setting },
+  );
   const failing = fill(t('Deliveries began to fail {time}. Janua retries them.'), { time: time(failingSince) });
   return html`
     ${!host && html`<${Notice} tone="warn"><p>${missing}</p><//>`}
@@ -100,4 +91,24 @@ function renderedMail({ id, tenantId, subject, text, links }) {
   return html`
     <iframe title=${subject} src=${address} sandbox="allow-same-origin" />
     <div class="actions">${links.length > 1 && links.map((url, index) => openLink(url, `${t('Open link')} ${index + 1}`))}</div>`;
+}
+
+/**
+ * @param {'POST /admin/mail/test' | 'POST /tenant/mail/test'} operation
+ * @param {AdminRole} role
+ */
+export function testMail(operation, role) {
+  return action({
+    operation,
+    role,
+    label: t('Send test email'),
+    icon: 'send',
+    initial: { to: session.administrator?.email },
+    fields: [{ name: 'to', label: t('Email address'), type: 'email', isRequired: true }],
+    result: ({ delivered, reply }) => html`
+      <${Notice} tone=${delivered ? 'good' : 'bad'}>
+        ${delivered ? t('The mail server has accepted the email.') : t('The email was not delivered.')}
+      <//>
+      <${CodeBlock} code=${reply} />`,
+  });
 }

@@ -19,6 +19,30 @@ export class CurrentTenant extends Resource {
     return this.request('GET /tenant/stats', { query }, options);
   }
 
+  /** The languages of hosted pages and mails. */
+  languages(options?: CallOptions) {
+    return this.request('GET /tenant/texts', {}, options);
+  }
+
+  /** The tenant's own texts in a language, and their defaults. */
+  getTexts(language: string, options?: CallOptions) {
+    return this.request('GET /tenant/texts/{language}', { path: { language } }, options);
+  }
+
+  /** Replaces the tenant's own texts in a language, or adds the language. */
+  setTexts(language: string, body: Body<'PUT /tenant/texts/{language}'>, options?: CallOptions) {
+    return this.request('PUT /tenant/texts/{language}', { path: { language }, body }, options);
+  }
+
+  deleteTexts(language: string, options?: CallOptions) {
+    return this.request('DELETE /tenant/texts/{language}', { path: { language } }, options);
+  }
+
+  /** Sends a test mail by the tenant's own mail server or webhook. */
+  sendTestMail(body: Body<'POST /tenant/mail/test'>, options?: CallOptions) {
+    return this.request('POST /tenant/mail/test', { body }, options);
+  }
+
   rotateSigningKey(options?: CallOptions) {
     return this.request('POST /tenant/signing-keys/rotate', {}, options);
   }

@@ -5,7 +5,6 @@ import { useState } from 'preact/hooks';
 import { actionButton, barChart, Card, ExternalLink, Notice, Page, Pending, status } from '../../components/index.js';
 import {
   allows,
-  fill,
   formatNumber,
   html,
   language,
@@ -166,14 +165,11 @@ function loginStep(tenant, isDone) {
 /** @type {(tenant: Tenant) => Step} */
 function mailStep({ mailServer }) {
   const isDone = mailServer !== 'none';
-  const setting = html`<code>mail.smtp_url</code>`;
   return {
     title: t('Send email'),
-    text: isDone
-      ? t('A mail server is configured.')
-      : fill(t('An operator sets {setting} in the configuration. Until then, emails stay in the outbox.'), { setting }),
+    text: isDone ? t('A mail server is configured.') : t('Until you set it up, emails stay in the outbox.'),
     isDone,
-    button: allows('operator') && html`<a class="button plain small" href=${link('mail')}>${t('Open outbox')}</a>`,
+    button: html`<a class="button plain small" href=${link('delivery')}>${t('Set up SMTP')}</a>`,
   };
 }
 

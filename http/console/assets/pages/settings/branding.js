@@ -13,16 +13,6 @@ const FIELDS = [
   { name: 'settings.branding.logoUrl', label: t('Logo URL'), type: 'url', placeholder: 'https://' },
   { name: 'settings.branding.darkLogoUrl', label: t('Logo URL for dark mode'), type: 'url', placeholder: 'https://' },
   { name: 'settings.branding.faviconUrl', label: t('Favicon URL'), type: 'url', placeholder: 'https://' },
-  {
-    name: 'settings.mail.locale',
-    label: t('Email language'),
-    type: 'select',
-    choices: [
-      { value: '', label: t('Automatic') },
-      { value: 'en', label: 'English' },
-      { value: 'es', label: 'Español' },
-    ],
-  },
   { name: 'settings.branding.termsUrl', label: t('Terms URL'), type: 'url', placeholder: 'https://' },
   { name: 'settings.branding.privacyUrl', label: t('Privacy policy URL'), type: 'url', placeholder: 'https://' },
   { name: 'settings.mail.from', label: t('Email sender'), isHalf: false },
@@ -36,7 +26,7 @@ const restoreDefaults = action({
   label: t('Restore defaults'),
   isDestructive: true,
   description: t('Removes name, logos, colour, links and sender.'),
-  body: () => ({ settings: { branding: null, mail: null } }),
+  body: () => ({ settings: { branding: null, mail: { brand: null, from: null } } }),
   success: t('Defaults restored.'),
 });
 

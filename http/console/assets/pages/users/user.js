@@ -112,7 +112,12 @@ function loginMethods({ user, mfa, passkeys, identities }, actions) {
     at ? fill(t('Last used {time}'), { time: time(at) }) : t('Never used');
   const codes = plural(mfa.backupCodesRemaining, '{count} backup code left', '{count} backup codes left');
   return [
-    method('lock', t('Password'), user.passwordMigration ? t('At the former server') : user.hasPassword ? t('Set') : t('Not set'), actions.setPassword),
+    method(
+      'lock',
+      t('Password'),
+      user.passwordMigration ? t('At the former server') : user.hasPassword ? t('Set') : t('Not set'),
+      actions.setPassword,
+    ),
     method(
       'phone',
       t('Authenticator app'),
@@ -148,6 +153,7 @@ function userActions(user) {
       fields: [
         { name: 'firstName', label: t('First name'), isHalf: true },
         { name: 'lastName', label: t('Last name'), isHalf: true },
+        { name: 'locale', label: t('Email language'), placeholder: 'en' },
         { name: 'email', label: t('Email address'), type: 'email', isRequired: true, isHalf: true },
         { name: 'phoneNumber', label: t('Phone number'), isHalf: true },
         { name: 'avatar', label: t('Picture URL'), type: 'url', isHalf: true },

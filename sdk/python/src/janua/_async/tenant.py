@@ -4,7 +4,7 @@ from typing_extensions import Unpack
 
 from .. import models, params
 from .._requests import Request
-from .._wire import encode
+from .._wire import encode, segment
 from .resource import AsyncResource
 
 
@@ -28,3 +28,25 @@ class AsyncCurrentTenant(AsyncResource):
     async def rotate_signing_key(self) -> models.SigningKey:
         """Rotate the signing key; the old key stays published until its tokens expire."""
         return await self._call(models.SigningKey, "POST", "/tenant/signing-keys/rotate")
+
+    async def languages(self) -> models.LanguageList:
+        """List the languages of hosted pages and mails."""
+        return await self._call(models.LanguageList, "GET", "/tenant/texts")
+
+    async def get_texts(self, language: str) -> models.Texts:
+        """Get the tenant's own texts in a language, and their defaults."""
+        return await self._call(models.Texts, "GET", f"/tenant/texts/{segment(language)}")
+
+    async def set_texts(self, language: str, **fields: Unpack[params.SetTextsRequest]) -> models.Texts:
+        """Replace the tenant's own texts in a language, or add the language."""
+        body = encode(params.SetTextsRequest, fields)
+        return await self._call(models.Texts, "PUT", f"/tenant/texts/{segment(language)}", body)
+
+    async def delete_texts(self, language: str) -> None:
+        """Remove the tenant's own texts in a language."""
+        await self._run("DELETE", f"/tenant/texts/{segment(language)}")
+
+    async def send_test_mail(self, **fields: Unpack[params.TestMailRequest]) -> models.TestMailResult:
+        """Send a test mail by the tenant's own mail server or webhook."""
+        body = encode(params.TestMailRequest, fields)
+        return await self._call(models.TestMailResult, "POST", "/tenant/mail/test", body)

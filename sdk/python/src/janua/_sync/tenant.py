@@ -4,7 +4,7 @@ from typing_extensions import Unpack
 
 from .. import models, params
 from .._requests import Request
-from .._wire import encode
+from .._wire import encode, segment
 from .resource import Resource
 
 
@@ -28,3 +28,25 @@ class CurrentTenant(Resource):
     def rotate_signing_key(self) -> models.SigningKey:
         """Rotate the signing key; the old key stays published until its tokens expire."""
         return self._call(models.SigningKey, "POST", "/tenant/signing-keys/rotate")
+
+    def languages(self) -> models.LanguageList:
+        """List the languages of hosted pages and mails."""
+        return self._call(models.LanguageList, "GET", "/tenant/texts")
+
+    def get_texts(self, language: str) -> models.Texts:
+        """Get the tenant's own texts in a language, and their defaults."""
+        return self._call(models.Texts, "GET", f"/tenant/texts/{segment(language)}")
+
+    def set_texts(self, language: str, **fields: Unpack[params.SetTextsRequest]) -> models.Texts:
+        """Replace the tenant's own texts in a language, or add the language."""
+        body = encode(params.SetTextsRequest, fields)
+        return self._call(models.Texts, "PUT", f"/tenant/texts/{segment(language)}", body)
+
+    def delete_texts(self, language: str) -> None:
+        """Remove the tenant's own texts in a language."""
+        self._run("DELETE", f"/tenant/texts/{segment(language)}")
+
+    def send_test_mail(self, **fields: Unpack[params.TestMailRequest]) -> models.TestMailResult:
+        """Send a test mail by the tenant's own mail server or webhook."""
+        body = encode(params.TestMailRequest, fields)
+        return self._call(models.TestMailResult, "POST", "/tenant/mail/test", body)

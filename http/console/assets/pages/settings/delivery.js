@@ -1,0 +1,104 @@
+/** Email delivery: the tenant's own mail server or webhook, and its test. */
+
+import { actionButton, actionCard, Card, facts, Page } from '../../components/index.js';
+import { action, html, t } from '../../lib/index.js';
+import { testMail } from '../mail.js';
+
+const NO_DELIVERY = { smtpUrl: null, webhookUrl: null, secret: null };
+
+/** @param {PageProps} props */
+export function Delivery({ tenant }) {
+  const { from, webhookUrl } = tenant.settings.mail;
+  const own = tenant.overrides.includes('settings.mail.smtpUrl') ? t('Your SMTP server') : webhookUrl;
+  const shared = tenant.mailServer === 'none' ? t('Not set') : t('The mail server of the cluster');
+  const test = {
+    ...testMail('POST /tenant/mail/test', 'admin'),
+    obstacle: own ? undefined : t('Set up SMTP or a webhook first.'),
+  };
+  const lead = t('Verification, password resets and invitations depend on it.');
+  return html`
+    <${Page} title=${t('Email delivery')} lead=${lead} actions=${actionButton(test, own ? 'primary' : 'plain')}>
+      <${Card}>
+        ${facts([
+          [t('Mail server'), own || shared],
+          [t('Email sender'), from],
+        ])}
+      <//>
+      ${actionCard(t('Your own delivery'), [setUpSmtp(tenant), setUpWebhook(tenant), Boolean(own) && remove])}
+    <//>`;
+}
+
+/** @param {Tenant} tenant */
+function setUpSmtp({ settings }) {
+  return action({
+    operation: 'PATCH /tenant',
+    role: 'admin',
+    label: t('Set up SMTP'),
+    submitLabel: t('Save'),
+    description: t('Sends through your email provider. The values are stored encrypted and not shown again.'),
+    initial: { settings, local: { tls: 'required' } },
+    fields: [
+      { name: 'local.host', label: t('Host'), placeholder: 'smtp.example.com', isRequired: true },
+      {
+        name: 'local.tls',
+        label: t('Encryption'),
+        type: 'select',
+        isHalf: true,
+        choices: [
+          { value: 'required', label: 'STARTTLS (587)' },
+          { value: 'implicit', label: 'TLS (465)' },
+          { value: 'none', label: `${t('None')} (25)` },
+        ],
+      },
+      { name: 'local.port', label: t('Port'), type: 'number', placeholder: t('Automatic'), isHalf: true },
+      { name: 'local.user', label: t('Username'), isHalf: true },
+      { name: 'local.password', label: t('Password'), type: 'password', isHalf: true },
+      { name: 'settings.mail.from', label: t('Email sender'), isRequired: true },
+    ],
+    body: ({ local, settings }) => ({
+      settings: { mail: { ...NO_DELIVERY, ...settings?.mail, smtpUrl: smtpUrl(local) } },
+    }),
+    success: t('Saved {name}.', { name: 'SMTP' }),
+  });
+}
+
+/** @param {Values} values */
+function smtpUrl({ host = '', port, tls, user = '', password = '' }) {
+  const login = user || password ? `${encodeURIComponent(user)}:${encodeURIComponent(password)}@` : '';
+  const server = `${login}${host}${port ? `:${port}` : ''}`;
+  return tls === 'implicit' ? `smtps://${server}` : `smtp://${server}?tls=${tls}`;
+}
+
+/** @param {Tenant} tenant */
+function setUpWebhook({ settings }) {
+  return action({
+    operation: 'PATCH /tenant',
+    role: 'admin',
+    label: t('Set up webhook'),
+    submitLabel: t('Save'),
+    description: t('Your server receives each email as a signed request, and sends it.'),
+    initial: { settings },
+    fields: [
+      { name: 'settings.mail.webhookUrl', label: 'URL', type: 'url', placeholder: 'https://', isRequired: true },
+      {
+        name: 'settings.mail.secret',
+        label: t('Signing secret'),
+        type: 'password',
+        hint: html`<code>echo whsec_$(openssl rand -base64 32)</code>`,
+        isRequired: !settings.mail.webhookUrl,
+      },
+    ],
+    body: ({ settings }) => ({ settings: { mail: { ...settings?.mail, smtpUrl: null } } }),
+    success: t('Saved {name}.', { name: 'webhook' }),
+  });
+}
+
+const remove = action({
+  operation: 'PATCH /tenant',
+  role: 'admin',
+  label: t('Restore defaults'),
+  isDestructive: true,
+  description: t('Returns to the mail server and the sender of the cluster.'),
+  body: () => ({ settings: { mail: { ...NO_DELIVERY, from: null } } }),
+  success: t('Defaults restored.'),
+});

@@ -1,0 +1,75 @@
+/** Email delivery and texts, by clicking only. */
+
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import test, { after } from 'node:test';
+
+import { launch, Visitor } from './browser.mjs';
+import { Node, serve, until } from './server.mjs';
+import { ROOT } from './texts.mjs';
+
+const node = await Node.start();
+const browser = await launch();
+after(() => browser.close());
+const visitor = await Visitor.signIn(browser, node);
+const { page, dialog } = visitor;
+
+async function submit(button, values) {
+  await visitor.button(button).click();
+  await visitor.fill(dialog, values);
+  await dialog.locator('footer button').last().click();
+}
+
+async function sendTest() {
+  await dialog.waitFor({ state: 'detached' });
+  await submit('Send test email', {});
+  await visitor.see('has accepted the email');
+  await visitor.button('Done').click();
+}
+
+test('set up SMTP and a webhook, and send a test', async (context) => {
+  const setup = JSON.stringify({ port: 0, certificate: '', login: null, refusals: 0 });
+  const peer = join(ROOT, 'target/peers/smtp');
+  const server = spawn(join(peer, 'venv/bin/python'), [join(peer, 'server.py'), setup]);
+  context.after(() => server.kill('SIGKILL'));
+  const events = [];
+  createInterface(server.stdout).on('line', (line) => events.push(JSON.parse(line)));
+  const { port } = await until('the mail server listens', () => events[0]);
+
+  await page.getByRole('link', { name: 'Set up SMTP' }).click();
+  await submit('Set up SMTP', {
+    Host: '127.0.0.1',
+    Encryption: { option: 'None (25)' },
+    Port: String(port),
+    'Email sender': 'hi@acme.example',
+  });
+  await sendTest();
+  const { sender, to } = await until('the mail arrives', () => events.find(({ event }) => event === 'mail'));
+  assert.deepEqual([sender, to], ['hi@acme.example', ['olivia@example.com']]);
+
+  let signature;
+  const url = await serve((request, response) => {
+    signature = request.headers['webhook-signature'];
+    response.end();
+  });
+  await submit('Set up webhook', { URL: url, 'Signing secret': 'whsec_c2VjcmV0' });
+  await sendTest();
+  assert.match(signature, /^v1,/);
+  await visitor.check('delivery');
+});
+
+test('add a language, and edit a text with its preview', async () => {
+  await page.getByRole('link', { name: 'Texts', exact: true }).click();
+  await submit('Add language', { 'Language tag': 'nl', Name: 'Nederlands' });
+  await visitor.row('language_name').waitFor();
+  await page.getByRole('option', { name: 'Nederlands' }).first().waitFor({ state: 'attached' });
+  await visitor.row('sign_in_lead').click();
+  await page.locator('textarea').fill('verder naar {brand}');
+  await page.frameLocator('iframe').getByText('verder naar Janua').waitFor();
+  await visitor.button('Save').click();
+  await visitor.see('Saved sign_in_lead');
+  assert.match(await (await node.send('GET /ui/sign-in?lang=nl')).text(), /verder naar Janua/);
+  await visitor.check('texts');
+});
