@@ -1,4 +1,5 @@
-//! Use cases of SCIM and setup links.
+//! Use cases of groups, SCIM and setup links.
 
+pub mod groups;
 pub mod scim;
 pub mod setup_links;

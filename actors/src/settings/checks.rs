@@ -46,7 +46,8 @@ impl Settings {
         if !self.redirect_urls.iter().all(|url| is_listable(url)) {
             return Err(RequestError::field("settings.redirectUrls", redirect::RULE));
         }
-        for (name, UpstreamProvider { issuer, .. }) in &self.oauth {
+        for (name, provider @ UpstreamProvider { issuer, .. }) in &self.oauth {
+            provider.check_groups(name)?;
             if !issuer.is_empty() && !is_web_url(issuer) {
                 let field = format!("settings.oauth.{name}.issuer");
                 return Err(RequestError::field(&field, "must be an https or http URL"));

@@ -18,6 +18,7 @@ use serde_json::Value;
 
 pub use self::branding::Branding;
 pub(crate) use self::catalogues::Catalogues;
+pub use self::group_mapping::GroupMapping;
 pub use self::mail::Mail;
 pub use self::secrets::{decrypt_setting, encrypt_settings};
 pub use self::sections::Sections;
@@ -189,6 +190,10 @@ pub struct UpstreamProvider {
     pub trust_email: bool,
     /// True if ID tokens must contain `nonce`.
     pub require_nonce: bool,
+    /// The claim with the user's groups; empty for `groups` and `roles`.
+    pub groups_claim: String,
+    /// The groups of the tenant that each login updates.
+    pub group_mapping: Vec<GroupMapping>,
 }
 
 impl Default for UpstreamProvider {
@@ -201,6 +206,8 @@ impl Default for UpstreamProvider {
             trusted_audiences: Vec::new(),
             trust_email: false,
             require_nonce: true,
+            groups_claim: String::new(),
+            group_mapping: Vec::new(),
         }
     }
 }
@@ -334,6 +341,7 @@ impl From<AlgorithmName> for Algorithm {
 mod branding;
 mod catalogues;
 mod checks;
+mod group_mapping;
 mod mail;
 mod secrets;
 mod sections;

@@ -3,7 +3,7 @@
 //! Names and types are derived from `Settings`, so a new setting is documented automatically. This
 //! module adds only constraints that a type does not express.
 
-use janua_actors::settings::{MAX_ACCESS_TTL, Settings, UpstreamProvider};
+use janua_actors::settings::{GroupMapping, MAX_ACCESS_TTL, Settings, UpstreamProvider};
 use janua_http::error::{Detail, Error};
 use janua_http::fields;
 use janua_state::frame::capability::registry;
@@ -127,6 +127,9 @@ fn example(at: &str) -> Option<&'static str> {
         "webauthn.rpName" | "mail.brand" => "Acme",
         "oauth.*.clientId" | "oauth.*.trustedAudiences" => "0oa8f3k2m9XyZ1bQ75d7",
         "oauth.*.issuer" => "https://login.acme.example",
+        "oauth.*.groupsClaim" => "groups",
+        "oauth.*.groupMapping.group" => "Engineering",
+        "oauth.*.groupMapping.groupId" => "grp_01jhmz5ajs9p9tbgc0n4d5x9xq",
         "mail.from" => "no-reply@example.com",
         "mail.locale" => "en",
         "mail.smtpUrl" => "smtps://user:password@smtp.example.com",
@@ -172,6 +175,14 @@ impl Shape {
                 let provider = self.object("oauth.*", &fields(&UpstreamProvider::default()));
                 let providers = ObjectBuilder::new().schema_type(self.kind(Type::Object));
                 providers.additional_properties(Some(provider)).build().into()
+            }
+            Value::Array(_) if at == "oauth.*.groupMapping" => {
+                let entry = Self { is_patch: false }.object(at, &fields(&GroupMapping::default()));
+                ArrayBuilder::new()
+                    .schema_type(self.kind(Type::Array))
+                    .items(RefOr::T(entry))
+                    .build()
+                    .into()
             }
             Value::Object(fields) => self.object(at, fields),
             Value::Array(_) => {

@@ -15,7 +15,7 @@ use super::code::{Row, Sample, catalogue, row};
 
 catalogue! {
     /// The request cannot be parsed, or a field is missing, malformed or out of range.
-    ValidationError(InvalidInput, CredentialExists, TooMany, UnknownPermission) = row(S::BAD_REQUEST, "validation_error",
+    ValidationError(InvalidInput, CredentialExists, TooMany, TooManyGroups, GroupNameReserved, UnknownPermission) = row(S::BAD_REQUEST, "validation_error",
         "Invalid input data")
         .sample(Sample::Detail("email", "is required"));
     /// The request line and headers exceed the limit.
@@ -113,6 +113,9 @@ catalogue! {
     /// Another tenant has this id or slug.
     SlugTaken(SlugTaken) = row(S::CONFLICT, "slug_taken",
         "The id or slug is taken; choose another one");
+    /// Another group of the tenant has the name.
+    NameTaken(NameTaken) = row(S::CONFLICT, "name_taken",
+        "Another group has this name; choose another one");
     /// The user is a member of the organization already.
     MemberAlreadyExists(MemberAlreadyExists) = row(S::CONFLICT, "member_already_exists",
         "The user is a member of the organization already")
@@ -245,6 +248,10 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         Rejection::TenantQuotaExceeded => {
             "The tenant has used its storage quota; delete data, lower auditRetentionDays, or have the operator raise storageQuota"
         }
+        Rejection::TooManyGroups => {
+            "A user has at most 200 groups, and a tenant 10,000; remove another one first"
+        }
+        Rejection::GroupNameReserved => "The name of a group must not begin with org_",
         Rejection::TooMany => "The maximum number is reached; remove another one first",
         Rejection::PredefinedPermission => "This permission is built in; it cannot be changed",
         Rejection::RoleNotFound => "The organization has no such role; see GET /roles",

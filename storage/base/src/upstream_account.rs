@@ -27,7 +27,7 @@ pub struct Account {
     pub last_name: Option<String>,
     /// URL of a picture.
     pub avatar: Option<String>,
-    /// The groups of the user that map to roles. They are not stored with a linked account.
+    /// The groups of the user that a mapping names. They are not stored with a linked account.
     pub groups: Vec<String>,
     /// True if the user may have groups that the provider has not sent.
     pub has_more_groups: bool,

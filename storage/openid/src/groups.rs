@@ -13,6 +13,7 @@ use janua_state::identity::groups::Scope;
 use janua_state::identity::organizations::access::SessionRequest;
 use janua_state::identity::organizations::{Admission, Member, access};
 use janua_state::identity::roles::{Role, RoleId, SystemRole};
+use janua_state::identity::users::User;
 
 use crate::{Failure, LiveFamily};
 
@@ -52,7 +53,12 @@ pub struct Groups {
 
 /// Encodes a name that an organization has chosen. Returns `None` for a name that is left out.
 fn encode_name(name: &str) -> Option<String> {
-    if name.is_empty() || name.len() > MAX_NAME_BYTES || SystemRole::reserves(name) {
+    encode(name).filter(|_| !SystemRole::reserves(name))
+}
+
+/// Encodes the name of a tenant's group, which may equal a system role.
+fn encode(name: &str) -> Option<String> {
+    if name.is_empty() || name.len() > MAX_NAME_BYTES {
         return None;
     }
     let mut encoded = String::with_capacity(name.len());
@@ -82,6 +88,10 @@ impl GroupList {
     fn add(&mut self, member: &Member, name: &str) {
         let value =
             if self.has_prefix { format!("{}:{name}", member.organization) } else { name.into() };
+        self.push(value);
+    }
+
+    fn push(&mut self, value: String) {
         if self.seen.insert(value.clone()) {
             self.json_bytes += value.len() + r#""","#.len();
             self.groups.has_overage |= self.json_bytes > self.limits.json_bytes;
@@ -125,7 +135,7 @@ impl GroupList {
 }
 
 impl LiveFamily {
-    /// Reads the system role in each organization, and then the other names in the organization of the request.
+    /// Reads the groups of the tenant, the system role in each organization, and the other names in the organization of the request.
     pub fn groups(
         &self,
         view: &View<'_>,
@@ -139,6 +149,15 @@ impl LiveFamily {
             json_bytes: "[".len(),
             has_prefix: self.client.settings.organization.is_none(),
         };
+        // Invariant: without prefixes, an organization could imitate a group of the tenant.
+        if list.has_prefix
+            && let Some(user) = view.get::<User>(self.authorization.user)?
+        {
+            for name in view.tenant_groups_of(&user)?.iter().filter_map(|group| encode(&group.name))
+            {
+                list.push(name);
+            }
+        }
         let members = self.accepted_memberships(view, now)?;
         for member in &members {
             if let RoleId::System(role) = member.role {

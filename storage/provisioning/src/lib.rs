@@ -13,6 +13,9 @@ pub static CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<scim::Write>(),
         CommandType::of::<scim::ContinueGroup>(),
+        CommandType::of::<scim::SaveGroup>(),
+        CommandType::of::<scim::DeleteGroup>(),
+        CommandType::of::<scim::SetGroupMember>(),
         CommandType::of::<scim::IssueToken>(),
         CommandType::of::<scim::RevokeToken>(),
         CommandType::of::<scim::RecordRequest>(),

@@ -8,7 +8,7 @@ use janua_actors::proposal::{PreparedCommand, text};
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::secret::Secret;
-use janua_services::upstream::{ConnectionOptions, ConnectionSettings, Provider};
+use janua_services::upstream::{ConnectionOptions, ConnectionSettings, MappedGroups, Provider};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::feature_set::Feature;
 use janua_state::frame::pagination::{Page, PageRequest};
@@ -201,11 +201,13 @@ pub(super) fn provider_of(
         client_id: oidc.client_id.clone(),
         client_secret,
         trusted_audiences: oidc.trusted_audiences.clone(),
+        groups: MappedGroups {
+            names: connection.role_mapping.iter().map(|(group, _)| group.clone()).collect(),
+            claim: oidc.groups_claim.clone(),
+        },
         options: ConnectionOptions {
             organization: connection.organization,
             url_source: connection.url_source,
-            groups: connection.role_mapping.iter().map(|(group, _)| group.clone()).collect(),
-            groups_claim: oidc.groups_claim.clone(),
             is_enabled: connection.is_enabled,
             is_test: false,
         },

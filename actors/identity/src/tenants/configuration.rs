@@ -169,6 +169,7 @@ impl<'a> TenantConfiguration<'a> {
             node.authorize_sender(context.authorization.principal, &new.mail.from)?;
         }
         let records = self.tenant.shard().read().await?;
+        new.check_mapped_groups(old, &self.tenant.view(&records))?;
         for extension in node.extensions() {
             extension.check_settings(&self.tenant.view(&records), &new)?;
         }

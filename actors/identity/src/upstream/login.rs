@@ -100,6 +100,11 @@ impl UpstreamLogins<'_> {
                 Registration::Closed => false,
             },
             needs_verified_email: settings.hide_existing_accounts,
+            group_mapping: settings
+                .oauth
+                .get(&account.provider)
+                .map(|own| own.mapped_groups())
+                .unwrap_or_default(),
             account,
             notice,
             next,

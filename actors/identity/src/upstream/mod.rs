@@ -17,7 +17,9 @@ use janua_actors::error::RequestError;
 use janua_actors::settings::{Settings, UpstreamProvider, decrypt_setting};
 use janua_actors::tenant::{CachedTenant, TenantRef};
 use janua_base::ids::ConnectionId;
-use janua_services::upstream::{KNOWN, Provider, TenantProvider, TokenPolicy, name_of};
+use janua_services::upstream::{
+    KNOWN, MappedGroups, Provider, TenantProvider, TokenPolicy, name_of,
+};
 use janua_state::frame::command::Rejection;
 pub use login::ProviderLogin;
 pub use provider::FlowProvider;
@@ -170,6 +172,10 @@ fn tenant_provider(
         client_id: own.client_id.clone(),
         client_secret: secret.transpose()?,
         issuer: own.issuer.clone(),
+        groups: MappedGroups {
+            names: own.group_mapping.iter().map(|entry| entry.group.clone()).collect(),
+            claim: Some(own.groups_claim.clone()).filter(|claim| !claim.is_empty()),
+        },
         policy: TokenPolicy {
             trusted_audiences: own.trusted_audiences.clone(),
             trust_email: own.trust_email,

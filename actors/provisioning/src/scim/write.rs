@@ -18,9 +18,7 @@ use janua_actors::tenant::LimitKey;
 use janua_base::ids::UserId;
 use janua_base::records::Records;
 use janua_identity::organizations::Organizations;
-use janua_provisioning_state::scim::{
-    Change, ContinueGroup, DryRun, ResourceIds, Write, is_group_changing,
-};
+use janua_provisioning_state::scim::{Change, DryRun, ResourceIds, Write};
 use janua_scim::budget::{self, Budget, Size};
 use janua_scim::normalize;
 use janua_scim::patch::{self, Operator, PatchOperation};
@@ -288,21 +286,11 @@ impl ScimService {
         ids: &[ResourceId],
     ) -> Result<(), RequestError> {
         for id in ids {
-            let ResourceId::Group(id) = *id else { continue };
-            while self.is_group_changing(id).await? {
-                match self.tenant.propose(&context.for_step(), ContinueGroup { id }).await {
-                    // The change may have taken the permission from its author.
-                    Err(RequestError::Rejected(..)) => return Ok(()),
-                    result => result?,
-                }
+            if let ResourceId::Group(id) = *id {
+                crate::groups::complete(&self.tenant, context, self.scope, id).await?;
             }
         }
         Ok(())
-    }
-
-    async fn is_group_changing(&self, id: GroupId) -> Result<bool, RequestError> {
-        let records = self.tenant.shard().read().await?;
-        Ok(is_group_changing(&self.tenant.view(&records), self.scope, id)?)
     }
 
     /// Computes the changes of all operations.

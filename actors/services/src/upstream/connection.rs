@@ -5,17 +5,8 @@ use janua_base::secret::Secret;
 use janua_base::url_source::UrlSource;
 use url::Url;
 
-use super::claims::Claims;
+use super::groups::MappedGroups;
 use super::provider::{Kind, Provider, TokenPolicy};
-
-/// Scope that some issuers need to send the groups of a user.
-pub(super) const GROUPS: &str = "groups";
-
-/// Claims that contain groups, unless a connection names another one.
-const GROUP_CLAIMS: [&str; 2] = ["groups", "roles"];
-
-/// Maximum number of groups that one login considers.
-const MAX_GROUPS: usize = 10_000;
 
 /// Options of a provider that is the connection of an organization.
 #[derive(Debug, Clone)]
@@ -23,10 +14,6 @@ pub struct ConnectionOptions {
     pub organization: OrganizationId,
     /// The source of the issuer.
     pub url_source: UrlSource,
-    /// The groups that map to roles.
-    pub groups: Vec<String>,
-    /// The claim with the groups, instead of the usual ones.
-    pub groups_claim: Option<String>,
     /// True if members can sign in with it.
     pub is_enabled: bool,
     /// True during a test login, whose errors contain the reason.
@@ -46,6 +33,8 @@ pub struct ConnectionSettings {
     pub client_secret: Option<Secret>,
     /// Accepted audiences beside the client itself; `*` accepts all.
     pub trusted_audiences: Vec<String>,
+    /// The groups that map to roles.
+    pub groups: MappedGroups,
     /// Options that only connections have.
     pub options: ConnectionOptions,
 }
@@ -70,6 +59,7 @@ impl Provider {
                 require_nonce: true,
             },
             trust: None,
+            groups: connection.groups,
             connection: Some(connection.options),
         })
     }
@@ -107,44 +97,6 @@ impl Provider {
     pub fn is_test(&self) -> bool {
         self.connection.as_ref().is_some_and(|connection| connection.is_test)
     }
-
-    /// The groups that map to roles.
-    pub(super) fn mapped_groups(&self) -> &[String] {
-        self.connection.as_ref().map(|connection| &*connection.groups).unwrap_or_default()
-    }
-
-    fn group_claims(&self) -> Vec<&str> {
-        let named = self.connection.as_ref().and_then(|options| options.groups_claim.as_deref());
-        named.map_or(GROUP_CLAIMS.to_vec(), |name| vec![name])
-    }
-
-    /// True if groups map to roles, and these claims have none.
-    pub(super) fn misses_groups(&self, claims: &Claims) -> bool {
-        !self.mapped_groups().is_empty()
-            && self.group_claims().iter().all(|name| claims.groups(name).is_none())
-    }
-
-    /// True if the provider has omitted a claim with groups from all sources.
-    pub(super) fn omits_groups(&self, sources: [&Claims; 2]) -> bool {
-        self.group_claims().iter().any(|name| {
-            sources.iter().any(|claims| claims.omits(name))
-                && sources
-                    .iter()
-                    .all(|claims| claims.groups(name).is_none_or(|sent| sent.is_empty()))
-        })
-    }
-
-    /// Returns the groups in these claims that map to roles.
-    pub(super) fn mapped_groups_in(&self, sources: [&Claims; 2]) -> Vec<String> {
-        let (mapped, names) = (self.mapped_groups(), self.group_claims());
-        if mapped.is_empty() {
-            return Vec::new();
-        }
-        let lists =
-            sources.iter().flat_map(|claims| names.iter().filter_map(|name| claims.groups(name)));
-        let groups: Vec<_> = lists.flatten().take(MAX_GROUPS).collect();
-        mapped.iter().filter(|group| groups.contains(group)).cloned().collect()
-    }
 }
 
 #[cfg(test)]
@@ -159,11 +111,10 @@ mod tests {
             client_id: "janua".into(),
             client_secret: None,
             trusted_audiences: Vec::new(),
+            groups: Default::default(),
             options: ConnectionOptions {
                 organization: "org_01mav50hvpn3vnyswekkg4yt1g".parse().expect("an id"),
                 url_source: UrlSource::Server,
-                groups: Vec::new(),
-                groups_claim: None,
                 is_enabled: true,
                 is_test: false,
             },

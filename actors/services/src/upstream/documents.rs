@@ -12,7 +12,7 @@ use serde_json::Value;
 use tokio::sync::Mutex;
 
 use super::UpstreamError;
-use super::connection::GROUPS;
+use super::groups::GROUPS;
 use super::jws::ProviderKeys;
 use super::oidc::usual_name;
 use super::provider::{Kind, Provider, ProviderQuirks};

@@ -8,6 +8,7 @@ mod documents;
 mod error;
 mod exchange;
 mod github;
+mod groups;
 pub mod jws;
 mod oauth_api;
 mod oidc;
@@ -26,10 +27,11 @@ use oauth2::http::StatusCode;
 use tokio::time::timeout;
 use url::Url;
 
-use self::connection::GROUPS;
 pub use self::connection::{ConnectionOptions, ConnectionSettings};
 use self::documents::DocumentCache;
 pub use self::error::UpstreamError;
+use self::groups::GROUPS;
+pub use self::groups::MappedGroups;
 use self::provider::Kind;
 pub use self::provider::{
     DeploymentProvider, KNOWN, Provider, TenantProvider, TokenPolicy, is_built_in, name_of,

@@ -5,6 +5,7 @@ use url::Url;
 
 use super::connection::ConnectionOptions;
 use super::documents::is_same_host;
+use super::groups::MappedGroups;
 use super::oauth_api::OAuthApi;
 use super::oidc::is_same_issuer;
 use super::presets;
@@ -50,6 +51,7 @@ pub struct TenantProvider {
     pub client_secret: Option<Secret>,
     /// Issuer, for OpenID Connect Discovery; empty for a built-in provider.
     pub issuer: String,
+    pub groups: MappedGroups,
     /// Accepted deviations of its tokens, beside those of the deployment.
     pub policy: TokenPolicy,
 }
@@ -160,6 +162,7 @@ pub struct Provider {
     pub host: Option<String>,
     /// Accepted deviations of its tokens.
     pub policy: TokenPolicy,
+    pub groups: MappedGroups,
     /// Options of a connection, if an organization has connected the provider.
     pub connection: Option<ConnectionOptions>,
     /// Private certificate authority of the provider.
@@ -193,6 +196,7 @@ impl Provider {
             client_secret: merged.client_secret,
             redirect_uris: merged.redirect_uris,
             policy: policy.unwrap_or(merged.policy),
+            groups: own.map(|own| own.groups.clone()).unwrap_or_default(),
             connection: None,
             trust: merged.trust,
         })

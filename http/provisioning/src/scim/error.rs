@@ -75,7 +75,7 @@ fn scim_type(error: &Error) -> Option<&'static str> {
     let is_malformed = error.details().iter().any(|detail| detail.field == "body");
     match error.code() {
         _ if named.is_some() => named,
-        Code::EmailAlreadyExists | Code::MemberAlreadyExists => Some(UNIQUENESS),
+        Code::EmailAlreadyExists | Code::MemberAlreadyExists | Code::NameTaken => Some(UNIQUENESS),
         Code::ValidationError if is_malformed => Some(INVALID_SYNTAX),
         _ if status(error) == StatusCode::BAD_REQUEST => Some(INVALID_VALUE),
         _ => None,

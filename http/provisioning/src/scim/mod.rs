@@ -55,6 +55,7 @@ const CHANGE: &[Code] = &[
     Code::FeatureNotEnabled,
     Code::EmailAlreadyExists,
     Code::MemberAlreadyExists,
+    Code::NameTaken,
     Code::MemberLimitReached,
     Code::QuotaExceeded,
     Code::LastOwner,

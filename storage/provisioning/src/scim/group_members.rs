@@ -12,7 +12,7 @@ use janua_state::frame::record;
 use janua_state::frame::record::{Bound, QuotaShare, Record};
 use janua_state::frame::view::View;
 use janua_state::identity::groups::{
-    FormerGroups, GroupId, GroupMember, ScimGroup, Scope, UserGroup, default_role, record_members,
+    self, FormerGroups, GroupId, GroupMember, ScimGroup, Scope, default_role, record_members,
     remove_member,
 };
 use janua_state::identity::organizations::Member;
@@ -112,6 +112,11 @@ pub(super) fn change(
     }
     let group = context.get::<ScimGroup>((scope, id))?.ok_or(Rejection::NotFound)?;
     roles::require_grantable(context, scope, group.role)?;
+    for member in &added {
+        if !context.view().can_join_group(scope, id, member.user)? {
+            return Err(Rejection::TooManyGroups.into());
+        }
+    }
     let removed = removed.into_iter().map(MemberChange::Remove);
     let changes = removed.chain(added.into_iter().map(MemberChange::Add)).collect();
     let rest = apply_some(context, scope, &group, changes, pace)?;
@@ -139,10 +144,9 @@ fn apply_some(
     {
         match change {
             MemberChange::Remove(user) => {
-                if context.contains::<UserGroup>((scope, (user, group.id)))? {
+                if remove_member(context, scope, group.id, user)? {
                     removed.push(user);
                 }
-                remove_member(context, scope, group.id, user);
                 // The member may still have an earlier role of the group.
                 roles::update(context, scope, user, default)?;
             }
@@ -170,14 +174,15 @@ fn add_member(
     context.reads += 3;
     let is_in_scope = match scope {
         Scope::Organization(id) => context.contains::<Member>((id, user))?,
-        Scope::Tenant => context.contains::<User>(user)?,
+        Scope::Tenant => {
+            context.contains::<User>(user)?
+                && context.view().can_join_group(scope, group.id, user)?
+        }
     };
     if !is_in_scope || context.contains::<FormerGroups>((scope, user))? {
         return Ok(None);
     }
-    let is_new = !context.contains::<UserGroup>((scope, (user, group.id)))?;
-    context.put::<GroupMember>((scope, (group.id, user)), member)?;
-    context.put::<UserGroup>((scope, (user, group.id)), &UserGroup(group.id))?;
+    let is_new = groups::add_member(context, scope, group.id, member)?;
     if group.role.is_some() {
         roles::update(context, scope, user, default)?;
     }
@@ -226,7 +231,7 @@ impl Record for GroupUpdate {
                 break;
             }
             if !exists {
-                remove_member(context, scope, group, user);
+                remove_member(context, scope, group, user)?;
             }
             roles::update(context, scope, user, default)?;
             self.after = Some(user);

@@ -4,13 +4,15 @@ use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::EventType;
 use janua_state::identity::groups::{
-    GROUP_CREATED, GROUP_DELETED, GROUP_UPDATED, GroupId, IndexedValues, ScimGroup, Scope, event,
+    Counter, GROUP_CREATED, GROUP_DELETED, GROUP_UPDATED, GroupId, GroupSource, IndexedValues,
+    ScimGroup, Scope, event,
 };
+use janua_state::identity::impact::Impact;
 use serde::{Deserialize, Serialize};
 
 use super::group_members::GroupUpdate;
 use super::roles::GroupRoles;
-use super::{DirectoryState, authority, index, roles};
+use super::{DirectoryState, authority, index, roles, tenant_groups};
 use crate::scim::group_members::has_pending_members;
 
 /// The new content of a group, without its members.
@@ -31,7 +33,7 @@ pub(super) fn save(
     id: GroupId,
     expected: Option<u32>,
     data: GroupData,
-    changes_members: bool,
+    has_other_changes: bool,
 ) -> Result<(), ApplyError> {
     let before = context.get::<ScimGroup>((scope, id))?;
     match (&before, expected) {
@@ -42,12 +44,15 @@ pub(super) fn save(
         (Some(_), Some(_)) => return Err(Rejection::Stale.into()),
     }
     require_complete(context, scope, id)?;
+    if scope == Scope::Tenant {
+        tenant_groups::admit(context, id, &data.name, before.is_none())?;
+    }
     let role = GroupRoles::of(&context.view(), scope)?.find(&data.name, &data.indexed);
     let role = roles::if_grantable(context, scope, role)?;
     let is_same = before.as_ref().is_some_and(|before| {
         (before.role, &before.name, &before.attributes) == (role, &data.name, &data.attributes)
     });
-    if is_same && !changes_members {
+    if is_same && !has_other_changes {
         return Ok(());
     }
     // A party that could not assign the present role must not take it from the members either.
@@ -58,6 +63,8 @@ pub(super) fn save(
         authority: roles::authority(context, scope)?,
         author: authority::author(context)?,
         name: data.name,
+        description: before.as_ref().and_then(|group| group.description.clone()),
+        source: before.as_ref().map_or(GroupSource::Scim, |group| group.source),
         attributes: data.attributes,
         indexed: data.indexed,
         version: expected.unwrap_or_default() + 1,
@@ -77,7 +84,7 @@ pub(super) fn save(
 }
 
 /// Rejects a change that was computed from incomplete members.
-fn require_complete(
+pub(super) fn require_complete(
     context: &ApplyContext<'_, '_>,
     scope: Scope,
     id: GroupId,
@@ -100,6 +107,10 @@ pub(super) fn delete(
         return Err(Rejection::Stale.into());
     }
     require_complete(context, scope, id)?;
+    if scope == Scope::Tenant {
+        context.require(Impact::ChangeGroups)?;
+        Counter::Groups.add(context, -1)?;
+    }
     roles::require_grantable(context, scope, group.role)?;
     index::replace(context, scope, *id.as_bytes(), &group.indexed, &IndexedValues::default())?;
     context.delete::<ScimGroup>((scope, id));

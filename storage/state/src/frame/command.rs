@@ -299,6 +299,12 @@ pub enum Rejection {
     PermissionAlreadyExists,
     /// The name is that of a system role.
     RoleNameReserved,
+    /// The name of a tenant's group begins like the id of an organization.
+    GroupNameReserved,
+    /// Another group of the tenant has the name.
+    NameTaken,
+    /// The tenant or the user has the maximum number of groups.
+    TooManyGroups,
     /// The permission is in the catalogue, and cannot be changed.
     PredefinedPermission,
     /// The organization does not accept email addresses of the domain.
@@ -370,6 +376,7 @@ impl Rejection {
                 | Self::UnknownPermission(_)
                 | Self::PermissionAlreadyExists
                 | Self::RoleNameReserved
+                | Self::NameTaken
                 | Self::DomainNotAllowed
                 | Self::RoleNotFound
                 | Self::InvitedAddressDiffers

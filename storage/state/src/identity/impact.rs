@@ -22,6 +22,8 @@ pub enum Impact {
     /// Ends a suspension that has another author.
     LiftSuspension,
     AddMembers,
+    /// Changes a group of the tenant, which grants access to applications.
+    ChangeGroups,
     DeleteAccount,
     /// Changes the time for which the audit log keeps its events.
     ChangeRetention,
@@ -41,6 +43,7 @@ impl Impact {
             Self::ReceiveUserData => &["users:read", "audit:read"],
             Self::LiftSuspension => &["users:support"],
             Self::AddMembers => &["members:write"],
+            Self::ChangeGroups => &["groups:write"],
             Self::DeleteAccount => &["users:delete"],
             Self::ChangeRetention | Self::ReceivePasswords => &["*"],
             Self::Delete | Self::WeakenRule | Self::DelegateAuthority => &[],
@@ -48,7 +51,10 @@ impl Impact {
     }
 
     const fn needs_recent_login(self) -> bool {
-        !matches!(self, Self::SetCredentials | Self::LiftSuspension | Self::AddMembers)
+        !matches!(
+            self,
+            Self::SetCredentials | Self::LiftSuspension | Self::AddMembers | Self::ChangeGroups
+        )
     }
 }
 

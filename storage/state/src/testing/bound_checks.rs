@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::frame::record::Bound;
+use crate::identity::groups::{GroupMember, UserGroup};
 use crate::identity::organizations::MemberCounts;
 
 /// Length of the id that follows the kind in a key.
@@ -28,7 +29,10 @@ pub(super) fn check_added(world: &World, principal: Principal, keys: &[Vec<u8>])
                     share.map(|share| share.organization).filter(|id| *id.as_bytes() != [0; 16]);
                 let exists =
                     |id| world.records.contains_key(&record::key::<MemberCounts>(tenant, id));
-                principal.is_server() || owner.is_some_and(exists)
+                // A login joins groups of the tenant, whose number is limited for each user.
+                let is_mapped =
+                    owner.is_none() && matches!(kind, GroupMember::KIND | UserGroup::KIND);
+                principal.is_server() || is_mapped || owner.is_some_and(exists)
             }
             Bound::Expiry(_) | Bound::Step => expires().is_some(),
             Bound::Setting(_) | Bound::Per(_) | Bound::Rate(_) | Bound::Index => true,

@@ -66,7 +66,7 @@ pub fn authorization_url(
     let quirks = quirks(provider);
     let usual = quirks.scopes.unwrap_or(SCOPES);
     let mut wanted = request.scopes.clone().unwrap_or_else(|| vec![usual.into()]);
-    wanted.extend(groups.filter(|_| !provider.mapped_groups().is_empty()).map(str::to_owned));
+    wanted.extend(groups.filter(|_| !provider.groups.names.is_empty()).map(str::to_owned));
     let scopes = wanted.iter().map(String::as_str).filter(|scope| *scope != "openid");
     let scope = ["openid"].into_iter().chain(scopes).collect::<Vec<_>>().join(" ");
     let mut url = build_authorization_url(provider, endpoint, &request, &scope)?;

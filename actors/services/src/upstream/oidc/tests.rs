@@ -149,8 +149,6 @@ fn a_connection_trusts_the_addresses_of_one_directory_only() {
         let options = ConnectionOptions {
             url_source: janua_base::url_source::UrlSource::Stranger,
             organization,
-            groups: Vec::new(),
-            groups_claim: None,
             is_enabled: true,
             is_test: false,
         };
@@ -160,6 +158,7 @@ fn a_connection_trusts_the_addresses_of_one_directory_only() {
             client_id: "janua".into(),
             client_secret: None,
             trusted_audiences: Vec::new(),
+            groups: Default::default(),
             options,
         };
         Provider::of_connection(connection).expect("a provider")

@@ -18,6 +18,7 @@ use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::outbox::OutgoingMessage;
+use crate::identity::groups::{self, GroupId};
 use crate::identity::linked_accounts::{Identity, IdentityOwner, adopt_permanent_id};
 use crate::identity::sessions::Method;
 use crate::identity::users::{AccountSource, NewUser, Status, User};
@@ -34,6 +35,8 @@ pub struct CompleteProviderLogin {
     /// True if an address that the provider has not verified is ignored. If the tenant hides
     /// accounts, it would reveal whether the address has one.
     pub needs_verified_email: bool,
+    /// The names of groups at the provider, each with a group of the tenant.
+    pub group_mapping: Vec<(String, GroupId)>,
     /// Reports to the owner of the address what their first login has removed.
     pub notice: OutgoingMessage,
     /// The continuation of the login.
@@ -45,7 +48,15 @@ impl Command for CompleteProviderLogin {
     type Reply = FlowOutcome;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
-        let Self { mut account, new_user, may_register, needs_verified_email, notice, next } = self;
+        let Self {
+            mut account,
+            group_mapping,
+            new_user,
+            may_register,
+            needs_verified_email,
+            notice,
+            next,
+        } = self;
         // First, because the next step marks the address of a guest as unverified.
         adopt_permanent_id(context, &account)?;
         let connection = single_sign_on::enabled_connection(context, &mut account)?;
@@ -62,6 +73,8 @@ impl Command for CompleteProviderLogin {
         if let Some(connection) = connection {
             user = connection.update_profile(context, user, &account)?;
             connection.admit(context, &user, &account)?;
+        } else {
+            groups::apply_mapping(context, &user, &account, &group_mapping)?;
         }
         let (provider, auth_time) = (Some(account.provider.clone()), account.auth_time);
         Identity::save(context, &user.profile, account)?;

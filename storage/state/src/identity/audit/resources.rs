@@ -12,7 +12,7 @@ use crate::frame::permission::{Permission, Permissions};
 use crate::frame::snapshot::{Found, PersonalData, Snapshot, SnapshotType};
 use crate::frame::view::View;
 use crate::identity::api_keys::{ApiKeyKind, Usage};
-use crate::identity::groups::ScimGroup;
+use crate::identity::groups::{Counter, ScimGroup};
 use crate::identity::organizations::{Invitation, Member, Organization};
 use crate::identity::roles::{PermissionDefinition, RoleId};
 use crate::identity::single_sign_on::{Connection, Domain};
@@ -186,11 +186,20 @@ fn invitation(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
 /// A group can have any number of members. The details of the event list their changes.
 fn group(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
     let Some(id) = object_id(event) else { return Ok(None) };
-    Ok(view.get::<ScimGroup>((event.organization.into(), id))?.map(|group| {
-        Snapshot::default()
-            .with("displayName", group.name)
-            .with("externalId", group.indexed.group_external_id())
-    }))
+    let Some(group) = view.get::<ScimGroup>((event.organization.into(), id))? else {
+        return Ok(None);
+    };
+    let mut snapshot = Snapshot::default()
+        .with("displayName", &group.name)
+        .with("externalId", group.indexed.group_external_id());
+    if event.organization.is_none() {
+        snapshot = snapshot
+            .with("name", group.name)
+            .with("description", group.description)
+            .with("source", group.source.name())
+            .with("memberCount", Counter::MembersOf(id).read(view)?);
+    }
+    Ok(Some(snapshot))
 }
 
 fn domain(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {

@@ -5,7 +5,7 @@ use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{GROUP_UPDATED, GroupId, ScimGroup, Scope, event};
+use super::{Counter, GROUP_UPDATED, GroupId, ScimGroup, Scope, event};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
@@ -41,18 +41,40 @@ impl Record for UserGroup {
     type Key<'a> = (Scope, (UserId, GroupId));
 }
 
-/// Removes a member from a group. The roles of the member stay.
+/// Adds a member to a group, or replaces the member's data. Returns true if the member is new.
+pub fn add_member(
+    context: &mut ApplyContext<'_, '_>,
+    scope: Scope,
+    group: GroupId,
+    member: &GroupMember,
+) -> Result<bool, StorageError> {
+    let user = member.user;
+    let is_new = !context.contains::<UserGroup>((scope, (user, group)))?;
+    context.put::<GroupMember>((scope, (group, user)), member)?;
+    context.put::<UserGroup>((scope, (user, group)), &UserGroup(group))?;
+    if is_new && scope == Scope::Tenant {
+        Counter::MembersOf(group).add(context, 1)?;
+        Counter::GroupsOf(user).add(context, 1)?;
+    }
+    Ok(is_new)
+}
+
+/// Removes a user from a group. The roles of the member stay. Returns true if the user was a member.
 pub fn remove_member(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
     group: GroupId,
     user: UserId,
-) {
+) -> Result<bool, StorageError> {
+    let was_member = context.contains::<UserGroup>((scope, (user, group)))?;
     context.delete::<GroupMember>((scope, (group, user)));
     context.delete::<UserGroup>((scope, (user, group)));
-    if scope == Scope::Tenant {
+    if was_member && scope == Scope::Tenant {
+        Counter::MembersOf(group).add(context, -1)?;
+        Counter::GroupsOf(user).add(context, -1)?;
         context.former_members.push((context.tenant, user));
     }
+    Ok(was_member)
 }
 
 /// Records the users who have joined and left a group. The event of the request lists the first ones.
@@ -111,7 +133,7 @@ impl Record for FormerGroups {
             if !context.has_room() {
                 return Ok(context.put::<Self>((scope, user), &self)?);
             }
-            remove_member(context, scope, id, user);
+            remove_member(context, scope, id, user)?;
             // The group changes without a request of the directory.
             if has_scope && let Some(mut group) = context.get::<ScimGroup>((scope, id))? {
                 context.reads += group.read_cost();

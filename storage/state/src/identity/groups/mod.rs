@@ -1,21 +1,28 @@
-//! Groups and their members. A directory writes them, and the rules of roles and tokens read them.
+//! Groups and their members. Directories and servers write them; the rules of roles, clients and tokens read them.
 
+mod counts;
 mod members;
 mod remapping;
 mod roles;
 mod tenant;
 
+pub use counts::{Counter, MAX_GROUPS, MAX_GROUPS_OF_USER};
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::key_part::KeyPart;
 use janua_base::timestamp::Timestamp;
-pub use members::{FormerGroups, GroupMember, UserGroup, record_members, remove_member};
+pub use members::{
+    FormerGroups, GroupMember, UserGroup, add_member, record_members, remove_member,
+};
 pub use remapping::{ContinueRemapping, Remapping};
 pub use roles::{default_role, is_within, role_sources};
 use serde::{Deserialize, Serialize};
+pub(crate) use tenant::apply_mapping;
+pub use tenant::{is_reserved_name, set_member};
 
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
+use crate::frame::permission::Permission;
 use crate::frame::record::{Bound, Record};
 use crate::identity::audit::resources;
 use crate::identity::hooks::Hooks;
@@ -30,7 +37,9 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<UserGroup>(),
         RecordType::of::<FormerGroups>(),
         RecordType::of::<Remapping>(),
+        RecordType::of::<counts::GroupCount>(),
     ],
+    server_permissions: &PERMISSIONS,
     events: &[GROUP_CREATED, GROUP_UPDATED, GROUP_DELETED],
     hooks: Hooks {
         erase_user: Some(|context, user| {
@@ -46,6 +55,9 @@ pub const CAPABILITY: Capability = Capability {
     ..Capability::EMPTY
 };
 
+static PERMISSIONS: [Permission; 2] =
+    [Permission::new("groups:read"), Permission::new("groups:write")];
+
 const GROUP_ID: DetailType =
     DetailType::text("groupId", "Id of the group", "grp_01jhmvcca0000000000000000g");
 
@@ -55,23 +67,20 @@ const GROUP_CHANGES: &[DetailType] = &[
     DetailType::users("removedMembers", "Ids of the users who have left"),
 ];
 
-/// A directory has created a group.
-pub const GROUP_CREATED: EventType =
-    EventType::new("group.created", "Group of a directory created")
-        .about("groupId")
-        .with(GROUP_CHANGES)
-        .showing(resources::GROUP);
-/// A directory has changed a group or its members.
+/// A group was created.
+pub const GROUP_CREATED: EventType = EventType::new("group.created", "Group created")
+    .about("groupId")
+    .with(GROUP_CHANGES)
+    .showing(resources::GROUP);
+/// A group or its members have changed.
 pub const GROUP_UPDATED: EventType =
-    EventType::new("group.updated", "Group of a directory or its members changed")
+    EventType::new("group.updated", "Group or its members changed")
         .about("groupId")
         .with(GROUP_CHANGES)
         .showing(resources::GROUP);
-/// A directory has deleted a group.
+/// A group was deleted.
 pub const GROUP_DELETED: EventType =
-    EventType::new("group.deleted", "Group of a directory deleted")
-        .about("groupId")
-        .with(&[GROUP_ID]);
+    EventType::new("group.deleted", "Group deleted").about("groupId").with(&[GROUP_ID]);
 
 /// The users and groups to which a directory has access.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -111,8 +120,25 @@ impl KeyPart for Scope {
 }
 
 janua_base::declare_ids! {
-    /// A group of a directory.
+    /// A group of the tenant or of an organization.
     GroupId = "grp_";
+}
+
+/// The route by which a group was created.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum GroupSource {
+    Api,
+    Scim,
+}
+
+impl GroupSource {
+    /// Name of the source in the API.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Api => "api",
+            Self::Scim => "scim",
+        }
+    }
 }
 
 /// A group. Its members are records of their own.
@@ -121,6 +147,9 @@ pub struct ScimGroup {
     pub id: GroupId,
     /// Display name of the group.
     pub name: String,
+    /// A note for administrators. SCIM neither shows nor changes it.
+    pub description: Option<String>,
+    pub source: GroupSource,
     /// The attributes except the members: a JSON object in text form.
     pub attributes: String,
     /// The values by which the directory searches.

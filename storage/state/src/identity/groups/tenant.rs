@@ -1,10 +1,79 @@
 //! Groups of the tenant, which grant access to its applications.
 
-use janua_base::error::StorageError;
+use std::collections::BTreeMap;
 
-use super::{GroupId, ScimGroup, Scope, UserGroup};
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::upstream_account::Account;
+
+use super::{
+    GROUP_UPDATED, GroupId, GroupMember, ScimGroup, Scope, UserGroup, add_member, event,
+    record_members, remove_member,
+};
+use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
 use crate::identity::users::User;
+
+/// True if a name could pass for an organization's value in the claim `groups`.
+pub fn is_reserved_name(name: &str) -> bool {
+    name.trim_start().to_ascii_lowercase().starts_with(OrganizationId::PREFIX)
+}
+
+/// Adds a user to a group of the tenant, or removes one. A deleted group is ignored. The caller checks the limit.
+pub fn set_member(
+    context: &mut ApplyContext<'_, '_>,
+    id: GroupId,
+    user: UserId,
+    is_member: bool,
+) -> Result<(), StorageError> {
+    let scope = Scope::Tenant;
+    if context.contains::<UserGroup>((scope, (user, id)))? == is_member {
+        return Ok(());
+    }
+    let Some(group) = context.get::<ScimGroup>((scope, id))? else { return Ok(()) };
+    let group = ScimGroup { version: group.version + 1, modified: context.now, ..group };
+    context.put::<ScimGroup>((scope, id), &group)?;
+    let updated = event(scope, GROUP_UPDATED, id);
+    // The origin of a login is personal data, and the event is about no user.
+    context.record(if context.principal.is_server() { updated } else { updated.without_origin() });
+    if is_member {
+        add_member(context, scope, id, &GroupMember { user, display: None })?;
+        record_members(context, scope, id, &[user], &[]);
+    } else {
+        remove_member(context, scope, id, user)?;
+        record_members(context, scope, id, &[], &[user]);
+    }
+    Ok(())
+}
+
+/// Applies the `groupMapping` of a tenant's provider to a login. Groups outside the mapping stay.
+///
+/// Invariant: an account that may still pass to the owner of its address joins no group. That person would inherit it.
+///
+/// Decision: an omitted claim removes the user. Nothing then proves the membership.
+pub(crate) fn apply_mapping(
+    context: &mut ApplyContext<'_, '_>,
+    user: &User,
+    account: &Account,
+    mapping: &[(String, GroupId)],
+) -> Result<(), StorageError> {
+    let mut claimed = BTreeMap::new();
+    for (name, group) in mapping {
+        *claimed.entry(*group).or_insert(false) |= account.groups.contains(name);
+    }
+    let (joined, left): (Vec<_>, Vec<_>) =
+        claimed.into_iter().partition(|(_, is_claimed)| *is_claimed);
+    let id = user.profile.id;
+    for (group, _) in left {
+        set_member(context, group, id, false)?;
+    }
+    for (group, _) in joined {
+        if user.has_effective_groups() && context.view().can_join_group(Scope::Tenant, group, id)? {
+            set_member(context, group, id, true)?;
+        }
+    }
+    Ok(())
+}
 
 impl User {
     /// True if the user's groups count. A stranger may have registered the address of the intended member.

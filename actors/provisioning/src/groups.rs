@@ -1,0 +1,206 @@
+//! Groups of the tenant, as the REST API manages them.
+
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::tenant::TenantRef;
+use janua_base::ids::UserId;
+use janua_provisioning_state::scim::{
+    ContinueGroup, DeleteGroup, SaveGroup, SetGroupMember, TenantGroup, is_group_changing,
+};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::frame::view::View;
+use janua_state::identity::groups::{GroupId, GroupMember, ScimGroup, Scope, is_reserved_name};
+use janua_state::identity::users::User;
+
+use crate::scim::resource::{group_data, keep_equal, parse};
+
+/// The number of attempts, if other requests change the same group.
+const MAX_ATTEMPTS: usize = 8;
+
+/// Fields of a group: `None` leaves one, `Some(None)` clears it.
+#[derive(Debug, Clone)]
+pub struct GroupChanges {
+    pub name: Option<String>,
+    pub description: Option<Option<String>>,
+    pub external_id: Option<Option<String>>,
+}
+
+impl GroupChanges {
+    /// Computes the command. Further attributes that SCIM has stored stay.
+    fn command(&self, id: GroupId, expected: Option<String>) -> Result<SaveGroup, RequestError> {
+        let stored = expected.as_deref().unwrap_or("{}");
+        let mut attributes = parse(stored)?;
+        if let Some(name) = self.name.as_deref().map(str::trim) {
+            if name.is_empty() || is_reserved_name(name) {
+                return Err(RequestError::field("name", "must not be empty or begin with org_"));
+            }
+            attributes.insert("displayName".into(), name.into());
+        }
+        if let Some(external_id) = self.external_id.clone() {
+            attributes.remove("externalId");
+            attributes.extend(external_id.map(|id| ("externalId".to_owned(), id.into())));
+        }
+        let mut data = group_data(attributes)?;
+        keep_equal(&mut data.attributes, stored)?;
+        Ok(SaveGroup { id, expected, data, description: self.description.clone() })
+    }
+}
+
+/// The groups of one tenant.
+#[derive(Clone, Copy)]
+pub struct Groups<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> Groups<'a> {
+    /// Creates the handle.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
+    /// Creates a group without members.
+    pub async fn create(
+        self,
+        context: &Context,
+        fields: &GroupChanges,
+    ) -> Result<TenantGroup, RequestError> {
+        let (ms, random) = self.tenant.node().clock.id_bits();
+        self.tenant.propose(context, fields.command(GroupId::new(ms, random), None)?).await
+    }
+
+    /// Changes the fields of a group, whatever its source.
+    pub async fn update(
+        self,
+        context: &Context,
+        id: GroupId,
+        changes: &GroupChanges,
+    ) -> Result<TenantGroup, RequestError> {
+        let attempt = move || {
+            self.tenant.propose_with(context, async move {
+                let stored = self.get(id).await?.group.attributes;
+                PreparedCommand::new(&changes.command(id, Some(stored))?)
+            })
+        };
+        Ok(self.retry(context, id, attempt).await?.reply)
+    }
+
+    /// Deletes a group with its memberships.
+    pub async fn delete(self, context: &Context, id: GroupId) -> Result<(), RequestError> {
+        self.retry(context, id, || self.tenant.propose(context, DeleteGroup { id })).await?;
+        complete(self.tenant, context, Scope::Tenant, id).await
+    }
+
+    /// Adds or removes a member.
+    pub async fn set_member(
+        self,
+        context: &Context,
+        set: SetGroupMember,
+    ) -> Result<(), RequestError> {
+        self.retry(context, set.group, || self.tenant.propose(context, set.clone())).await
+    }
+
+    /// Finds a group by its id.
+    pub async fn get(self, id: GroupId) -> Result<TenantGroup, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
+        Ok(TenantGroup::of(&view, find(&view, id)?)?)
+    }
+
+    /// Lists the groups whose name contains a text, oldest first.
+    pub async fn list(
+        self,
+        search: &str,
+        request: PageRequest,
+    ) -> Result<Page<TenantGroup>, RequestError> {
+        let search = search.to_lowercase();
+        self.scan(move |view| {
+            let page = view.page(Scope::Tenant, &request, |group: &ScimGroup| {
+                ControlFlow::Continue(group.name.to_lowercase().contains(&search))
+            })?;
+            Ok(page.try_filter_map(|group| TenantGroup::of(view, group).map(Some))?)
+        })
+        .await
+    }
+
+    /// Lists the members of a group, in the order of their ids.
+    pub async fn members(
+        self,
+        id: GroupId,
+        request: PageRequest,
+    ) -> Result<Page<User>, RequestError> {
+        self.scan(move |view| {
+            find(view, id)?;
+            let page = view.page((Scope::Tenant, id), &request, |_: &GroupMember| {
+                ControlFlow::Continue(true)
+            })?;
+            Ok(page.try_filter_map(|member| view.get::<User>(member.user))?)
+        })
+        .await
+    }
+
+    /// Reads a user with their groups, also if these do not count yet.
+    pub async fn of_user(self, id: UserId) -> Result<(User, Vec<TenantGroup>), RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
+        let user = view.get::<User>(id)?.ok_or(Rejection::NotFound)?;
+        let groups = view.scim_groups_of(Scope::Tenant, id)?;
+        let groups: Result<Vec<_>, _> =
+            groups.map(|group| TenantGroup::of(&view, group?)).collect();
+        Ok((user, groups?))
+    }
+
+    async fn scan<T: Send + 'static>(
+        self,
+        read: impl FnOnce(&View<'_>) -> Result<T, RequestError> + Send + 'static,
+    ) -> Result<T, RequestError> {
+        let (records, number) = (self.tenant.shard().read().await?, self.tenant.number());
+        self.tenant.scan(self.tenant.party(None), move || read(&View::new(&records, number))).await
+    }
+
+    /// Repeats a change that another request has overtaken, after the remaining steps of that request.
+    async fn retry<T, F: Future<Output = Result<T, RequestError>>>(
+        self,
+        context: &Context,
+        id: GroupId,
+        attempt: impl Fn() -> F,
+    ) -> Result<T, RequestError> {
+        for _ in 0..MAX_ATTEMPTS {
+            match attempt().await {
+                Err(RequestError::Rejected(Rejection::Stale, _)) => {}
+                result => return result,
+            }
+            complete(self.tenant, context, Scope::Tenant, id).await?;
+        }
+        Err(RequestError::Overloaded { retry_after: Duration::from_secs(1) })
+    }
+}
+
+fn find(view: &View<'_>, id: GroupId) -> Result<ScimGroup, RequestError> {
+    Ok(view.get::<ScimGroup>((Scope::Tenant, id))?.ok_or(Rejection::NotFound)?)
+}
+
+/// Runs the remaining steps of a group.
+pub(crate) async fn complete(
+    tenant: &TenantRef,
+    context: &Context,
+    scope: Scope,
+    id: GroupId,
+) -> Result<(), RequestError> {
+    loop {
+        let records = tenant.shard().read().await?;
+        if !is_group_changing(&tenant.view(&records), scope, id)? {
+            return Ok(());
+        }
+        drop(records);
+        match tenant.propose(&context.for_step(), ContinueGroup { id }).await {
+            // The change may have taken the permission from its author.
+            Err(RequestError::Rejected(..)) => return Ok(()),
+            result => result?,
+        }
+    }
+}

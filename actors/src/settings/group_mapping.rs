@@ -1,0 +1,71 @@
+//! The groups of a provider that stand for groups of the tenant.
+
+use janua_state::frame::view::View;
+use janua_state::identity::groups::{GroupId, ScimGroup, Scope};
+use serde::{Deserialize, Serialize};
+
+use super::{Settings, UpstreamProvider};
+use crate::error::RequestError;
+
+/// Maximum number of entries. One login applies them all.
+const MAX_ENTRIES: usize = 200;
+
+/// Maximum length of the name of a claim, or of a group at the provider.
+const MAX_NAME_BYTES: usize = 256;
+
+/// An entry of `groupMapping`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct GroupMapping {
+    /// A value of the provider's claim.
+    pub group: String,
+    pub group_id: String,
+}
+
+impl UpstreamProvider {
+    /// The entries of the mapping, as a login needs them.
+    pub fn mapped_groups(&self) -> Vec<(String, GroupId)> {
+        let entries = self.group_mapping.iter();
+        entries
+            .filter_map(|entry| Some((entry.group.clone(), entry.group_id.parse().ok()?)))
+            .collect()
+    }
+
+    pub(super) fn check_groups(&self, name: &str) -> Result<(), RequestError> {
+        let has_name = |entry: &GroupMapping| (1..=MAX_NAME_BYTES).contains(&entry.group.len());
+        let (field, rule) = if self.groups_claim.len() > MAX_NAME_BYTES {
+            ("groupsClaim", "must have at most 256 bytes")
+        } else if self.group_mapping.len() > MAX_ENTRIES {
+            ("groupMapping", "must have at most 200 entries")
+        } else if !self.group_mapping.iter().all(has_name) {
+            ("groupMapping", "each group must have 1 to 256 bytes")
+        } else if self.mapped_groups().len() < self.group_mapping.len() {
+            ("groupMapping", "each groupId must be the id of a group")
+        } else {
+            return Ok(());
+        };
+        Err(RequestError::field(&format!("settings.oauth.{name}.{field}"), rule))
+    }
+}
+
+impl Settings {
+    /// Rejects a new entry that names no group of the tenant. A deleted group does not block other changes.
+    pub fn check_mapped_groups(&self, old: &Self, view: &View<'_>) -> Result<(), RequestError> {
+        for (name, provider) in &self.oauth {
+            let known =
+                old.oauth.get(name).map(UpstreamProvider::mapped_groups).unwrap_or_default();
+            for entry in provider.mapped_groups() {
+                if !known.contains(&entry)
+                    && !view.contains::<ScimGroup>((Scope::Tenant, entry.1))?
+                {
+                    let field = format!("settings.oauth.{name}.groupMapping");
+                    return Err(RequestError::field(
+                        &field,
+                        "must name groups of the tenant; see GET /groups",
+                    ));
+                }
+            }
+        }
+        Ok(())
+    }
+}

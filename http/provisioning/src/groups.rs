@@ -1,0 +1,282 @@
+//! Endpoints for the groups of a tenant.
+
+use garde::Validate;
+use janua_base::ids::UserId;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post, put};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, StrictJson};
+use janua_http::json;
+use janua_http::openapi::Tag;
+use janua_http::output::{Created, Data, Done};
+use janua_http::pagination::{Filtered, ListId, PageInfo, PageQuery};
+use janua_http::query::Query;
+use janua_provisioning_actors::groups::{GroupChanges, Groups};
+use janua_provisioning_state::scim::{SetGroupMember, TenantGroup};
+use janua_state::frame::pagination::Page;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::users::User;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+const READ: Access = Access::Permission(&Permission::new("groups:read"));
+const WRITE: Access = Access::Permission(&Permission::new("groups:write"));
+
+/// OpenAPI tag of these endpoints.
+const TAG: Tag = Tag {
+    name: "groups",
+    description: "Groups of the tenant, which grant access to applications",
+    segments: &["groups"],
+};
+
+pub(crate) fn capability() -> Capability {
+    Capability::new(endpoints()).with_tag(TAG)
+}
+
+fn endpoints() -> Vec<Endpoint> {
+    const ONE: &str = "/groups/{groupId}";
+    const MEMBER: &str = "/groups/{groupId}/members/{userId}";
+    let not_found = &[Code::ResourceNotFound];
+    vec![
+        get("/groups", READ, Limit::Api, list).describes("List the groups of the tenant"),
+        post("/groups", WRITE, Limit::Api, create)
+            .describes("Create a group of the tenant")
+            .errors(&[Code::NameTaken]),
+        get(ONE, READ, Limit::Api, show).describes("Get a group of the tenant").errors(not_found),
+        patch(ONE, WRITE, Limit::Api, update)
+            .describes("Change a group of the tenant")
+            .errors(&[Code::ResourceNotFound, Code::NameTaken]),
+        delete(ONE, WRITE, Limit::Api, remove)
+            .describes("Delete a group, which ends the access that it grants")
+            .errors(not_found),
+        get("/groups/{groupId}/members", READ, Limit::Api, members)
+            .describes("List the members of a group")
+            .errors(not_found),
+        put(MEMBER, WRITE, Limit::Api, |call, _: Empty| set_member(call, true))
+            .describes("Add a user to a group")
+            .errors(&[Code::ResourceNotFound, Code::ValidationError]),
+        delete(MEMBER, WRITE, Limit::Revocation, |call, _: Empty| set_member(call, false))
+            .describes("Remove a user from a group")
+            .errors(not_found),
+        get("/users/me/groups", Access::Session, Limit::Api, list_of_user)
+            .describes("List the groups that count for the current user"),
+        get("/users/{userId}/groups", READ, Limit::Api, list_of_user)
+            .describes("List the groups of a user")
+            .errors(not_found),
+    ]
+}
+
+/// Request to create a group.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", default)]
+#[schema(examples(json!({ "name": "Engineering" })))]
+struct CreateGroupRequest {
+    /// Unique, ignoring case. It must not begin with `org_`.
+    #[garde(length(max = 1024))]
+    #[schema(required = true, min_length = 1, max_length = 1024, example = "Engineering")]
+    name: String,
+    #[garde(length(chars, max = 500))]
+    #[schema(max_length = 500, example = "All engineers")]
+    description: Option<String>,
+    #[garde(length(min = 1, max = 1024))]
+    #[schema(min_length = 1, max_length = 1024, example = "00g1emaKYZ")]
+    external_id: Option<String>,
+}
+
+/// Changes of a group: absent fields stay unchanged.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", default)]
+#[schema(examples(json!({ "description": "All engineers" })))]
+struct UpdateGroupRequest {
+    #[garde(length(max = 1024))]
+    #[schema(min_length = 1, max_length = 1024, example = "Engineering")]
+    name: Option<String>,
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(inner(inner(length(chars, max = 500))))]
+    #[schema(max_length = 500, example = "All engineers")]
+    description: Option<Option<String>>,
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(inner(inner(length(min = 1, max = 1024))))]
+    #[schema(min_length = 1, max_length = 1024, example = "00g1emaKYZ")]
+    external_id: Option<Option<String>>,
+}
+
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(default)]
+struct GroupFilter {
+    /// A part of the name, ignoring case.
+    #[garde(length(max = 1024))]
+    #[schema(max_length = 1024, example = "eng")]
+    search: Option<String>,
+}
+
+/// A group of the tenant.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+struct Group {
+    #[schema(example = "grp_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    id: String,
+    #[schema(example = "Engineering")]
+    name: String,
+    #[schema(example = "All engineers")]
+    description: Option<String>,
+    #[schema(example = "00g1emaKYZ")]
+    external_id: Option<String>,
+    /// The route that has created it: `api` or `scim`.
+    #[schema(example = "api")]
+    source: &'static str,
+    #[schema(example = 12)]
+    member_count: u32,
+    #[schema(format = DateTime)]
+    created_at: String,
+}
+
+/// One page of groups.
+#[derive(Serialize, ToSchema)]
+struct GroupList {
+    groups: Vec<Group>,
+    #[serde(flatten)]
+    page: PageInfo,
+}
+
+/// One page of a user's groups.
+#[derive(Serialize, ToSchema)]
+struct UserGroups {
+    groups: Vec<Group>,
+    /// False until a self-registered user has verified the email address. The groups then grant nothing.
+    effective: bool,
+    #[serde(flatten)]
+    page: PageInfo,
+}
+
+/// A member of a group. Email address and names need `users:read`.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+struct GroupMember {
+    /// Id of the user.
+    #[schema(example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    id: String,
+    #[schema(example = "alice@example.com")]
+    email: Option<String>,
+    #[schema(example = "Alice")]
+    first_name: Option<String>,
+    #[schema(example = "Smith")]
+    last_name: Option<String>,
+    /// False until a self-registered user has verified the email address.
+    effective: bool,
+}
+
+/// One page of a group's members.
+#[derive(Serialize, ToSchema)]
+struct GroupMembers {
+    members: Vec<GroupMember>,
+    #[serde(flatten)]
+    page: PageInfo,
+}
+
+impl From<TenantGroup> for Group {
+    fn from(TenantGroup { group, member_count }: TenantGroup) -> Self {
+        Self {
+            id: group.id.to_string(),
+            name: group.name,
+            description: group.description,
+            external_id: group.indexed.group_external_id().map(str::to_owned),
+            source: group.source.name(),
+            member_count,
+            created_at: group.created.to_string(),
+        }
+    }
+}
+
+impl From<User> for GroupMember {
+    fn from(user: User) -> Self {
+        Self {
+            effective: user.has_effective_groups(),
+            id: user.profile.id.to_string(),
+            email: Some(user.profile.email),
+            first_name: user.profile.first_name,
+            last_name: user.profile.last_name,
+        }
+    }
+}
+
+async fn list(
+    call: Call,
+    Filtered(filter, page): Filtered<GroupFilter>,
+) -> Result<Data<GroupList>, Error> {
+    let search = filter.search.unwrap_or_default();
+    let list = ListId::new(&call, "groups", &search);
+    let (groups, page) =
+        list.split(Groups::of(call.tenant()?).list(&search, list.request(page)?).await?);
+    Ok(Data(GroupList { groups, page }))
+}
+
+async fn create(
+    call: Call,
+    StrictJson(body, _): StrictJson<CreateGroupRequest, Group>,
+) -> Result<Created<Group>, Error> {
+    let fields = GroupChanges {
+        name: Some(body.name),
+        description: Some(body.description),
+        external_id: Some(body.external_id),
+    };
+    Ok(Created(Groups::of(call.tenant()?).create(&call.context(), &fields).await?.into()))
+}
+
+async fn show(call: Call, _: Empty) -> Result<Data<Group>, Error> {
+    Ok(Data(Groups::of(call.tenant()?).get(call.parameter("groupId")?).await?.into()))
+}
+
+async fn update(
+    call: Call,
+    StrictJson(body, _): StrictJson<UpdateGroupRequest, Group>,
+) -> Result<Data<Group>, Error> {
+    let UpdateGroupRequest { name, description, external_id } = body;
+    let (id, changes) =
+        (call.parameter("groupId")?, GroupChanges { name, description, external_id });
+    Ok(Data(Groups::of(call.tenant()?).update(&call.context(), id, &changes).await?.into()))
+}
+
+async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
+    Groups::of(call.tenant()?).delete(&call.context(), call.parameter("groupId")?).await?;
+    Ok(Done("Group deleted successfully"))
+}
+
+async fn members(call: Call, Query(page): Query<PageQuery>) -> Result<Data<GroupMembers>, Error> {
+    let id = call.parameter("groupId")?;
+    let list = ListId::new(&call, "groupMembers", &id);
+    let found = Groups::of(call.tenant()?).members(id, list.request(page)?).await?;
+    let (mut members, page) = list.split::<_, GroupMember>(found);
+    // The operator and all administrators may read users.
+    if call.caller.is_server() && !call.caller.has_permission(&Permission::new("users:read")) {
+        for member in &mut members {
+            (member.email, member.first_name, member.last_name) = (None, None, None);
+        }
+    }
+    Ok(Data(GroupMembers { members, page }))
+}
+
+async fn set_member(call: Call, is_member: bool) -> Result<Done, Error> {
+    let (group, user) = (call.parameter("groupId")?, call.parameter("userId")?);
+    Groups::of(call.tenant()?)
+        .set_member(&call.context(), SetGroupMember { group, user, is_member })
+        .await?;
+    Ok(Done(if is_member { "Member added successfully" } else { "Member removed successfully" }))
+}
+
+async fn list_of_user(
+    call: Call,
+    Query(page): Query<PageQuery>,
+) -> Result<Data<UserGroups>, Error> {
+    let is_own = call.parameters.get("userId").is_none();
+    let id: UserId = if is_own { call.session()?.user() } else { call.parameter("userId")? };
+    let list = ListId::new(&call, "userGroups", &id);
+    let (user, mut found) = Groups::of(call.tenant()?).of_user(id).await?;
+    let effective = user.has_effective_groups();
+    if is_own && !effective {
+        found.clear();
+    }
+    let (groups, page) = list.split(Page::of(found, &list.request(page)?, |one| one.group.id));
+    Ok(Data(UserGroups { groups, effective, page }))
+}

@@ -1,0 +1,151 @@
+//! The groups of the tenant: their rules, and the commands of the REST API. SCIM writes the same records.
+
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_state::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::size::Growth;
+use janua_state::frame::view::View;
+use janua_state::identity::groups::{
+    Counter, GroupId, GroupSource, IndexedAttribute, MAX_GROUPS, ScimGroup, Scope,
+    is_reserved_name, set_member,
+};
+use janua_state::identity::impact::Impact;
+use janua_state::identity::users::User;
+use serde::{Deserialize, Serialize};
+
+use super::{GroupData, groups, ids_with};
+
+/// A group of the tenant with its size.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TenantGroup {
+    pub group: ScimGroup,
+    pub member_count: u32,
+}
+
+impl Reply for TenantGroup {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+impl TenantGroup {
+    /// Reads the size of a group.
+    pub fn of(view: &View<'_>, group: ScimGroup) -> Result<Self, StorageError> {
+        Ok(Self { member_count: Counter::MembersOf(group.id).read(view)?, group })
+    }
+}
+
+/// Checks a group that is saved, by any route, and counts a new one.
+pub(super) fn admit(
+    context: &mut ApplyContext<'_, '_>,
+    id: GroupId,
+    name: &str,
+    is_new: bool,
+) -> Result<(), ApplyError> {
+    context.require(Impact::ChangeGroups)?;
+    if is_reserved_name(name) {
+        return Err(Rejection::GroupNameReserved.into());
+    }
+    let view = context.view();
+    let holders =
+        ids_with(&view, Scope::Tenant, IndexedAttribute::GroupName, &name.to_lowercase())?;
+    if holders.iter().any(|holder| holder != id.as_bytes()) {
+        return Err(Rejection::NameTaken.into());
+    }
+    if is_new {
+        if Counter::Groups.read(&view)? >= MAX_GROUPS {
+            return Err(Rejection::TooManyGroups.into());
+        }
+        Counter::Groups.add(context, 1)?;
+    }
+    Ok(())
+}
+
+fn find(context: &ApplyContext<'_, '_>, id: GroupId) -> Result<ScimGroup, ApplyError> {
+    Ok(context.get::<ScimGroup>((Scope::Tenant, id))?.ok_or(Rejection::NotFound)?)
+}
+
+/// Creates or changes a group.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SaveGroup {
+    pub id: GroupId,
+    /// The attributes from which `data` was computed; `None` for a new group. A version would change with each member.
+    pub expected: Option<String>,
+    pub data: GroupData,
+    /// `None` keeps the description.
+    pub description: Option<Option<String>>,
+}
+
+impl Command for SaveGroup {
+    const NAME: &'static str = "groups.save";
+    type Reply = TenantGroup;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<TenantGroup, ApplyError> {
+        let Self { id, expected, data, description } = self;
+        let (mut version, mut source, mut present) = (None, GroupSource::Api, None);
+        if let Some(expected) = expected {
+            let before = find(context, id)?;
+            if before.attributes != expected {
+                return Err(Rejection::Stale.into());
+            }
+            (version, source, present) = (Some(before.version), before.source, before.description);
+        }
+        let description = description.unwrap_or_else(|| present.clone());
+        groups::save(context, Scope::Tenant, id, version, data, description != present)?;
+        let group = ScimGroup { description, source, ..find(context, id)? };
+        context.put::<ScimGroup>((Scope::Tenant, id), &group)?;
+        Ok(TenantGroup::of(&context.view(), group)?)
+    }
+}
+
+/// Deletes a group. It counts for no member from now on, although their records may follow in steps.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeleteGroup {
+    pub id: GroupId,
+}
+
+impl Command for DeleteGroup {
+    const NAME: &'static str = "groups.delete";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let version = find(context, self.id)?.version;
+        groups::delete(context, Scope::Tenant, self.id, version)
+    }
+}
+
+/// Adds a user to a group, or removes one. A repetition changes nothing.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SetGroupMember {
+    pub group: GroupId,
+    pub user: UserId,
+    pub is_member: bool,
+}
+
+impl Command for SetGroupMember {
+    const NAME: &'static str = "groups.set_member";
+    const IS_URGENT: Option<fn(&[u8]) -> bool> =
+        Some(|content| codec::decode(content).is_ok_and(|set: Self| !set.is_member));
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let Self { group, user, is_member } = self;
+        context.require(Impact::ChangeGroups)?;
+        if !context.contains::<ScimGroup>((Scope::Tenant, group))?
+            || !context.contains::<User>(user)?
+        {
+            return Err(Rejection::NotFound.into());
+        }
+        // A later step of an earlier request would undo the change.
+        groups::require_complete(context, Scope::Tenant, group)?;
+        if !is_member {
+            context.growth = Growth::Never;
+        } else if !context.view().can_join_group(Scope::Tenant, group, user)? {
+            return Err(Rejection::TooManyGroups.into());
+        }
+        Ok(set_member(context, group, user, is_member)?)
+    }
+}

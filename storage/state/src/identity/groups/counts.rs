@@ -1,0 +1,75 @@
+//! Numbers of the tenant's groups and of their members. The storage quota limits those of an organization.
+
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::key_part::KeyPart;
+use serde::{Deserialize, Serialize};
+
+use super::{GroupId, Scope, UserGroup};
+use crate::frame::context::ApplyContext;
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+
+/// Maximum number of groups of a tenant.
+pub const MAX_GROUPS: u32 = 10_000;
+
+/// Maximum number of those groups that one user has.
+pub const MAX_GROUPS_OF_USER: u32 = 200;
+
+/// A number that is stored, so that no request counts records.
+#[derive(Debug, Clone, Copy)]
+pub enum Counter {
+    Groups,
+    GroupsOf(UserId),
+    MembersOf(GroupId),
+}
+
+impl KeyPart for Counter {
+    fn append(&self, key: &mut Vec<u8>) {
+        match *self {
+            Self::Groups => key.push(0),
+            Self::GroupsOf(user) => ([1_u8], user).append(key),
+            Self::MembersOf(group) => ([2_u8], group).append(key),
+        }
+    }
+}
+
+/// The value of a counter. Zero has no record, so the record ends with its user or group.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct GroupCount(u32);
+
+impl Record for GroupCount {
+    const KIND: u16 = 241;
+    const BOUND: Bound = Bound::Per("GroupMember");
+    type Key<'a> = Counter;
+}
+
+impl Counter {
+    /// The present value.
+    pub fn read(self, view: &View<'_>) -> Result<u32, StorageError> {
+        Ok(view.get::<GroupCount>(self)?.map_or(0, |count| count.0))
+    }
+
+    /// Changes the value.
+    pub fn add(self, context: &mut ApplyContext<'_, '_>, change: i32) -> Result<(), StorageError> {
+        match self.read(&context.view())?.saturating_add_signed(change) {
+            0 => context.delete::<GroupCount>(self),
+            count => context.put::<GroupCount>(self, &GroupCount(count))?,
+        }
+        Ok(())
+    }
+}
+
+impl View<'_> {
+    /// True unless a membership would exceed the user's number of groups.
+    pub fn can_join_group(
+        &self,
+        scope: Scope,
+        group: GroupId,
+        user: UserId,
+    ) -> Result<bool, StorageError> {
+        Ok(scope != Scope::Tenant
+            || Counter::GroupsOf(user).read(self)? < MAX_GROUPS_OF_USER
+            || self.contains::<UserGroup>((scope, (user, group)))?)
+    }
+}
