@@ -107,7 +107,7 @@ impl OAuthClient {
         janua_actors::settings::merge(&mut body, &fields);
         let created = node.manage(Method::POST, "/clients", body).await.expect_ok(201);
         let secret = created.data()["secret"].as_str().unwrap_or_default().to_owned();
-        Self { api: node.api.clone(), id: created.text_of("id"), secret }
+        Self { api: node.api.clone(), id: created.text_of("clientId"), secret }
     }
 
     /// Returns the same client for use at another node.

@@ -52,7 +52,14 @@ impl Provider {
         scope: Option<&str>,
         resource: Option<&str>,
     ) -> Result<Access, OAuthError> {
-        Ok(self.check(|view| client.access(view, scope, resource)).await?.into_result()?)
+        let access = self.check(|view| {
+            let requested = match scope {
+                Some(scope) => scope.to_owned(),
+                None => client.access(view, None, resource)?.scopes.join(" "),
+            };
+            client.access(view, Some(&client.with_default_scopes(&requested)), resource)
+        });
+        Ok(access.await?.into_result()?)
     }
 
     /// Issues a code in the session of the context, and records the grant. The code uses up a pushed request.

@@ -188,7 +188,8 @@ impl Provider {
 
     async fn client_token(&self, request: &TokenRequest<'_>) -> Result<Tokens, OAuthError> {
         let TokenRequest { client, scope, resource, .. } = *request;
-        let access = self.check(|view| client.own_access(view, scope, resource)).await?;
+        let scope = scope.map(|scope| client.with_default_scopes(scope));
+        let access = self.check(|view| client.own_access(view, scope.as_deref(), resource)).await?;
         let (server, scopes) = access.into_result()?;
         let mut claims = Claims::default();
         claims.set("sub", client.client_id());

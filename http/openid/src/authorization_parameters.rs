@@ -7,8 +7,8 @@ use janua_actors::pkce;
 use janua_base::ids::UserId;
 use janua_base::pkce::Challenge;
 use janua_openid_actors::{
-    ACR_MFA, AuthorizationRequest, Callback, CodeRequest, ErrorCode, LoginRequirements, OAuthError,
-    Prompt, Provider, Target,
+    ACR_MFA, ACR_SINGLE, AuthorizationRequest, Callback, CodeRequest, ErrorCode, LoginRequirements,
+    OAuthError, Prompt, Provider, Target,
 };
 use janua_openid_state::{Client, GrantType};
 use janua_pages::hosted_flow::parameter;
@@ -79,6 +79,7 @@ pub(crate) async fn parse(
         max_age: if prompts_login { Some(Duration::ZERO) } else { max_age },
         user: hinted_user(provider, client, &parameters).await?,
         wants_second_factor: words(&parameters, "acr_values").any(|value| value == ACR_MFA),
+        accepts_single_factor: words(&parameters, "acr_values").any(|value| value == ACR_SINGLE),
     };
     let (nonce, dpop_key) = (owned("nonce"), owned("dpop_jkt"));
     Ok(AuthorizationRequest {

@@ -156,12 +156,11 @@ impl AccessRule {
         if allow.users.contains(&user) {
             return Ok(AccessReason::User);
         }
-        if !allow.groups.is_empty() {
-            for group in view.scim_groups_of(Scope::Tenant, user)? {
-                if allow.groups.contains(&group?.id) {
-                    return Ok(AccessReason::Group);
-                }
-            }
+        if !allow.groups.is_empty()
+            && let Some(account) = view.get::<User>(user)?
+            && view.is_in_tenant_group(&account, &allow.groups)?
+        {
+            return Ok(AccessReason::Group);
         }
         for organization in &allow.organizations {
             if is_active_member(view, *organization, user)? {

@@ -254,6 +254,14 @@ impl Client {
         }
     }
 
+    /// Adds the default scopes to a parameter `scope`.
+    pub fn with_default_scopes(&self, scope: &str) -> String {
+        self.settings
+            .default_scopes
+            .iter()
+            .fold(scope.to_owned(), |all, name| all + " " + name.as_str())
+    }
+
     /// True if the client has no credential.
     pub fn is_public(&self) -> bool {
         self.settings.auth_method == AuthMethod::None

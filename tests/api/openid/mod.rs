@@ -4,6 +4,7 @@ mod credentials;
 mod groups;
 mod management;
 mod metadata;
+mod options;
 mod rights;
 mod strangers;
 mod tokens;

@@ -104,7 +104,8 @@ async fn hints_fill_the_address_and_select_the_language() {
 async fn a_user_with_a_second_factor_must_use_it_for_the_acr_mfa() {
     let (_node, notes, alice, mut tab) = scene(json!({})).await;
     let mfa = [("acr_values", "other urn:janua:acr:mfa")];
-    assert_eq!(notes.tokens(&mut tab, &mfa).await.claim("acr"), "urn:janua:acr:single");
+    let either = [("acr_values", "urn:janua:acr:mfa urn:janua:acr:single")];
+    assert_eq!(notes.tokens(&mut tab, &either).await.claim("acr"), "urn:janua:acr:single");
     let mut app = alice.enrol_app().await;
     notes.tokens(&mut tab, &[("acr_values", "urn:janua:acr:single")]).await;
     tab.open(&notes.address(&mfa)).await;
@@ -134,9 +135,10 @@ async fn requests_in_two_tabs_do_not_disturb_each_other() {
 }
 
 #[tokio::test]
-async fn a_user_with_only_a_passkey_need_not_use_it_for_the_acr_mfa() {
+async fn a_user_with_only_a_passkey_must_use_it_for_the_acr_mfa() {
     let (_node, notes, alice, mut tab) = scene(json!({})).await;
     alice.session.register_passkey().await;
-    let tokens = notes.tokens(&mut tab, &[("acr_values", "urn:janua:acr:mfa")]).await;
-    assert_eq!(tokens.claim("acr"), "urn:janua:acr:single");
+    tab.open(&notes.address(&[("acr_values", "urn:janua:acr:mfa")])).await;
+    tab.0.expect_heading("Passkey required");
+    assert!(!tab.page().text.contains("/ui/authenticator"));
 }

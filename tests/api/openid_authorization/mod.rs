@@ -1,5 +1,6 @@
 //! The OpenID provider in a browser: authorization requests, device codes, logout and self-registered clients.
 
+mod access_rules;
 mod consent;
 mod devices;
 mod guests;

@@ -150,6 +150,18 @@ test('organization', async () => {
   await page.getByRole('heading', { name: 'Hooli' }).waitFor();
 });
 
+test('access to an application', async () => {
+  await open(`applications/${client.id}/access`);
+  await page.getByRole('searchbox', { name: 'Check a user' }).fill(user.email);
+  await save('Access rule', { 'Only selected people': true });
+  await page.getByText('Refused: not selected').waitFor();
+  await page.getByRole('searchbox', { name: 'Users' }).fill(user.email);
+  await save('Access rule', { [user.email]: true });
+  await page.getByText('Admitted as a selected user').waitFor();
+  await save('Access rule', { 'Every user': true });
+  await page.getByText('Admitted like every user').waitFor();
+});
+
 test('application', async () => {
   await open(`applications/${client.id}`);
   assert.match(await act('Rotate secret'), /jcs_/);

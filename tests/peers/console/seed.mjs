@@ -160,7 +160,7 @@ export function tenantPages({ user, organization, connection, client, webhook, d
       'directory',
       'settings',
     ),
-    ...tabs(`applications/${client.id}`, 'credentials', 'settings', 'grants'),
+    ...tabs(`applications/${client.id}`, 'credentials', 'access', 'settings', 'grants'),
     ...tabs(`webhooks/${webhook.id}`, `deliveries?row=${delivery.id}`, 'settings'),
     ...tabs('sign-in', 'methods', 'providers', 'registration', 'security', 'addresses', 'tokens'),
     ...tabs('administrators', 'team', 'account'),

@@ -47,6 +47,8 @@ pub struct LoginRequirements {
     pub user: Option<UserId>,
     /// True if `acr_values` asks for a second factor.
     pub wants_second_factor: bool,
+    /// True if it also lists one factor. A user without a second one then continues.
+    pub accepts_single_factor: bool,
 }
 
 /// The values of `prompt`, except `login`.

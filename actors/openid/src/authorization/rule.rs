@@ -27,8 +27,10 @@ pub(super) fn step(
         }
         Some(reason) => return Ok(Some(Step::Denied(reason))),
     }
-    let needed =
-        if request.login.wants_second_factor { rule.mfa.max(MfaRule::Required) } else { rule.mfa };
+    let login = &request.login;
+    let is_requested =
+        login.wants_second_factor && (user.profile.mfa_enabled || !login.accepts_single_factor);
+    let needed = if is_requested { rule.mfa.max(MfaRule::Required) } else { rule.mfa };
     if needed.is_met(&session.methods) {
         return Ok(None);
     }

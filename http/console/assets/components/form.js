@@ -28,10 +28,10 @@ import {
 } from '../lib/index.js';
 import { CopyButton } from './display.js';
 import { Duration } from './duration.js';
-import { GroupPicker } from './group-picker.js';
 import { Icon } from './icon.js';
 import { Card } from './layout.js';
 import { showToast } from './overlays.js';
+import { Picker } from './picker.js';
 import { Failure } from './states.js';
 
 /**
@@ -247,7 +247,9 @@ function Control({
     case 'seconds':
       return html`<${Duration} input=${input} onInput=${onInput} attributes=${typed} />`;
     case 'groups':
-      return html`<${GroupPicker} input=${input} onInput=${onInput} attributes=${attributes} />`;
+    case 'users':
+    case 'organizations':
+      return html`<${Picker} kind=${type} input=${input} onInput=${onInput} attributes=${attributes} />`;
     case 'color': {
       const color = /^#[\da-f]{6}$/i.test(input) ? input : placeholder;
       return html`

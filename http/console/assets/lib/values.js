@@ -12,6 +12,8 @@ import { t } from './i18n.js';
 const text = { format: (value) => String(value ?? ''), parse: (input) => input.trim() || null };
 /** @type {FieldType} */
 const number = { format: text.format, parse: (input) => (input === '' ? null : Number(input)) };
+/** @type {FieldType} */
+const list = { format: (value) => value ?? [], parse: (input) => input };
 
 /** @satisfies {Record<string, FieldType>} */
 export const FIELD_TYPES = {
@@ -28,9 +30,11 @@ export const FIELD_TYPES = {
   password: { format: () => '', parse: (input) => input || null },
   checkbox: { format: Boolean, parse: Boolean },
   /** Any number of `choices`. */
-  checks: { format: (value) => value ?? [], parse: (input) => input },
-  /** Ids of any number of the tenant's groups. */
-  groups: { format: (value) => value ?? [], parse: (input) => input },
+  checks: list,
+  /** Ids of any number of the tenant's groups, users or organizations. */
+  groups: list,
+  users: list,
+  organizations: list,
   /** A list with one item on each line. */
   lines: {
     format: (value) => (value ?? []).join('\n'),

@@ -31,6 +31,11 @@ export class Clients extends Resource {
     return this.request('POST /clients/{clientId}/rotate-secret', { path: { clientId } }, options);
   }
 
+  /** Checks if a user may use the client, and returns the reason. */
+  checkAccess(clientId: string, userId: string, options?: CallOptions) {
+    return this.request('POST /clients/{clientId}/access/check', { path: { clientId }, body: { userId } }, options);
+  }
+
   grants(clientId: string, options?: CallOptions) {
     return this.items('GET /clients/{clientId}/grants', 'grants', { path: { clientId } }, options);
   }

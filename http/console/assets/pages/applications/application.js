@@ -19,6 +19,7 @@ import {
   time,
 } from '../../components/index.js';
 import { action, html, link, request, setPreference, t, useQuery } from '../../lib/index.js';
+import { Access } from './access.js';
 import { issuerOf, presetOf } from './connect.js';
 import { clientStatus } from './list.js';
 
@@ -26,6 +27,7 @@ import { clientStatus } from './list.js';
 
 const TABS = [
   { name: 'credentials', label: t('Credentials'), component: Credentials },
+  { name: 'access', label: t('Access'), component: Access },
   { name: 'settings', label: t('Settings'), component: Settings },
   { name: 'grants', label: t('Grants'), component: Grants },
 ];
@@ -67,7 +69,7 @@ function Credentials({ client, tenant }) {
     <${Card} title=${t('Credentials')} description=${description} actions=${hasSecret && actionButton(rotate)}>
       <div class="stack">
         <${CopyField} label=${t('Issuer')} value=${issuer} />
-        <${CopyField} label=${t('Client ID')} value=${client.id} />
+        <${CopyField} label=${t('Client ID')} value=${client.clientId} />
       </div>
     <//>
     <${Card} title=${t('Endpoints')} description=${t('Most libraries find them by the issuer.')}>
@@ -143,6 +145,7 @@ const choices = (/** @type {string[]} */ ...values) => values.map((value) => ({ 
 const GENERAL = [
   { name: 'name', label: t('Name'), isRequired: true, isHalf: true },
   { name: 'logoUrl', label: t('Logo URL'), type: 'url', isHalf: true },
+  { name: 'homeUrl', label: t('Home URL'), type: 'url', hint: t('Admitted users see this link in their account.') },
   { name: 'redirectUris', label: t('Redirect URIs'), type: 'lines', hint: t('One per line.'), isHalf: true },
   {
     name: 'postLogoutRedirectUris',
@@ -214,6 +217,25 @@ const PROTOCOL = [
       { value: 'localPart', label: t('Address without its domain') },
     ],
   },
+  {
+    name: 'subject',
+    label: t('Subject in tokens'),
+    type: 'select',
+    isHalf: true,
+    choices: [
+      { value: 'id', label: t('User ID') },
+      { value: 'externalId', label: t('External ID') },
+    ],
+  },
+  {
+    name: 'defaultScopes',
+    label: t('Scopes added to every request'),
+    type: 'lines',
+    hint: t('One per line.'),
+    isHalf: true,
+  },
+  { name: 'audienceIncludesClient', label: t('Name the client in the audience of access tokens'), type: 'checkbox' },
+  { name: 'rotatesRefreshTokens', label: t('Rotate refresh tokens'), type: 'checkbox' },
   { name: 'requirePkce', label: t('Require PKCE'), type: 'checkbox' },
   { name: 'requirePar', label: t('Require pushed authorization requests'), type: 'checkbox' },
   { name: 'requireDpop', label: t('Require DPoP'), type: 'checkbox' },

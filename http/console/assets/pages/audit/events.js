@@ -84,6 +84,7 @@ export const TENANT_EVENTS = {
   'client.created': t('An application was registered'),
   'client.updated': t('An application was changed'),
   'client.deleted': t('An application was deleted'),
+  'client.access_denied': t('{user} was refused by an application'),
   'client.authorized': t('{user} signed in to an application'),
   'resource_server.created': t('An API was registered'),
   'resource_server.updated': t('An API was changed'),

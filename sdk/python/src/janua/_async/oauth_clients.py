@@ -22,9 +22,9 @@ class AsyncClients(AsyncResource):
         """Get a client."""
         return await self._call(models.OAuthClient, "GET", f"/clients/{segment(client_id)}")
 
-    async def update(self, client_id: str, **fields: Unpack[params.ClientRequest]) -> models.ClientWithSecret:
+    async def update(self, id: str, **fields: Unpack[params.ClientRequest]) -> models.ClientWithSecret:
         """Update a client; disabling it ends all its tokens."""
-        path = f"/clients/{segment(client_id)}"
+        path = f"/clients/{segment(id)}"
         return await self._call(models.ClientWithSecret, "PATCH", path, encode(params.ClientRequest, fields))
 
     async def delete(self, client_id: str) -> None:
@@ -34,6 +34,11 @@ class AsyncClients(AsyncResource):
     async def rotate_secret(self, client_id: str) -> models.ClientSecret:
         """Replace the secret; the previous one stays valid for 24 hours."""
         return await self._call(models.ClientSecret, "POST", f"/clients/{segment(client_id)}/rotate-secret")
+
+    async def check_access(self, client_id: str, user_id: str) -> models.AccessCheck:
+        """Check if a user may use the client, and return the reason."""
+        path = f"/clients/{segment(client_id)}/access/check"
+        return await self._call(models.AccessCheck, "POST", path, {"userId": user_id})
 
     def grants(self, client_id: str, **query: Unpack[params.GrantsQuery]) -> AsyncList[models.Grants, models.Grant]:
         """List the grants of a client."""

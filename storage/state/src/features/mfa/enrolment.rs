@@ -107,7 +107,7 @@ impl Command for Enable {
         user.save(context)?;
         device_tokens::end_all(context, id);
         context.record(PendingEvent::new(ENABLED, id).with("method", "totp"));
-        Ok(())
+        context.add_factor_to_browser(Method::Totp)
     }
 }
 

@@ -208,7 +208,10 @@ impl Command for Register {
         if self.passkey.user != user {
             return Err(Rejection::InvalidToken.into());
         }
-        self.passkey.register(context, self.challenge, &CeremonyPurpose::Register { user, session })
+        let purpose = CeremonyPurpose::Register { user, session };
+        let passkey = self.passkey.register(context, self.challenge, &purpose)?;
+        context.add_factor_to_browser(Method::Passkey)?;
+        Ok(passkey)
     }
 }
 

@@ -1,0 +1,105 @@
+/** The rule that decides who may use an application, and its result for single users. */
+
+import { useState } from 'preact/hooks';
+
+import { Card, FormCard, person, status } from '../../components/index.js';
+import { action, html, link, request, t, useDebounced, useQuery } from '../../lib/index.js';
+
+/** @type {Record<string, string>} */
+const REASONS = {
+  everyone: t('Admitted like every user'),
+  user: t('Admitted as a selected user'),
+  group: t('Admitted by a group'),
+  organization: t('Admitted by an organization'),
+  not_allowed: t('Refused: not selected'),
+  not_member: t('Refused: no member of its organization'),
+  user_inactive: t('Refused: account not active'),
+  client_disabled: t('Refused: application disabled'),
+};
+
+const isShown = (/** @type {Values} */ values) => values.local.audience === 'selected';
+
+/** @type {FieldOf<'PATCH /clients/{clientId}'>[]} */
+const FIELDS = [
+  {
+    name: 'local.audience',
+    label: t('Who may use this application'),
+    type: 'radios',
+    choices: [
+      { value: 'all', label: t('Every user'), hint: t('Includes people who register themselves.') },
+      { value: 'selected', label: t('Only selected people'), hint: t('An empty selection admits nobody.') },
+    ],
+  },
+  { name: 'access.allow.groupIds', label: t('Groups'), type: 'groups', isShown },
+  { name: 'access.allow.userIds', label: t('Users'), type: 'users', isShown },
+  { name: 'access.allow.organizationIds', label: t('Organizations'), type: 'organizations', isShown },
+  {
+    name: 'access.mfa',
+    label: t('Second factor'),
+    type: 'select',
+    isHalf: true,
+    choices: [
+      { value: 'optional', label: t('Optional') },
+      { value: 'required', label: t('Required') },
+      { value: 'passkey', label: t('Passkey required') },
+    ],
+  },
+  {
+    name: 'access.allowedIpRanges',
+    label: t('Allowed IP ranges'),
+    type: 'lines',
+    hint: t('One per line.'),
+    isHalf: true,
+  },
+];
+
+/** @param {{ client: import('./list.js').Client }} props */
+export function Access({ client: { id: clientId, name, access: saved } }) {
+  const audience = saved.allow ? 'selected' : 'all';
+  const save = action({
+    operation: 'PATCH /clients/{clientId}',
+    path: { clientId },
+    role: 'admin',
+    label: t('Save'),
+    title: t('Access rule'),
+    description: t('Saving ends the tokens of all logins that do not meet the rule.'),
+    current: { access: saved, local: { audience } },
+    fields: FIELDS,
+    body({ local, access }) {
+      // A list that is missing in `allow` would become empty.
+      const allow = (local?.audience ?? audience) === 'all' ? null : { ...saved.allow, ...access?.allow };
+      return { access: local || access?.allow ? { ...access, allow } : access };
+    },
+    success: t('Saved {name}.', { name }),
+  });
+  return html`<${FormCard} action=${save} /><${Check} clientId=${clientId} />`;
+}
+
+/** @param {{ clientId: string }} props */
+function Check({ clientId }) {
+  const [text, setText] = useState('');
+  const search = useDebounced(text.trim());
+  const { data, error } = useQuery(search ? request('GET /users', { query: { search, limit: 5 } }) : undefined);
+  const type = (/** @type {{ currentTarget: HTMLInputElement }} */ event) => setText(event.currentTarget.value);
+  const title = t('Check a user');
+  return html`
+    <${Card} title=${title} description=${t('Factor and IP address are checked at each login.')}>
+      <div class="stack">
+        <input type="search" aria-label=${title} placeholder=${t('Search by email, name or ID')} value=${text} onInput=${type} />
+        ${(error || data?.users.length === 0) && html`<p class="hint">${error?.message ?? t('Nothing found')}</p>`}
+        ${data?.users.map((user) => html`<${Verdict} key=${user.id} clientId=${clientId} user=${user} />`)}
+      </div>
+    <//>`;
+}
+
+/** @param {{ clientId: string, user: Api.ManagedUser }} props */
+function Verdict({ clientId, user }) {
+  const { data, error } = useQuery(
+    request('POST /clients/{clientId}/access/check', { path: { clientId }, body: { userId: user.id } }),
+  );
+  return html`
+    <div class="actions" role="status">
+      ${person(user, link(`users/${user.id}`))}<span class="grow" />
+      ${data ? status(data.granted ? 'good' : 'bad', REASONS[data.reason] ?? data.reason) : error?.message}
+    </div>`;
+}
