@@ -20,6 +20,7 @@ impl Settings {
         within("settings.tokens.accessTtl", self.tokens.access_ttl, 10, MAX_ACCESS_TTL)?;
         within("settings.tokens.sessionTtl", self.tokens.session_ttl, 10, YEAR)?;
         self.sections.check()?;
+        self.check_policy()?;
         let audience = &self.tokens.audience;
         if audience.len() > MAX_AUDIENCE_LENGTH || audience.contains(char::is_control) {
             let rule = format!("must have at most {MAX_AUDIENCE_LENGTH} bytes on one line");

@@ -10,6 +10,7 @@ use janua_state::frame::capability::registry;
 use janua_state::frame::feature_set::Feature;
 pub use janua_state::frame::merge_patch::merge;
 use janua_state::identity::audit::DEFAULT_RETENTION_DAYS;
+pub use janua_state::identity::login_policy::{LoginSettings, Registration, Terms};
 use janua_state::identity::organizations::quota::DEFAULT_QUOTA;
 use janua_state::identity::passwords::LockoutPolicy;
 use janua_state::identity::tenants::Algorithm;
@@ -20,6 +21,7 @@ pub use self::branding::Branding;
 pub(crate) use self::catalogues::Catalogues;
 pub use self::group_mapping::GroupMapping;
 pub use self::mail::Mail;
+pub use self::policy::{BotProtection, MAX_REMEMBER_DAYS, MAX_TERMS_VERSION, RegistrationDomains};
 pub use self::secrets::{decrypt_setting, encrypt_settings};
 pub use self::sections::Sections;
 pub use self::webauthn::Webauthn;
@@ -30,19 +32,6 @@ const MAX_BYTES: usize = 262_144;
 
 /// Maximum lifetime of an access token, in seconds.
 pub const MAX_ACCESS_TTL: u64 = 24 * 3600;
-
-/// Policy for the creation of accounts.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Registration {
-    /// Anyone may register.
-    #[default]
-    Open,
-    /// Only invited users may register.
-    Invite,
-    /// Registration is disabled.
-    Closed,
-}
 
 /// Policy for organizations.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -91,6 +80,14 @@ pub struct Settings {
     pub magic_link_signup: bool,
     /// Policy for the creation of accounts.
     pub registration: Registration,
+    /// The email domains that users may choose.
+    pub registration_domains: RegistrationDomains,
+    /// Methods and second factors of logins.
+    pub login: LoginSettings,
+    /// The terms of service.
+    pub terms: Terms,
+    /// The need for a proof of work.
+    pub bot_protection: BotProtection,
     /// True if registration does not reveal that an address has an account.
     pub hide_existing_accounts: bool,
     /// True if a login requires an owner-verified address.
@@ -232,6 +229,10 @@ impl Default for Settings {
             allowed_origins: Vec::new(),
             magic_link_signup: false,
             registration: Registration::Open,
+            registration_domains: RegistrationDomains::default(),
+            login: LoginSettings::default(),
+            terms: Terms::default(),
+            bot_protection: BotProtection::Off,
             hide_existing_accounts: false,
             require_verified_email: false,
             organizations: Organizations::default(),
@@ -343,6 +344,7 @@ mod catalogues;
 mod checks;
 mod group_mapping;
 mod mail;
+mod policy;
 mod secrets;
 mod sections;
 #[cfg(test)]

@@ -3,13 +3,16 @@
 //! Names and types are derived from `Settings`, so a new setting is documented automatically. This
 //! module adds only constraints that a type does not express.
 
-use janua_actors::settings::{GroupMapping, MAX_ACCESS_TTL, Settings, UpstreamProvider};
+use janua_actors::settings::{
+    GroupMapping, MAX_ACCESS_TTL, MAX_REMEMBER_DAYS, Settings, UpstreamProvider,
+};
 use janua_http::error::{Detail, Error};
 use janua_http::fields;
 use janua_state::frame::capability::registry;
 use janua_state::frame::feature_set::Feature;
+use janua_state::identity::login_policy::LoginMethod;
 use janua_state::identity::organizations::quota::MAX_QUOTA;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use utoipa::openapi::schema::{AdditionalProperties, SchemaType, Type};
 use utoipa::openapi::{ArrayBuilder, ObjectBuilder, RefOr, Schema};
 
@@ -91,6 +94,7 @@ fn bounds(at: &str) -> (u64, u64) {
         "organizations.storageQuota" => (0, MAX_QUOTA),
         "passwords.minLength" => (8, 256),
         "passwords.minScore" => (0, 4),
+        "login.rememberMfaDays" => (0, MAX_REMEMBER_DAYS),
         "lockout.attempts" => (0, 1000),
         "lockout.window" | "lockout.duration" => (1, YEAR),
         _ => registered_bounds(at).unwrap_or((0, u32::MAX.into())),
@@ -107,7 +111,10 @@ fn registered_bounds(at: &str) -> Option<(u64, u64)> {
 /// Returns the allowed values of an enumerated setting.
 fn values(at: &str) -> Option<Vec<Value>> {
     match at {
-        "registration" => Some(["open", "invite", "closed"].map(Value::from).into()),
+        "registration" => Some(["open", "approval", "invite", "closed"].map(Value::from).into()),
+        "login.methods" => Some(LoginMethod::ALL.map(|one| Value::from(one.name())).into()),
+        "login.mfa" => Some(["optional", "required"].map(Value::from).into()),
+        "botProtection" => Some(["off", "adaptive", "always"].map(Value::from).into()),
         "organizations.creation" => Some(["anyone", "servers"].map(Value::from).into()),
         "organizations.selfService" => Some(Feature::ALL.map(|one| Value::from(one.name())).into()),
         "tokens.signingAlgorithm" => {
@@ -123,7 +130,9 @@ fn example(at: &str) -> Option<&'static str> {
         "redirectUrls" => "https://app.example.com/auth/callback",
         "applicationUrl" | "allowedOrigins" | "webauthn.origins" => "https://app.example.com",
         "tokens.audience" => "https://api.example.com",
-        "webauthn.rpId" => "example.com",
+        "webauthn.rpId" | "registrationDomains.allow" | "registrationDomains.deny" => "example.com",
+        "login.mfaGroupIds" => "grp_01jhmvcca0000000000000000g",
+        "terms.version" => "2027-01",
         "webauthn.rpName" | "mail.brand" => "Acme",
         "oauth.*.clientId" | "oauth.*.trustedAudiences" => "0oa8f3k2m9XyZ1bQ75d7",
         "oauth.*.issuer" => "https://login.acme.example",
@@ -184,6 +193,11 @@ impl Shape {
                     .build()
                     .into()
             }
+            // These values may be absent, as in a patch.
+            Value::Object(_) if at == "registrationDomains" => {
+                Self { is_patch: true }.object(at, &fields(&json!({ "allow": [], "deny": [] })))
+            }
+            Value::Null => Self { is_patch: true }.of(at, &json!("")),
             Value::Object(fields) => self.object(at, fields),
             Value::Array(_) => {
                 let text = ObjectBuilder::new()

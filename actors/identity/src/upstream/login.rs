@@ -94,7 +94,7 @@ impl UpstreamLogins<'_> {
         Ok(CompleteProviderLogin {
             new_user: UserId::new(ms, random),
             may_register: match settings.registration {
-                Registration::Open => true,
+                Registration::Open | Registration::Approval => true,
                 // The organization has invited its people by connecting its identity provider.
                 Registration::Invite => account.connection().is_some(),
                 Registration::Closed => false,

@@ -16,6 +16,7 @@ pub mod growth;
 pub mod hooks;
 pub mod impact;
 pub mod linked_accounts;
+pub mod login_policy;
 mod notices;
 pub mod organizations;
 pub mod passwords;

@@ -36,6 +36,7 @@ use crate::frame::view::View;
 use crate::identity::api_keys::ApiKey;
 use crate::identity::audit::resources;
 use crate::identity::growth;
+use crate::identity::login_policy::{DomainRule, LoginPolicy};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -59,6 +60,8 @@ pub const CAPABILITY: Capability = Capability {
     ],
     records: &[
         RecordType::of::<Tenant>(),
+        RecordType::of::<LoginPolicy>(),
+        RecordType::of::<DomainRule>(),
         RecordType::of::<OwnLanguages>(),
         RecordType::of::<OwnTexts>(),
         RecordType::of::<SigningKey>(),
@@ -247,6 +250,7 @@ impl Tenant {
         context.put::<Self>((), self)?;
         context.tenant_changed();
         super::organizations::quota::configure(context, &self.settings)?;
+        LoginPolicy::configure(context, &self.settings)?;
         OwnDelivery::configure(context, &self.settings)?;
         audit::configure_retention(context, &self.settings)
     }

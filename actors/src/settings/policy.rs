@@ -1,0 +1,82 @@
+//! The settings for logins and registrations, and their validation.
+
+use janua_state::identity::groups::GroupId;
+use janua_state::identity::login_policy::normalize_domain;
+use serde::{Deserialize, Serialize};
+
+use super::Settings;
+use super::checks::within;
+use crate::error::RequestError;
+
+/// Maximum of `login.rememberMfaDays`.
+pub const MAX_REMEMBER_DAYS: u64 = 365;
+
+/// Maximum length of `terms.version`, in characters.
+pub const MAX_TERMS_VERSION: usize = 256;
+
+/// Maximum number of entries in a list of `login`. Each refresh reads them.
+const MAX_ENTRIES: usize = 100;
+
+/// The email domains that users may choose. At most one list is set.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RegistrationDomains {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub allow: Option<Vec<String>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deny: Option<Vec<String>>,
+}
+
+/// The need for a proof of work.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum BotProtection {
+    #[default]
+    Off,
+    /// A proof is needed while the tenant receives many requests.
+    Adaptive,
+    Always,
+}
+
+impl Settings {
+    pub(super) fn check_policy(&self) -> Result<(), RequestError> {
+        let invalid =
+            |name, rule: &str| Err(RequestError::field(&format!("settings.{name}"), rule));
+        let (login, RegistrationDomains { allow, deny }) =
+            (&self.login, &self.registration_domains);
+        if !(1..=MAX_ENTRIES).contains(&login.methods.len()) {
+            return invalid("login.methods", "must name at least one method, and each only once");
+        }
+        let groups = &login.mfa_group_ids;
+        if groups.len() > MAX_ENTRIES || groups.iter().any(|id| id.parse::<GroupId>().is_err()) {
+            return invalid(
+                "login.mfaGroupIds",
+                &format!("must be at most {MAX_ENTRIES} ids of groups"),
+            );
+        }
+        if self.terms.current().is_some_and(|version| version.chars().count() > MAX_TERMS_VERSION) {
+            return invalid(
+                "terms.version",
+                &format!("must have at most {MAX_TERMS_VERSION} characters"),
+            );
+        }
+        if allow.is_some() && deny.is_some() {
+            return invalid(
+                "registrationDomains",
+                "must have `allow` or `deny`; set the other one to null",
+            );
+        }
+        if allow.iter().chain(deny).flatten().any(|domain| normalize_domain(domain).is_none()) {
+            return invalid(
+                "registrationDomains",
+                "must list domains such as example.com, without wildcards",
+            );
+        }
+        within(
+            "settings.login.rememberMfaDays",
+            login.remember_mfa_days.into(),
+            0,
+            MAX_REMEMBER_DAYS,
+        )
+    }
+}

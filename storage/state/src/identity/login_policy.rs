@@ -1,0 +1,203 @@
+//! The policy of a tenant for logins and registrations: the part of its settings that `apply` enforces.
+//!
+//! Invariant: the records are derived whenever the settings are stored. No deployment configures these values, so a
+//! missing one has the default of its type on every node.
+
+use janua_base::email::EmailAddress;
+use janua_base::error::StorageError;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::frame::context::ApplyContext;
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+use crate::identity::sessions::Method;
+use crate::identity::single_sign_on::domain_of;
+
+/// The rules for the logins of a tenant. A tenant with the defaults has no record.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct LoginPolicy {
+    pub login: LoginSettings,
+    pub registration: Registration,
+    pub terms: Terms,
+    /// True if a login requires an owner-verified address.
+    pub require_verified_email: bool,
+}
+
+impl Record for LoginPolicy {
+    const KIND: u16 = 220;
+    const BOUND: Bound = Bound::Single;
+    type Key<'a> = ();
+}
+
+/// The section `login` of the settings.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields, default)]
+pub struct LoginSettings {
+    /// The enabled methods.
+    pub methods: Vec<LoginMethod>,
+    pub mfa: MfaPolicy,
+    /// The groups whose members need a second factor.
+    pub mfa_group_ids: Vec<String>,
+    /// Days for which a device token may replace the second factor.
+    pub remember_mfa_days: u32,
+    /// True if a login without a known device token sends a mail.
+    pub notify_new_device: bool,
+}
+
+impl Default for LoginSettings {
+    fn default() -> Self {
+        Self {
+            methods: LoginMethod::ALL.into(),
+            mfa: MfaPolicy::Optional,
+            mfa_group_ids: Vec::new(),
+            remember_mfa_days: 0,
+            notify_new_device: false,
+        }
+    }
+}
+
+/// A login method that a tenant can disable. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum LoginMethod {
+    Password,
+    MagicLink,
+    EmailCode,
+    Passkey,
+    /// An identity provider of the tenant, but no connection of an organization.
+    Provider,
+}
+
+impl LoginMethod {
+    /// All methods.
+    pub const ALL: [Self; 5] =
+        [Self::Password, Self::MagicLink, Self::EmailCode, Self::Passkey, Self::Provider];
+
+    /// The login method of a first factor.
+    pub const fn of(method: Method) -> Option<Self> {
+        match method {
+            Method::Password => Some(Self::Password),
+            Method::MagicLink => Some(Self::MagicLink),
+            Method::Passkey => Some(Self::Passkey),
+            Method::Federated => Some(Self::Provider),
+            Method::Totp | Method::BackupCode => None,
+        }
+    }
+
+    /// The name in `login.methods`.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Password => "password",
+            Self::MagicLink => "magicLink",
+            Self::EmailCode => "emailCode",
+            Self::Passkey => "passkey",
+            Self::Provider => "provider",
+        }
+    }
+}
+
+/// The need for a second factor or a passkey. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum MfaPolicy {
+    Optional,
+    Required,
+}
+
+/// Policy for the creation of accounts. Append-only.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Registration {
+    /// Anyone may register.
+    #[default]
+    Open,
+    /// Anyone may register, and a server approves the account.
+    Approval,
+    /// Only invited users may register.
+    Invite,
+    /// Registration is disabled.
+    Closed,
+}
+
+/// The terms of service.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Terms {
+    /// The version that each user must accept.
+    pub version: Option<String>,
+}
+
+impl Terms {
+    /// The version that each user must accept. An empty text is none.
+    pub fn current(&self) -> Option<&str> {
+        self.version.as_deref().filter(|version| !version.is_empty())
+    }
+}
+
+/// The setting `registrationDomains`, normalized. The list may be long, so it is no part of [`LoginPolicy`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum DomainRule {
+    Allow(Vec<String>),
+    Deny(Vec<String>),
+}
+
+impl Record for DomainRule {
+    const KIND: u16 = 221;
+    const BOUND: Bound = Bound::Single;
+    type Key<'a> = ();
+}
+
+/// A domain as normalized email addresses contain it; `None` if no address can.
+pub fn normalize_domain(domain: &str) -> Option<String> {
+    let address: EmailAddress = format!("a@{}", domain.trim()).parse().ok()?;
+    Some(domain_of(address.as_str()).into())
+}
+
+impl LoginPolicy {
+    /// True if the method is enabled.
+    pub fn allows(&self, method: LoginMethod) -> bool {
+        self.login.methods.contains(&method)
+    }
+
+    /// Derives the records from the tenant's settings.
+    pub(super) fn configure(
+        context: &mut ApplyContext<'_, '_>,
+        settings: &str,
+    ) -> Result<(), StorageError> {
+        let settings: Value = serde_json::from_str(settings).unwrap_or_default();
+        match DomainRule::deserialize(&settings["registrationDomains"]) {
+            Ok(mut rule) => {
+                let (DomainRule::Allow(domains) | DomainRule::Deny(domains)) = &mut rule;
+                *domains = domains.iter().filter_map(|domain| normalize_domain(domain)).collect();
+                context.put((), &rule)?;
+            }
+            Err(_) => context.delete::<DomainRule>(()),
+        }
+        let policy = Self::deserialize(&settings).unwrap_or_default();
+        if policy == Self::default() {
+            context.delete::<Self>(());
+            return Ok(());
+        }
+        context.put((), &policy)
+    }
+}
+
+impl View<'_> {
+    /// The rules for the logins of the tenant.
+    pub fn login_policy(&self) -> Result<LoginPolicy, StorageError> {
+        Ok(self.get(())?.unwrap_or_default())
+    }
+
+    /// True if `registrationDomains` admits a normalized email address.
+    pub fn accepts_domain_of(&self, email: &str) -> Result<bool, StorageError> {
+        let is_listed = |domains: &[String]| domains.iter().any(|one| one == domain_of(email));
+        Ok(match self.get(())? {
+            None => true,
+            Some(DomainRule::Allow(domains)) => is_listed(&domains),
+            Some(DomainRule::Deny(domains)) => !is_listed(&domains),
+        })
+    }
+}
