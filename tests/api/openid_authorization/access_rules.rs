@@ -24,7 +24,7 @@ async fn a_refused_user_sees_a_page_and_the_client_an_error() {
     .await;
     tab.open(&notes.address(&[("prompt", "none")])).await;
     tab.expect_error("access_denied");
-    let events = must(&node, Method::GET, "/audit/events", Value::Null).await;
+    let events = must(&node, Method::POST, "/audit/events", json!({})).await;
     assert!(events.to_string().contains("client.access_denied"), "{events}");
     tab.open(&notes.address(&[])).await;
     tab.decide("allow").await;
