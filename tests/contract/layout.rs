@@ -123,7 +123,7 @@ fn is_declared(path: &Path) -> bool {
     let directory = path.parent().expect("a directory");
     let is_root = matches!(stem, "main" | "lib")
         || directory.ends_with("node/tests")
-        || directory.ends_with("node/examples")
+        || directory.ends_with("examples")
         || directory.ends_with("src/bin");
     let in_crate_tests = directory.file_name().is_some_and(|name| name == "tests")
         && directory.join("../Cargo.toml").exists();
