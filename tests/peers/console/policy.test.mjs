@@ -44,7 +44,10 @@ async function confirm() {
 
 test('require MFA for everyone, and set the rest of the policy', async () => {
   const { api, register } = await start('mfa');
+  const group = await api('POST /groups', { name: 'Finance' });
   await follow('Sign-in', 'MFA and protection');
+  await save('Multi-factor authentication (MFA)', { Finance: true });
+  assert.deepEqual((await api('GET /tenant')).settings.login.mfaGroupIds, [group.id]);
   await save('Multi-factor authentication (MFA)', { 'Required for everyone': true });
   assert.deepEqual((await register('ada@example.com')).data.requiresAction, ['enroll_mfa']);
 

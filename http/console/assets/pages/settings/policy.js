@@ -40,6 +40,13 @@ export const MFA = {
         { value: 'required', label: t('Required for everyone'), hint: t('Users set one up at their next login.') },
       ],
     },
+    {
+      name: 'settings.login.mfaGroupIds',
+      label: t('Required for these groups'),
+      type: 'groups',
+      isHalf: false,
+      isShown: ({ settings }) => settings.login.mfa !== 'required',
+    },
   ],
 };
 
