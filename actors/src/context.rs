@@ -28,6 +28,10 @@ pub struct Context {
     pub languages: Vec<String>,
     /// The client's `Idempotency-Key`, bound to the caller, the route and the request.
     pub idempotency: Option<ClientIdempotencyKey>,
+    /// True for a server. At a public endpoint, its principal is anonymous.
+    pub is_from_server: bool,
+    /// The solution of a challenge, as the client has sent it.
+    pub proof_of_work: Option<String>,
     /// Identifies the request within the cluster, if nodes may retry it.
     pub operation: Option<Operation>,
     /// Set for a login on a hosted page.
@@ -109,6 +113,8 @@ impl Context {
             user_agent: None,
             languages: Vec::new(),
             idempotency: None,
+            is_from_server: true,
+            proof_of_work: None,
             operation: None,
             hosted_login: None,
             device_token: None,

@@ -27,6 +27,9 @@ use crate::limits::key::Network;
 use crate::lines::Chunks;
 use crate::router::Parameters;
 
+/// The header with a proof of work.
+const PROOF: HeaderName = HeaderName::from_static("x-janua-proof");
+
 /// A request that has passed the pipeline.
 pub struct Call {
     /// The state of the HTTP layer.
@@ -87,6 +90,9 @@ impl Call {
                 .map(Into::into)
                 .collect(),
             idempotency: self.idempotency.clone(),
+            is_from_server: self.authorization.principal.is_server()
+                || self.caller.api_key.as_ref().is_some_and(|key| key.is_secret()),
+            proof_of_work: self.headers.get(PROOF).map(text),
             operation: self.operation,
             hosted_login: None,
             device_token: None,

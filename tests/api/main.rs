@@ -33,6 +33,7 @@ mod scim;
 mod service;
 mod sessions;
 mod shutdown;
+mod sign_up;
 mod single_sign_on;
 mod statistics;
 mod strangers;

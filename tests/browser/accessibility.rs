@@ -28,6 +28,7 @@ async fn the_pages_have_no_accessibility_violations() {
         "/ui/sign-in?lang=es",
         "/ui/sign-up",
         "/ui/magic-link",
+        "/ui/email-code",
         "/ui/magic-link?token=ml_1_x",
         "/ui/forgot",
         "/ui/reset?token=rst_1_x",

@@ -3,6 +3,7 @@
 use janua_tests::Node;
 use janua_tests::chromium::{Browser, Key};
 use janua_tests::users::PASSWORD;
+use serde_json::json;
 
 use crate::mail::link_to;
 
@@ -132,4 +133,30 @@ async fn the_pages_speak_spanish_and_need_no_scripts() {
     browser.press("Sign out").await;
     browser.expect_heading("You are signed out").await;
     assert!(!browser.has_control("Sign in with a passkey").await, "it would do nothing");
+}
+
+#[tokio::test]
+async fn pages_solve_their_challenges_and_a_mailed_code_signs_in() {
+    let node = Node::start().await;
+    node.configure(json!({ "botProtection": "always" })).await;
+    let browser = Browser::visiting(&node).await;
+    let submit = async |path: &str, button: &str, heading: &str| {
+        browser.open(path).await;
+        browser.fill("email", "ada@example.com").await;
+        if path == "/ui/sign-up" {
+            browser.fill("password", PASSWORD).await;
+        }
+        browser.press(button).await;
+        browser.expect_heading(heading).await;
+    };
+    submit("/ui/sign-up", "Create account", "Your account").await;
+    submit("/ui/forgot", "Send the link", "Check your email").await;
+    node.configure(json!({ "login": { "methods": ["magicLink", "emailCode"] } })).await;
+    submit("/ui/sign-in", "Continue", "Check your email").await;
+    let mail = node.mail_to("ada@example.com").await;
+    browser.fill("code", mail.code()).await;
+    browser.press("Sign in").await;
+    browser.expect_heading("Your account").await;
+    let link = node.api.post("/auth/magic-link/verify", json!({ "token": mail.token() })).await;
+    link.expect_error(401, "token_used");
 }

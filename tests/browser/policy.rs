@@ -16,6 +16,7 @@ const PAGES: [&str; 12] = [
     "/ui/sign-in",
     "/ui/sign-up",
     "/ui/magic-link",
+    "/ui/email-code",
     "/ui/magic-link?token=ml_1_x",
     "/ui/forgot",
     "/ui/reset?token=rst_1_x",

@@ -26,6 +26,7 @@ async fn every_documented_error_occurs_with_its_status() {
         of_bodies().await,
         of_credentials().await,
         of_tenants().await,
+        of_sign_up().await,
         of_sessions().await,
         of_second_factors().await,
         of_providers().await,
@@ -115,6 +116,24 @@ async fn of_tenants() -> Vec<(u16, String)> {
         met(answer(request.header("X-Tenant-ID", "ten_other")).await),
         met(answer(alice.session.request(Method::GET, "/admin/tenants/default")).await),
     ]
+}
+
+async fn of_sign_up() -> Vec<(u16, String)> {
+    let node = Node::start().await;
+    let code = json!({ "challenge": "chl_1_x", "code": "12345678" });
+    let mut found = vec![met(node.api.post("/auth/email-code/verify", code).await)];
+    node.configure(json!({ "registration": "approval" })).await;
+    node.api.registration("alice@example.com", PASSWORD).await.expect_ok(201);
+    found.push(met(node.api.login("alice@example.com", PASSWORD).await));
+    for settings in [
+        json!({ "registrationDomains": { "deny": ["example.com"] } }),
+        json!({ "login": { "methods": ["passkey"] } }),
+        json!({ "botProtection": "always" }),
+    ] {
+        node.configure(settings).await;
+        found.push(met(node.api.registration("bob@example.com", PASSWORD).await));
+    }
+    found
 }
 
 async fn of_sessions() -> Vec<(u16, String)> {

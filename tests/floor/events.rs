@@ -71,6 +71,7 @@ impl TestServer {
             default_self_service: Default::default(),
             account_changes: Rate::OFF,
             is_space_low: false,
+            proof_of_work: None,
             decisions: Decisions::default(),
             origin: Origin::default(),
             authorization: Principal::System.into(),

@@ -24,6 +24,7 @@ mod lists;
 mod logout;
 mod pages;
 mod pipeline;
+mod proof_of_work;
 mod protocols;
 mod schemas;
 mod scopes;

@@ -17,7 +17,7 @@ pub struct Mail {
     pub text: String,
     /// As HTML.
     pub html: String,
-    /// The first link.
+    /// The first link; empty for none.
     pub link: String,
 }
 
@@ -29,8 +29,14 @@ impl Mail {
             subject: text(&mail["subject"]),
             text: text(&mail["text"]),
             html: text(&mail["html"]),
-            link: text(&mail["links"][0]),
+            link: mail["links"].get(0).map(text).unwrap_or_default(),
         }
+    }
+
+    /// Returns the code that signs in.
+    pub fn code(&self) -> &str {
+        let is_code = |line: &&str| line.len() == 8 && line.parse::<u32>().is_ok();
+        self.text.lines().find(is_code).expect("a code")
     }
 
     /// Returns the token in the link.
@@ -91,9 +97,8 @@ impl Node {
     pub async fn email_code(&self, email: &str) -> Value {
         let sent =
             self.api.post("/auth/email-code/send", json!({ "email": email })).await.expect_ok(200);
-        let text = self.mail_to(email).await.text;
-        let code = text.split(|letter: char| !letter.is_ascii_digit()).find(|word| word.len() == 8);
-        json!({ "challenge": sent.text_of("challenge"), "code": code })
+        let mail = self.mail_to(email).await;
+        json!({ "challenge": sent.text_of("challenge"), "code": mail.code() })
     }
 
     /// Returns the mails to an address, newest first.

@@ -137,6 +137,7 @@ impl Console {
             link: url.expose().into(),
             valid_ms: Some(millis(LINK_TTL)),
             invitation: None,
+            code: None,
         };
         self.tenant.outgoing_mail(&content, LINK_TTL).await
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::mail::{MailContent, MailKind, PostLoginRedirect};
-use janua_actors::proposal::PreparedCommand;
+use janua_actors::proposal::{PreparedCommand, ProofOfWork, ProtectedAction};
 use janua_actors::runtime::SessionCaller;
 use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
@@ -104,7 +104,9 @@ impl<'a> EmailVerification<'a> {
         let name = self.tenant.first_name(email).await?;
         let requires_owner = self.tenant.settings().await?.require_verified_email;
         let (email, name) = (email.as_str(), name.as_deref());
-        self.request_link(context, email, name, post_login_redirect, requires_owner).await
+        let prepare = self.prepare_request(email, name, post_login_redirect, requires_owner);
+        let protected = ProofOfWork::of(self.tenant, ProtectedAction::Verification);
+        Ok(protected.propose_with(context, prepare).await?.reply)
     }
 
     /// Sends the link that a login needs. A reached limit is no error, because the earlier links are valid.
@@ -132,16 +134,24 @@ impl<'a> EmailVerification<'a> {
         post_login_redirect: &PostLoginRedirect,
         requires_owner: bool,
     ) -> Result<MailRequested, RequestError> {
-        let requested = self.tenant.propose_with(context, async {
-            let bucket = Bucket::VerificationByAnybody;
-            PreparedCommand::new(&Request {
-                email: email.into(),
-                mail: self.new_mail(email, name, post_login_redirect).await?,
-                limit: ActionLimit { bucket, ..self.tenant.node().mail_limits.email_verification },
-                requires_owner,
-            })
-        });
-        Ok(requested.await?.reply)
+        let prepare = self.prepare_request(email, name, post_login_redirect, requires_owner);
+        Ok(self.tenant.propose_with(context, prepare).await?.reply)
+    }
+
+    async fn prepare_request(
+        self,
+        email: &str,
+        name: Option<&str>,
+        post_login_redirect: &PostLoginRedirect,
+        requires_owner: bool,
+    ) -> Result<PreparedCommand<MailRequested>, RequestError> {
+        let bucket = Bucket::VerificationByAnybody;
+        PreparedCommand::new(&Request {
+            email: email.into(),
+            mail: self.new_mail(email, name, post_login_redirect).await?,
+            limit: ActionLimit { bucket, ..self.tenant.node().mail_limits.email_verification },
+            requires_owner,
+        })
     }
 
     /// Verifies the caller's address with the token that was sent to it. A token for another
@@ -329,6 +339,7 @@ impl<'a> EmailVerification<'a> {
             link: self.tenant.link("/ui/sign-in", &[("tenant", self.tenant.id().as_str())]),
             valid_ms: None,
             invitation: None,
+            code: None,
         };
         self.tenant.outgoing_mail(&message, TTL).await
     }
@@ -343,6 +354,7 @@ impl<'a> EmailVerification<'a> {
             link: self.tenant.link("/ui/forgot", &[("tenant", self.tenant.id().as_str())]),
             valid_ms: None,
             invitation: None,
+            code: None,
         };
         self.tenant.outgoing_mail(&message, TTL).await
     }

@@ -3,6 +3,7 @@
 
 pub mod api_keys;
 pub mod audit;
+pub mod email_codes;
 pub mod email_verification;
 pub mod magic_links;
 pub mod mfa;

@@ -5,14 +5,14 @@ use std::time::Duration;
 use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::mail::{MailKind, PostLoginRedirect};
-use janua_actors::proposal::{AcceptedCommand, PreparedCommand};
+use janua_actors::proposal::{AcceptedCommand, PreparedCommand, ProofOfWork, ProtectedAction};
 use janua_actors::redirect::{self, ReturnUrl};
-use janua_actors::settings::{Registration, Settings};
+use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
 use janua_base::ids::{MagicLinkId, UserId};
 use janua_base::pkce::Challenge;
-use janua_base::secret::{Purpose, Secret};
+use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_state::features::magic_links::{MagicLink, Redeem, Send};
 use janua_state::features::upstream::{FlowOutcome, NextStep};
 use janua_state::identity::email_verification::MailRequested;
@@ -71,7 +71,8 @@ impl<'a> MagicLinks<'a> {
         if let Some(url) = &mut post_login_redirect.redirect_uri {
             *url = redirect::checked(&settings, "redirectUrl", url)?.as_str().to_owned();
         }
-        let requested = self.tenant.propose_with(context, async {
+        let protected = ProofOfWork::of(self.tenant, ProtectedAction::MagicLink);
+        let requested = protected.propose_with(context, async {
             let name = self.tenant.first_name(&email).await?;
             let (ms, random) = self.tenant.node().clock.id_bits();
             let (kind, to) = (MailKind::MagicLink, email.as_str());
@@ -176,13 +177,22 @@ impl<'a> MagicLinks<'a> {
     }
 
     async fn redeem(self, token: &Secret, next: NextStep) -> Result<Redeem, RequestError> {
+        self.redeem_for(&self.link_of(token).await?.email, token.hash(), next).await
+    }
+
+    /// Creates the command that redeems the token of a mail to this address.
+    pub(crate) async fn redeem_for(
+        self,
+        email: &str,
+        token: SecretHash,
+        next: NextStep,
+    ) -> Result<Redeem, RequestError> {
         let (ms, random) = self.tenant.node().clock.id_bits();
-        let email = self.link_of(token).await?.email;
         Ok(Redeem {
-            token: token.hash(),
+            token,
             new_user: UserId::new(ms, random),
             may_sign_up: may_sign_up(&*self.tenant.settings().await?),
-            notice: EmailVerification::of(self.tenant).access_removed(&email).await?,
+            notice: EmailVerification::of(self.tenant).access_removed(email).await?,
             next,
         })
     }
@@ -208,6 +218,6 @@ impl<'a> MagicLinks<'a> {
 }
 
 /// True if a magic link to an address without an account creates one.
-fn may_sign_up(settings: &Settings) -> bool {
-    settings.magic_link_signup && settings.registration == Registration::Open
+pub(crate) fn may_sign_up(settings: &Settings) -> bool {
+    settings.magic_link_signup && settings.registration.is_open()
 }

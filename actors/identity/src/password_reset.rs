@@ -8,7 +8,7 @@ use std::time::Duration;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::mail::{MailKind, PostLoginRedirect};
-use janua_actors::proposal::PreparedCommand;
+use janua_actors::proposal::{PreparedCommand, ProofOfWork, ProtectedAction};
 use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
 use janua_base::secret::Secret;
@@ -45,7 +45,8 @@ impl<'a> PasswordReset<'a> {
         email: &EmailAddress,
         post_login_redirect: &PostLoginRedirect,
     ) -> Result<MailRequested, RequestError> {
-        let requested = self.tenant.propose_with(context, async {
+        let protected = ProofOfWork::of(self.tenant, ProtectedAction::PasswordReset);
+        let requested = protected.propose_with(context, async {
             let name = self.tenant.first_name(email).await?;
             let (to, name) = (email.as_str(), name.as_deref());
             let mail = self

@@ -100,6 +100,7 @@ impl<'a> SetupLinks<'a> {
                         link,
                         valid_ms: None,
                         invitation: None,
+                        code: None,
                     };
                     Some((email.as_str().into(), self.tenant.outgoing_mail(&content, TTL).await?))
                 }

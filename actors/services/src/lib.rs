@@ -12,6 +12,7 @@ pub mod geoip;
 pub mod hashing;
 pub mod jwt;
 pub mod outbound;
+pub mod proof_of_work;
 pub mod smtp;
 pub mod texts;
 pub mod trace;

@@ -22,6 +22,10 @@ pub enum MailKind {
     PasswordReset,
     /// Login by magic link.
     MagicLink,
+    /// Login by a code, without a link.
+    EmailCode,
+    /// Notice that a pending account was approved.
+    AccountApproved,
     /// Attempt to register with an address that already has an account.
     AlreadyRegistered,
     /// Removal of older credentials by the first login of an address's owner.
@@ -81,8 +85,10 @@ pub struct MailContent {
     pub to: String,
     /// First name of the recipient, if known.
     pub name: Option<String>,
-    /// Link in the mail. Its token is the only secret of the mail.
+    /// Link in the mail; empty for none.
     pub link: String,
+    /// Code that signs the recipient in.
+    pub code: Option<String>,
     /// Validity of the link, in milliseconds; `None` if it contains no token.
     pub valid_ms: Option<u64>,
     /// Description of the invitation, if it is one.
@@ -163,8 +169,43 @@ impl TenantRef {
     ) -> Result<TokenMail, RequestError> {
         let (token, link) = self.token_link(&kind, post_login_redirect);
         let (to, name) = (to.into(), name.map(str::to_owned));
-        let message =
-            MailContent { kind, to, name, link, valid_ms: Some(millis(ttl)), invitation: None };
+        let message = MailContent {
+            kind,
+            to,
+            name,
+            link,
+            valid_ms: Some(millis(ttl)),
+            invitation: None,
+            code: None,
+        };
+        Ok(TokenMail { token: token.hash(), mail: self.outgoing_mail(&message, ttl).await? })
+    }
+
+    /// Creates the token of a magic link, and a mail with the code that redeems it. Only with `redirect`, the mail
+    /// also contains the link.
+    pub async fn code_mail(
+        &self,
+        to: &EmailAddress,
+        code: String,
+        ttl: Duration,
+        redirect: Option<&PostLoginRedirect>,
+    ) -> Result<TokenMail, RequestError> {
+        let (token, link) =
+            self.token_link(&MailKind::MagicLink, &redirect.cloned().unwrap_or_default());
+        let (kind, link, valid_ms) = match redirect {
+            Some(_) => (MailKind::MagicLink, link, Some(millis(ttl))),
+            None => (MailKind::EmailCode, String::new(), None),
+        };
+        let (name, code) = (self.first_name(to).await?, Some(code));
+        let message = MailContent {
+            kind,
+            to: to.as_str().into(),
+            name,
+            link,
+            code,
+            valid_ms,
+            invitation: None,
+        };
         Ok(TokenMail { token: token.hash(), mail: self.outgoing_mail(&message, ttl).await? })
     }
 
@@ -179,7 +220,7 @@ impl TenantRef {
         let kind = MailKind::Invitation;
         let (token, link) = self.token_link(&kind, &PostLoginRedirect::default());
         let (to, valid_ms, invitation) = (to.into(), Some(millis(ttl)), Some(invitation));
-        let message = MailContent { kind, to, name, link, valid_ms, invitation };
+        let message = MailContent { kind, to, name, link, valid_ms, invitation, code: None };
         Ok(TokenMail { token: token.hash(), mail: self.outgoing_mail(&message, ttl).await? })
     }
 

@@ -15,6 +15,7 @@ impl TenantRef {
             NoticeKind::ScimTokenEnded => (MailKind::ScimTokenEnded, "/ui/organizations"),
             NoticeKind::AuthorLeft => (MailKind::AuthorLeft, "/ui/organizations"),
             NoticeKind::CertificateExpiring => (MailKind::CertificateExpiring, "/ui/organizations"),
+            NoticeKind::AccountApproved => (MailKind::AccountApproved, "/ui/sign-in"),
             NoticeKind::MfaReset => (MailKind::MfaReset, "/ui/account"),
             NoticeKind::PasswordChanged => (MailKind::PasswordChanged, "/ui/account"),
             NoticeKind::MfaAdded => (MailKind::MfaAdded, "/ui/account"),
@@ -26,7 +27,7 @@ impl TenantRef {
         };
         let link = self.link(page, &[("tenant", self.id().as_str())]);
         let to = notice.to.clone();
-        MailContent { kind, to, name: None, link, valid_ms: None, invitation: None }
+        MailContent { kind, to, name: None, link, valid_ms: None, invitation: None, code: None }
     }
 }
 

@@ -74,6 +74,7 @@ struct Parts<'a> {
     message: Option<&'a str>,
     list: &'a [String],
     link: &'a str,
+    code: Option<&'a str>,
     validity: Option<String>,
 }
 
@@ -130,14 +131,18 @@ pub(super) fn render_with_list(
         },
         lead: match sender {
             Some(sender) => fill(&t.mail.invited_by, "name", sender),
+            None if message.code.is_some() && !message.link.is_empty() => {
+                t.mail.code_with_link.clone()
+            }
             None => part("lead")?,
         },
-        button: part("button")?,
+        button: if message.link.is_empty() { String::new() } else { part("button")? },
         otherwise: part("otherwise")?,
         organization: organization.filter(|name| is_harmless(name)),
         message: words.filter(|words| is_harmless(words)),
         list,
         link: &message.link,
+        code: message.code.as_deref(),
         validity: message.valid_ms.map(|valid| validity(&t.mail, valid)),
     };
     let subject = on_one_line(&part("subject")?);
@@ -149,6 +154,7 @@ pub(super) fn render_with_list(
     let variables = json!({
         "brand": brand,
         "link": message.link,
+        "code": message.code,
         "name": name,
         "expiresIn": message.valid_ms.map(|valid| valid / 1000),
         "organization": mail.organization,
@@ -236,6 +242,7 @@ mod tests {
             link: "https://a.example/ui/verify?token=evt_1_x&redirect_uri=b".into(),
             valid_ms: Some(3_600_000),
             invitation: None,
+            code: None,
         }
     }
 

@@ -24,14 +24,19 @@ impl TenantRef {
             .select([])
             .get(&format!("mail.{kind}.subject"))
             .ok_or(Rejection::NotFound)?;
-        let content = MailContent {
+        let mut content = MailContent {
             kind: MailKind::Extension(kind.into()),
             to: "alice@example.com".into(),
             name: Some("Alice".into()),
             link: self.link("/ui/verify", &[]),
             valid_ms: Some(millis(ttl)),
             invitation: None,
+            code: None,
         };
+        if kind == MailKind::EmailCode.name() {
+            (content.link, content.valid_ms) = (String::new(), None);
+            content.code = Some("40719263".into());
+        }
         Ok(render(content, settings)?.html)
     }
 }

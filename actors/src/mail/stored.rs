@@ -164,7 +164,8 @@ impl LocalNode {
             let id = tenant.id;
             let tenant = TenantRef(TenantInner::new(id.clone(), number, self.clone()));
             let Rendered { to, subject, text, html, link, .. } = tenant.rendered(&mail).await?;
-            let (links, created) = (vec![link], mail.created);
+            let links = if link.is_empty() { Vec::new() } else { vec![link] };
+            let created = mail.created;
             let mail =
                 StoredMail { id: mail.id, tenant: id, to, subject, text, html, links, created };
             mails.push(mail);

@@ -49,6 +49,7 @@ impl<'a> TenantMailer<'a> {
             link: self.tenant.link("/ui/sign-in", self.tenant.tenant_parameter().as_slice()),
             valid_ms: None,
             invitation: None,
+            code: None,
         };
         let mail = render(content, settings)?.with_branded_sender(settings, &node.defaults);
         let (ms, random) = node.clock.id_bits();

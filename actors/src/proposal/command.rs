@@ -8,6 +8,7 @@ use janua_base::secret::Secret;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{Command, EncodedCommand, Reply};
 use janua_state::frame::priority::Priority;
+use janua_state::frame::proof_of_work::SolvedChallenge;
 
 use crate::error::RequestError;
 use crate::tenant::Permit;
@@ -25,6 +26,7 @@ pub(super) struct Request {
     pub(super) sender: Option<UserId>,
     pub(super) priority: Option<Priority>,
     pub(super) waits_if_full: bool,
+    pub(super) proof_of_work: Option<SolvedChallenge>,
     /// The principal, if the context does not contain it.
     pub(super) principal: Option<Principal>,
 }
@@ -42,6 +44,7 @@ impl<R: Reply> PreparedCommand<R> {
             sender: None,
             priority: None,
             waits_if_full: false,
+            proof_of_work: None,
             principal: None,
         };
         Ok(Self(request, PhantomData))

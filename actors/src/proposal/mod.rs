@@ -5,6 +5,7 @@
 
 mod command;
 mod decisions;
+mod proof_of_work;
 
 use std::sync::Arc;
 
@@ -20,6 +21,8 @@ use janua_state::frame::idempotency::{self, IdempotencyKey, Retention};
 
 use self::command::Request;
 pub use self::command::{AcceptedCommand, PreparedCommand};
+pub(crate) use self::proof_of_work::RecentRequests;
+pub use self::proof_of_work::{ProofOfWork, ProtectedAction};
 use crate::admission::Ticket;
 use crate::context::Context;
 use crate::error::RequestError;
@@ -184,6 +187,7 @@ impl TenantRef {
             let mut proposal = node.proposal(self.0.number, context, command);
             proposal.idempotency_keys.clone_from(&first.idempotency_keys);
             proposal.origin.locale = self.0.language_of(&context.languages);
+            proposal.proof_of_work = prepared.proof_of_work;
             if let Some(principal) = principal {
                 proposal.authorization = principal.into();
             }
@@ -299,6 +303,7 @@ impl LocalNode {
             default_self_service: self.default_self_service(),
             account_changes: self.account_changes,
             is_space_low: false,
+            proof_of_work: None,
             decisions: self.initial_decisions(tenant),
             origin: context.origin(),
             authorization: context.authorization.clone(),

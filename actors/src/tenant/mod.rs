@@ -25,10 +25,11 @@ use janua_state::frame::one_time_token::{OneTimeToken, TokenPayload};
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::Tenant;
 pub(crate) use mailbox::{Mailbox, Mailboxes};
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 pub use reading::Scans;
 
 use crate::error::RequestError;
+use crate::proposal::RecentRequests;
 use crate::runtime::LocalNode;
 use crate::settings::Settings;
 use crate::shard::ShardHandle;
@@ -46,6 +47,7 @@ pub(crate) struct TenantInner {
     pub mailbox: Arc<Mailbox>,
     /// True if a request has used the tenant since its last maintenance.
     pub is_used: AtomicBool,
+    pub protected_requests: Mutex<RecentRequests>,
     cached: RwLock<Option<Arc<CachedTenant>>>,
 }
 
@@ -159,6 +161,7 @@ impl TenantInner {
             shard,
             mailbox,
             is_used: AtomicBool::new(false),
+            protected_requests: Mutex::default(),
             cached: RwLock::new(None),
         })
     }

@@ -26,6 +26,7 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Send a verification mail to the current user"),
         post("/users/me/verify-email/confirm", Access::Session, Limit::Api, confirm)
             .describes("Verify the current user's address with a mailed token")
+            .errors(&[Code::RegistrationDomainNotAllowed])
             .errors(&[Code::MemberProvisioned, Code::TokenUsed]),
         post("/auth/verify-email", Access::Public, Limit::Authentication, confirm_unsigned)
             .describes(
@@ -33,6 +34,7 @@ fn endpoints() -> Vec<Endpoint> {
                  account proves that the same person has both, and is required for a new address; \
                  with requireVerifiedEmail, the password or an access token is required",
             )
+            .errors(&[Code::RegistrationDomainNotAllowed])
             .tenant_from_body()
             .errors(&[
                 Code::MemberProvisioned,
@@ -42,7 +44,8 @@ fn endpoints() -> Vec<Endpoint> {
                 Code::AccountLocked,
             ]),
         post("/auth/verify-email/send", Access::Public, Limit::Authentication, send_link)
-            .describes("Send a verification mail to an unverified address, without a login"),
+            .describes("Send a verification mail to an unverified address, without a login")
+            .errors(&[Code::ChallengeRequired]),
     ]
 }
 

@@ -4,6 +4,7 @@ mod api_keys;
 mod audit;
 mod backups;
 mod cluster;
+mod email_codes;
 mod email_verification;
 pub mod events;
 mod magic_links;
@@ -31,6 +32,7 @@ pub fn identity_capabilities() -> Vec<Capability> {
     vec![
         passwords::capability(),
         password_reset::capability(),
+        email_codes::capability(),
         magic_links::capability(),
         sessions::capability(),
         users::capability(),

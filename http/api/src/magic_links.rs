@@ -16,7 +16,7 @@ use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::{Code, Error, LOGIN_MAIL, SIGN_UP};
 use janua_http::fields::{self, Email, FieldValue, Token};
 use janua_http::input::{Json, Schemas};
 use janua_http::limits::counted::Counted;
@@ -42,14 +42,17 @@ fn endpoints() -> Vec<Endpoint> {
     let errors = &[Code::TokenUsed, Code::AccountSuspended, Code::SsoRequired];
     vec![
         post("/auth/magic-link/send", Access::Public, Limit::Authentication, send)
-            .describes("Send a magic link, if the address may receive one"),
+            .describes("Send a magic link, if the address may receive one")
+            .errors(LOGIN_MAIL),
         get("/auth/magic-link/verify", Access::Public, Limit::Authentication, follow)
             .describes("Sign in with a magic link")
+            .errors(SIGN_UP)
             .consumes_token()
             .answers(StatusCode::FOUND)
             .errors(errors),
         post("/auth/magic-link/verify", Access::Public, Limit::Authentication, open)
             .describes("Sign in with a magic link and redirect to the application")
+            .errors(SIGN_UP)
             .tenant_from_body()
             .errors(errors),
     ]

@@ -32,10 +32,12 @@ fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/auth/passkeys/register/begin", Access::Session, Limit::Api, begin_registration)
             .describes("Start the registration of a passkey")
+            .errors(&[Code::LoginMethodDisabled])
             .errors(REAUTHENTICATION)
             .errors(&[Code::MfaRequired]),
         post("/auth/passkeys/register/complete", Access::Session, Limit::Api, register)
             .describes("Complete the registration of a passkey")
+            .errors(&[Code::LoginMethodDisabled])
             .errors(&[Code::TokenUsed, Code::InvalidCredentials]),
         post(
             "/auth/passkeys/authenticate/begin",
@@ -44,10 +46,12 @@ fn endpoints() -> Vec<Endpoint> {
             begin_login,
         )
         .describes("Start a login with a passkey")
+        .errors(&[Code::LoginMethodDisabled])
         .tenant_from_body()
         .errors(&[Code::TokenUsed]),
         post("/auth/passkeys/authenticate/complete", Access::Public, Limit::Authentication, log_in)
             .describes("Complete a login with a passkey")
+            .errors(&[Code::LoginMethodDisabled, Code::ApprovalRequired])
             .errors(&[
                 Code::TokenUsed,
                 Code::InvalidCredentials,

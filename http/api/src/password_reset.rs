@@ -6,7 +6,7 @@ use janua_base::secret::Purpose;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
-use janua_http::error::{Code, Error, NEW_PASSWORD};
+use janua_http::error::{Code, Error, LOGIN_MAIL, NEW_PASSWORD};
 use janua_http::fields::{Email, FieldValue, Password, Token};
 use janua_http::input::Json;
 use janua_http::limits::counted::Counted;
@@ -25,9 +25,11 @@ pub fn capability() -> Capability {
 fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/auth/password/forgot", Access::Public, Limit::Authentication, forgot)
-            .describes("Send a mail with a link to reset the password, if the account exists"),
+            .describes("Send a mail with a link to reset the password, if the account exists")
+            .errors(LOGIN_MAIL),
         post("/auth/password/reset", Access::Public, Limit::Authentication, reset)
             .describes("Set a new password with a mailed token; all sessions end")
+            .errors(&[Code::LoginMethodDisabled])
             .tenant_from_body()
             .errors(NEW_PASSWORD)
             .errors(&[Code::TokenUsed, Code::AccountSuspended]),

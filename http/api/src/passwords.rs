@@ -14,10 +14,11 @@ use janua_http::fields::{Email, FieldValue, Locale, Metadata, Name, Password};
 use janua_http::input::Json;
 use janua_http::openapi::Tag;
 use janua_http::output::{CreatedWith, Data};
+use janua_http::resources::UserStatus;
 use janua_http::{json, serialize};
 use janua_identity::passwords::{Credentials, Passwords};
 use janua_identity::users::{self, Registered, Users};
-use janua_state::identity::users::Profile;
+use janua_state::identity::users::{Profile, Status};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -50,10 +51,16 @@ fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/auth/register", Access::Public, Limit::Authentication, register)
             .describes("Create a new user account with email and password")
+            .errors(&[
+                Code::LoginMethodDisabled,
+                Code::RegistrationDomainNotAllowed,
+                Code::ChallengeRequired,
+            ])
             .errors(NEW_PASSWORD)
             .errors(&[Code::EmailAlreadyExists, Code::InsufficientPermissions]),
         post("/auth/login", Access::Public, Limit::Authentication, log_in)
             .describes("Authenticate with email and password")
+            .errors(&[Code::LoginMethodDisabled, Code::ApprovalRequired])
             .errors(&[
                 Code::InvalidCredentials,
                 Code::AccountLocked,
@@ -149,7 +156,10 @@ async fn register(
     let registered = registered.map_err(|error| {
         Error::from(error).with_message_for(Code::InsufficientPermissions, REGISTRATION_CLOSED)
     })?;
-    let message = registered.tokens.is_none().then_some(CONFIRM_FIRST);
+    let message = match registered.status {
+        Status::Pending => Some(Code::ApprovalRequired.message()),
+        _ => registered.tokens.is_none().then_some(CONFIRM_FIRST),
+    };
     Ok(CreatedWith(message, registered.into()))
 }
 
@@ -199,6 +209,10 @@ pub struct NewUser {
     #[schema(example = "Smith")]
     last_name: Option<String>,
     email_verified: bool,
+    /// Present only as `pending`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    status: Option<UserStatus>,
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
@@ -217,13 +231,18 @@ impl From<DeviceInfo> for context::DeviceInfo {
 impl From<Registered> for Registration {
     fn from(registered: Registered) -> Self {
         let session = registered.tokens.map(SessionTokens::from);
-        Self { user: registered.profile.into(), session, device_token: registered.device_token }
+        Self {
+            user: NewUser::new(registered.profile, registered.status),
+            session,
+            device_token: registered.device_token,
+        }
     }
 }
 
-impl From<Profile> for NewUser {
-    fn from(profile: Profile) -> Self {
+impl NewUser {
+    pub(crate) fn new(profile: Profile, status: Status) -> Self {
         Self {
+            status: (status == Status::Pending).then_some(UserStatus::Pending),
             id: profile.id,
             email: profile.email,
             first_name: profile.first_name,

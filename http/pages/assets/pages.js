@@ -1,4 +1,4 @@
-// What a page needs a script for: passkeys, showing a password, copy buttons, updating lists, local times,
+// What a page needs a script for: passkeys, proof of work, showing a password, copy buttons, updating lists, local times,
 // and keeping mailed tokens out of the browser's history. Everything else works without.
 
 const address = new URL(location.href);
@@ -83,6 +83,37 @@ document.addEventListener("submit", (event) => {
   if (event.timeStamp - sent < 1000) event.preventDefault();
   else sent = event.timeStamp;
 });
+
+const fromHex = (text) => Uint8Array.from(text.match(/../g), (pair) => parseInt(pair, 16));
+
+// Solves a new challenge of ALTCHA version 2 for a form.
+const prove = async ({ form, dataset }) => {
+  const body = new URLSearchParams({ formToken: form.elements.formToken.value, target: dataset.target });
+  const answer = await fetch(dataset.begin, { method: "POST", body });
+  const challenge = JSON.parse((await answer.json()).data);
+  const { cost, nonce, salt, keyPrefix } = challenge.parameters;
+  const algorithm = { name: "PBKDF2", hash: "SHA-256", salt: fromHex(salt), iterations: cost };
+  for (let counter = 0; ; counter++) {
+    const password = fromHex(nonce + counter.toString(16).padStart(8, "0"));
+    const key = await crypto.subtle.importKey("raw", password, "PBKDF2", false, ["deriveBits"]);
+    const bytes = new Uint8Array(await crypto.subtle.deriveBits(algorithm, key, 256));
+    const derivedKey = Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+    if (derivedKey.startsWith(keyPrefix)) return btoa(JSON.stringify({ challenge, solution: { counter, derivedKey } }));
+  }
+};
+
+for (const field of document.querySelectorAll("[name=proof]")) {
+  const { form } = field;
+  form.addEventListener("submit", async (event) => {
+    event.preventDefault();
+    if (form.ariaBusy) return;
+    form.ariaBusy = "true";
+    // The server reports a missing proof.
+    field.value = await prove(field).catch(() => "");
+    form.submit();
+    setTimeout(() => { form.ariaBusy = null; }, 1000);
+  });
+}
 
 // A form that carries a response to another site needs no click.
 document.querySelector("form[data-submit]")?.submit();
@@ -200,6 +231,7 @@ const RENEWED_AFTER = 4 * 60 * 1000;
 const offer = async (form) => {
   if (!await PublicKeyCredential.isConditionalMediationAvailable?.()) return;
   const field = document.querySelector("[autocomplete~=webauthn]");
+  if (!field) return;
   const ask = async () => {
     const signal = renewed();
     const renewal = setTimeout(ask, RENEWED_AFTER);

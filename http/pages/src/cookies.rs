@@ -19,6 +19,8 @@ pub enum Cookie<'a> {
     Device(&'a TenantId),
     /// Pending second factor of a login: the temporary token and the accepted methods.
     SecondFactor,
+    /// Challenge of the code that was mailed last.
+    EmailCode,
     /// Token of a setup link, while its page redirects the browser.
     Setup,
     /// Token of an invitation, while the visitor signs in.
@@ -37,6 +39,7 @@ impl Cookie<'_> {
             Self::Device(tenant) if *tenant == TenantId::default_tenant() => "janua-device",
             Self::Device(tenant) => &format!("janua-device-{tenant}"),
             Self::SecondFactor => "janua-second-factor",
+            Self::EmailCode => "janua-email-code",
             Self::Setup => "janua-setup",
             Self::Invitation => "janua-invitation",
             Self::NewAddress => "janua-new-address",

@@ -68,6 +68,9 @@ pub fn text(error: &Error, frame: &Frame) -> Option<String> {
         // Every visitor sees this text, so it reveals nothing about a single address.
         return Some(frame.t.credentials_hidden.clone());
     }
+    if error.code() == Code::RegistrationDomainNotAllowed {
+        return Some(frame.t.error.registration_domain.clone());
+    }
     let text = frame.branded(error.code().form_text(&frame.t)?);
     Some(fill(&text, "number", &minutes(error)))
 }

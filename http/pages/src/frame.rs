@@ -4,7 +4,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use janua_actors::settings::{Registration, Settings};
+use janua_actors::settings::{BotProtection, Settings};
+use janua_state::identity::login_policy::LoginMethod;
 use url::Url;
 
 use super::account::navigation::Entry;
@@ -39,6 +40,37 @@ pub struct PageBranding {
     pub style: &'static str,
     /// Path of the script.
     pub script: &'static str,
+}
+
+/// The login methods that pages offer, besides providers.
+#[derive(Debug, Default)]
+pub struct Offers {
+    pub password: bool,
+    pub magic_link: bool,
+    pub email_code: bool,
+    pub passkey: bool,
+}
+
+impl Offers {
+    fn of(settings: &Settings) -> Self {
+        let has = |method| settings.login.methods.contains(&method);
+        Self {
+            password: has(LoginMethod::Password),
+            magic_link: has(LoginMethod::MagicLink),
+            email_code: has(LoginMethod::EmailCode),
+            passkey: has(LoginMethod::Passkey),
+        }
+    }
+
+    /// True if a mail can sign a user in.
+    pub fn has_mail(&self) -> bool {
+        self.magic_link || self.email_code
+    }
+
+    /// True if the account page at this path belongs to no disabled method.
+    pub(crate) fn has_page(&self, path: &str) -> bool {
+        (self.password || path != "/ui/password") && (self.passkey || path != "/ui/passkeys")
+    }
 }
 
 /// An entry of the language menu.
@@ -79,6 +111,9 @@ pub struct Frame {
     /// Errors of the submitted form.
     pub form_errors: FormErrors,
     pub min_password_length: usize,
+    pub offers: Offers,
+    /// True if forms that register or send mail may need a proof of work.
+    pub has_bot_protection: bool,
     /// True if anyone may create an account.
     pub registration_is_open: bool,
     /// True if the pages must not reveal which addresses have an account.
@@ -134,6 +169,8 @@ impl Frame {
             form_token: String::new(),
             form_errors: FormErrors::default(),
             min_password_length: 0,
+            offers: Offers::default(),
+            has_bot_protection: false,
             registration_is_open: false,
             hides_accounts: false,
             passkey_origins: String::new(),
@@ -151,7 +188,9 @@ impl Frame {
         Self {
             branding: PageBranding::of(settings),
             min_password_length: settings.passwords.min_length(),
-            registration_is_open: settings.registration == Registration::Open,
+            offers: Offers::of(settings),
+            has_bot_protection: settings.bot_protection != BotProtection::Off,
+            registration_is_open: settings.registration.is_open(),
             hides_accounts: settings.hide_existing_accounts,
             passkey_origins: origins.collect::<Vec<_>>().join(" "),
             catalogue: settings.texts.clone(),

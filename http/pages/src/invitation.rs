@@ -18,6 +18,7 @@ use janua_http::output::Raw;
 use janua_identity::organizations::{Invitations, NewMember, ReceivedInvitation};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::roles::{RoleId, SystemRole};
+use janua_state::identity::users::Status;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -90,7 +91,7 @@ pub struct InvitationForm {
     /// Action: `accept`, `register` or `sign-in`.
     action: String,
     #[garde(dive)]
-    password: Password,
+    password: Option<Password>,
     #[garde(dive)]
     first_name: Name,
     #[garde(dive)]
@@ -193,12 +194,15 @@ async fn register(
 ) -> Result<Raw, Error> {
     input::validate(form)?;
     let new = NewMember {
-        password: Some(form.password.value()?),
+        password: form.password.value()?,
         first_name: optional(&form.first_name.value()?),
         last_name: optional(&form.last_name.value()?),
     };
     let accepted =
         Invitations::of(&page.owner).register(&page.login_context(call), token, new).await?;
+    if accepted.status == Status::Pending {
+        return page.go_to("/ui/done/pending").map(Raw);
+    }
     let response = page.go_to_with("/ui/account", "done=joined")?;
     Ok(match accepted.session.and_then(|session| session.cookie) {
         Some(cookie) => page.keep_session(call, response, &cookie),

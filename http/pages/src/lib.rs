@@ -1,7 +1,7 @@
 //! Hosted pages, for applications without login pages of their own. They use the same functions as
 //! the public API and no others.
 //!
-//! Every page works with plain HTML forms; only passkeys need a script. A login ends in one of three
+//! Every page works with plain HTML forms; only passkeys and proofs of work need a script. A login ends in one of three
 //! ways:
 //!
 //! - With `redirect_uri`, the browser returns to that page of the application. It brings a
@@ -18,6 +18,7 @@ pub mod account;
 pub mod assets;
 pub mod connection;
 pub mod cookies;
+mod email_code;
 pub mod error_page;
 pub mod form;
 pub mod form_errors;
@@ -36,6 +37,7 @@ pub mod passkeys;
 mod password;
 mod password_reset;
 pub mod person;
+mod proof_of_work;
 mod protocol;
 pub mod sign_in;
 mod sign_up;
@@ -58,6 +60,8 @@ pub fn capability() -> Capability {
         sign_in::endpoints(),
         sign_up::endpoints(),
         magic_link::endpoints(),
+        email_code::endpoints(),
+        proof_of_work::endpoints(),
         password::endpoints(),
         password_reset::endpoints(),
         verify::endpoints(),

@@ -4,19 +4,21 @@ use http::StatusCode;
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::{Code, Error, LOGIN_MAIL};
 use janua_http::fields::{Email, FieldValue};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
 use janua_identity::magic_links::{LinkRequest, MagicLinks, USUAL_TTL};
 
+use super::email_code;
 use super::hosted_flow::parameter;
 use super::mailed::{AddressForm, AddressPage, Confirm, TokenForm, incomplete};
 use super::page::Page;
+use super::proof_of_work::with_proof;
 use super::texts::fill;
 
 const PATH: &str = "/ui/magic-link";
-const SEND: &str = "/ui/magic-link/send";
+pub(crate) const SEND: &str = "/ui/magic-link/send";
 
 /// The endpoints of the pages.
 pub fn endpoints() -> Vec<Endpoint> {
@@ -29,6 +31,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .errors(&[Code::InsufficientPermissions, Code::TokenUsed, Code::AccountSuspended]),
         post(SEND, Access::Public, Limit::Authentication, send)
             .describes("Hosted page: have a sign-in link sent")
+            .errors(LOGIN_MAIL)
             .errors(&[Code::InsufficientPermissions]),
     ]
 }
@@ -41,6 +44,9 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
         }
         None => {
             let page = Page::of(&call, PATH).await?;
+            if !page.frame.offers.has_mail() {
+                return page.go_to("/ui/sign-in").map(Raw);
+            }
             show_address_form(&page, StatusCode::OK, page.frame.flow.hinted_email())
         }
     }
@@ -48,8 +54,8 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 
 async fn send(call: Call, Form(form): Form<AddressForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
-    match send_link(&page, &call, &form.email).await {
-        Ok(()) => page.go_to("/ui/done/mail-sent").map(Raw),
+    match send_mail(&page, &call, &form.email, &form.proof).await {
+        Ok(response) => Ok(response),
         Err(error) => {
             let status = page.add_error(error)?;
             show_address_form(&page, status, form.email.as_sent())
@@ -57,14 +63,16 @@ async fn send(call: Call, Form(form): Form<AddressForm>) -> Result<Raw, Error> {
     }
 }
 
-async fn send_link(page: &Page, call: &Call, email: &Email) -> Result<(), Error> {
-    let request = LinkRequest {
-        email: email.checked("email")?,
-        post_login_redirect: page.post_login_redirect(),
-        ttl: USUAL_TTL,
-    };
-    MagicLinks::of(&page.owner).send(&call.context(), request).await?;
-    Ok(())
+/// Sends one mail with the link, the code or both, and redirects to the next page.
+pub async fn send_mail(page: &Page, call: &Call, email: &Email, proof: &str) -> Result<Raw, Error> {
+    let (email, context) = (email.checked("email")?, with_proof(call.context(), proof));
+    if page.frame.offers.email_code {
+        return email_code::send(page, call, &context, &email).await;
+    }
+    let request =
+        LinkRequest { email, post_login_redirect: page.post_login_redirect(), ttl: USUAL_TTL };
+    MagicLinks::of(&page.owner).send(&context, request).await?;
+    page.go_to("/ui/done/mail-sent").map(Raw)
 }
 
 async fn follow(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
@@ -85,12 +93,13 @@ async fn follow(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
 
 fn show_address_form(page: &Page, status: StatusCode, email: &str) -> Result<Raw, Error> {
     let t = &page.frame.t;
+    let has_link = page.frame.offers.magic_link;
     let template = AddressPage {
         page: &page.frame,
         title: &t.magic_link_title,
-        lead: &t.magic_link_lead,
+        lead: if has_link { &t.magic_link_lead } else { &t.email_code_lead },
         action: SEND,
-        submit: &t.magic_link_send,
+        submit: if has_link { &t.magic_link_send } else { &t.email_code_send },
         email,
     };
     page.show(status, &template)

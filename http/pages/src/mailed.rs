@@ -65,6 +65,8 @@ pub struct AddressForm {
     pub form_token: String,
     /// Email address.
     pub email: Email,
+    /// Proof of work; empty for none.
+    pub proof: String,
 }
 
 /// Fields of the confirmation form.

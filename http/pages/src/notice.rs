@@ -97,6 +97,9 @@ async fn done(call: Call, _: Empty) -> Result<Raw, Error> {
         Some("check-mail") => {
             Notice::new(frame, &t.check_mail_title, [&t.check_mail_lead]).with_back_link()
         }
+        Some("pending") => {
+            Notice::new(frame, &t.pending_title, [&t.error.approval_required]).with_back_link()
+        }
         Some("reset") => {
             Notice::new(frame, &t.reset_done_title, [&t.reset_done_lead]).with(sign_in())
         }
@@ -128,7 +131,7 @@ async fn done(call: Call, _: Empty) -> Result<Raw, Error> {
     };
     let icon = match call.parameters.get("what") {
         Some("mail-sent" | "check-mail") => "mail",
-        Some("expired" | "setup-saved") => "clock",
+        Some("expired" | "pending" | "setup-saved") => "clock",
         _ => "check",
     };
     page.show(StatusCode::OK, &notice.with_icon(icon))

@@ -30,7 +30,7 @@ impl Page {
         match login_result {
             LoginResult::LoggedIn(signed_in) => {
                 let cookie = signed_in.cookie.ok_or_else(Error::internal)?;
-                if signed_in.password_removed {
+                if signed_in.password_removed && self.frame.offers.password {
                     let response = self.go_to_with("/ui/password", "removed=1")?;
                     return Ok(self.keep_session(call, response, &cookie));
                 }

@@ -126,7 +126,7 @@ impl Page {
         let draw = || URL_SAFE_NO_PAD.encode(call.app.services.clock.random::<32>());
         let session = call.session().ok();
         let navigation = session.map(|caller| navigation::entries(&call.app, caller, &texts, path));
-        let frame = Frame {
+        let mut frame = Frame {
             flow,
             path,
             form_token: cookie.unwrap_or_else(draw),
@@ -134,6 +134,7 @@ impl Page {
             navigation: navigation.unwrap_or_default(),
             ..Frame::of(&settings, texts)
         };
+        frame.navigation.retain(|entry| frame.offers.has_page(entry.path));
         Ok(Self { owner, frame, app: call.app.clone(), has_cookie })
     }
 

@@ -71,6 +71,9 @@ pub struct PasswordForm {
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
+    if !page.frame.offers.password {
+        return page.go_to("/ui/account").map(Raw);
+    }
     render(&page, call.session()?, StatusCode::OK, parameter(&call.query, "removed").is_some())
 }
 

@@ -6,8 +6,8 @@ use http::StatusCode;
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error, NEW_PASSWORD};
-use janua_http::fields::{Email, FieldValue, Password};
+use janua_http::error::{Code, Error, LOGIN_MAIL, NEW_PASSWORD};
+use janua_http::fields::{FieldValue, Password};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
 use janua_identity::password_reset::PasswordReset;
@@ -18,8 +18,9 @@ use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::mailed::{AddressForm, AddressPage, incomplete};
 use super::page::Page;
+use super::proof_of_work::with_proof;
 
-const FORGOT: &str = "/ui/forgot";
+pub(crate) const FORGOT: &str = "/ui/forgot";
 const RESET: &str = "/ui/reset";
 
 /// The endpoints of the pages.
@@ -29,6 +30,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes("Hosted page: ask for a link to reset the password"),
         post(FORGOT, Access::Public, Limit::Authentication, forgot)
             .describes("Hosted page: have that link sent")
+            .errors(LOGIN_MAIL)
             .errors(&[Code::InsufficientPermissions]),
         get(RESET, Access::Public, Limit::Free, show_reset)
             .describes("Hosted page: choose a new password, with the token of that link"),
@@ -59,12 +61,15 @@ pub struct ResetForm {
 
 async fn show_forgot(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, FORGOT).await?;
+    if !page.frame.offers.password {
+        return page.go_to("/ui/sign-in").map(Raw);
+    }
     show_address_form(&page, StatusCode::OK, page.frame.flow.hinted_email())
 }
 
 async fn forgot(call: Call, Form(form): Form<AddressForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, FORGOT, &form.form_token).await?;
-    match send(&page, &call, &form.email).await {
+    match send(&page, &call, &form).await {
         Ok(()) => page.go_to("/ui/done/mail-sent").map(Raw),
         Err(error) => {
             let status = page.add_error(error)?;
@@ -73,10 +78,10 @@ async fn forgot(call: Call, Form(form): Form<AddressForm>) -> Result<Raw, Error>
     }
 }
 
-async fn send(page: &Page, call: &Call, email: &Email) -> Result<(), Error> {
-    let email = email.checked("email")?;
+async fn send(page: &Page, call: &Call, form: &AddressForm) -> Result<(), Error> {
+    let email = form.email.checked("email")?;
     PasswordReset::of(&page.owner)
-        .request(&call.context(), &email, &page.post_login_redirect())
+        .request(&with_proof(call.context(), &form.proof), &email, &page.post_login_redirect())
         .await?;
     Ok(())
 }

@@ -11,7 +11,7 @@ use janua_actors::theme::Colour;
 use janua_base::ids::ConnectionId;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::{Code, Error, LOGIN_MAIL};
 use janua_http::fields::{Email, FieldValue, Password};
 use janua_http::input::{self, Empty, Form};
 use janua_http::output::Raw;
@@ -23,6 +23,7 @@ use utoipa::ToSchema;
 
 use super::assets::STYLE_SHEET;
 use super::frame::Frame;
+use super::magic_link::send_mail;
 use super::page::Page;
 use super::texts::fill;
 use super::upstream::{ProviderButton, provider_buttons, redirect_to_connection};
@@ -39,6 +40,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         get(PATH, Access::Public, Limit::Free, show).describes("Hosted page: sign in"),
         post(PATH, Access::Public, Limit::Authentication, sign_in)
             .describes("Hosted page: sign in with a password")
+            .errors(LOGIN_MAIL)
             .errors(&[
                 Code::InsufficientPermissions,
                 Code::InvalidCredentials,
@@ -61,6 +63,7 @@ struct SignIn<'a> {
     email: &'a str,
     signed_in: Option<String>,
     providers: Vec<ProviderButton>,
+    has_form: bool,
 }
 
 /// Fields of the login form.
@@ -69,6 +72,7 @@ struct SignIn<'a> {
 #[garde(allow_unvalidated)]
 pub struct SignInForm {
     form_token: String,
+    proof: String,
     #[garde(dive)]
     email: Email,
     #[garde(dive)]
@@ -93,13 +97,27 @@ async fn sign_in(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error>
     if let Some(connection) = connection(&page, &form).await? {
         return redirect_to_connection(&page, &call, connection, form.email.as_sent()).await;
     }
-    match log_in(&page, &call, &form).await {
-        Ok(login_result) => page.continue_login(&call, login_result).await,
-        Err(error) => {
-            let status = page.add_error(error)?;
-            render(&page, &call, status, form.email.as_sent()).await
+    let error = if page.frame.offers.password || !form.password.as_sent().is_empty() {
+        match log_in(&page, &call, &form).await {
+            Ok(login_result) => return page.continue_login(&call, login_result).await,
+            Err(error) => error,
         }
-    }
+    } else if page.frame.offers.has_mail() {
+        match Box::pin(send_mail(&page, &call, &form.email, &form.proof)).await {
+            Ok(response) => return Ok(response),
+            Err(error) => error,
+        }
+    } else {
+        Code::LoginMethodDisabled.into()
+    };
+    let status = page.add_error(error)?;
+    render(&page, &call, status, form.email.as_sent()).await
+}
+
+/// True if the page asks for an address: for a password, a mail, or the connection of an organization.
+async fn has_form(page: &Page) -> Result<bool, Error> {
+    let offers = &page.frame.offers;
+    Ok(offers.password || offers.has_mail() || Connections::of(&page.owner).has_any().await?)
 }
 
 /// Returns the connection with which the visitor signs in: the organization of the address requires it, or the visitor
@@ -157,7 +175,10 @@ pub async fn render(
         None if is_first => frame.branded(&t.sign_in_lead),
         None => t.sign_in_again.clone(),
     };
-    page.show(status, &SignIn { page: frame, lead, email, signed_in, providers })
+    page.show(
+        status,
+        &SignIn { page: frame, lead, email, signed_in, providers, has_form: has_form(page).await? },
+    )
 }
 
 /// Renders the login page of a tenant with other settings, as one document without a script.
@@ -175,6 +196,13 @@ pub async fn preview(
     page.frame = Frame { scheme, preview_style, ..Frame::of(settings, texts) };
     let (frame, providers) = (&page.frame, provider_buttons(&page).await?);
     let lead = frame.branded(&frame.t.sign_in_lead);
-    let template = SignIn { page: frame, lead, email: "", signed_in: None, providers };
+    let template = SignIn {
+        page: frame,
+        lead,
+        email: "",
+        signed_in: None,
+        providers,
+        has_form: has_form(&page).await?,
+    };
     template.render().map_err(|_| Error::internal())
 }

@@ -10,6 +10,7 @@ use janua_http::fields::{Email, FieldValue, Name, Password};
 use janua_http::input::{self, Empty, Form};
 use janua_http::output::Raw;
 use janua_identity::users::{Registered, Registration, Users};
+use janua_state::identity::users::Status;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -17,6 +18,7 @@ use super::form::optional;
 use super::frame::Frame;
 use super::notice::{Anchor, Notice};
 use super::page::Page;
+use super::proof_of_work::with_proof;
 use super::upstream::{ProviderButton, provider_buttons};
 
 const PATH: &str = "/ui/sign-up";
@@ -27,6 +29,11 @@ pub fn endpoints() -> Vec<Endpoint> {
         get(PATH, Access::Public, Limit::Free, show).describes("Hosted page: create an account"),
         post(PATH, Access::Public, Limit::Authentication, sign_up)
             .describes("Hosted page: create an account with a password")
+            .errors(&[
+                Code::LoginMethodDisabled,
+                Code::RegistrationDomainNotAllowed,
+                Code::ChallengeRequired,
+            ])
             .errors(NEW_PASSWORD)
             .errors(&[Code::InsufficientPermissions, Code::EmailAlreadyExists]),
     ]
@@ -46,6 +53,7 @@ struct SignUp<'a> {
 #[garde(allow_unvalidated)]
 pub struct SignUpForm {
     form_token: String,
+    proof: String,
     #[garde(dive)]
     email: Email,
     #[garde(dive)]
@@ -58,6 +66,10 @@ pub struct SignUpForm {
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
+    // The other methods create the account at its first login.
+    if !page.frame.offers.password {
+        return page.go_to("/ui/sign-in").map(Raw);
+    }
     let email = Email::new(page.frame.flow.hinted_email());
     render(&page, StatusCode::OK, &SignUpForm { email, ..SignUpForm::default() }).await
 }
@@ -68,6 +80,7 @@ async fn sign_up(call: Call, Form(form): Form<SignUpForm>) -> Result<Raw, Error>
         return render(&page, StatusCode::FORBIDDEN, &form).await;
     }
     match register(&page, &call, &form).await {
+        Ok(Registered { status: Status::Pending, .. }) => page.go_to("/ui/done/pending").map(Raw),
         Ok(Registered { cookie: Some(cookie), .. }) => page.signed_in(&call, &cookie).await,
         Ok(_) => page.go_to("/ui/done/check-mail").map(Raw),
         Err(error) => {
@@ -88,7 +101,9 @@ async fn register(page: &Page, call: &Call, form: &SignUpForm) -> Result<Registe
         metadata: "{}".into(),
         post_login_redirect: page.redirect_after_registration(),
     };
-    Ok(Users::of(&page.owner).register(&page.login_context(call), registration).await?)
+    Ok(Users::of(&page.owner)
+        .register(&with_proof(page.login_context(call), &form.proof), registration)
+        .await?)
 }
 
 async fn render(page: &Page, status: StatusCode, fields: &SignUpForm) -> Result<Raw, Error> {

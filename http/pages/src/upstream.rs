@@ -265,6 +265,8 @@ fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
     if let Some(code) = limits.into_iter().find(|code| code.as_str() == error) {
         return Err(code.into());
     }
+    let is_provider =
+        page.frame.flow.provider.as_ref().is_some_and(|name| name.parse::<ConnectionId>().is_err());
     if error != Code::AccountLinkRequired.as_str() {
         page.frame.flow.provider = None;
     }
@@ -276,6 +278,11 @@ fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
         "identity_already_linked" => (&t.problem_title, &t.provider_taken),
         "account_suspended" => (&t.problem_title, &t.not_allowed),
         "insufficient_permissions" => (&t.closed_title, &t.closed_lead),
+        "approval_required" => (&t.pending_title, &t.error.approval_required),
+        "login_method_disabled" => (&t.problem_title, &t.error.login_method_disabled),
+        "email_domain_not_allowed" if is_provider => {
+            (&t.problem_title, &t.error.registration_domain)
+        }
         "email_domain_not_allowed" => (&t.problem_title, &t.address_rejected),
         "access_denied" => (&t.problem_title, &t.provider_denied),
         _ => (&t.problem_title, &t.provider_failed),

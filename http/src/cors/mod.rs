@@ -17,7 +17,7 @@ use crate::output::Response;
 /// Headers of the API. A preflight response also allows the announced ones, such as the tracing
 /// headers that libraries add to each request.
 const REQUEST_HEADERS: &str = "authorization, content-type, idempotency-key, x-api-key, \
-                               x-organization-id, x-request-id, x-tenant-id";
+                               x-janua-proof, x-organization-id, x-request-id, x-tenant-id";
 /// The SDKs read `Date`, because the clock of a device can be wrong.
 const EXPOSED: &str = "date, retry-after, x-janua-node, x-ratelimit-bucket, x-ratelimit-limit, \
                        x-ratelimit-remaining, x-ratelimit-reset, x-request-id";

@@ -45,6 +45,10 @@ catalogue! {
     InvalidMfaCode(InvalidMfaCode) = row(S::UNAUTHORIZED, "invalid_mfa_code",
         "Invalid code; enter a new one")
         .form(Some("code"));
+    /// The mailed code is wrong, used, expired or beyond a limit.
+    InvalidCode(InvalidCode) = row(S::UNAUTHORIZED, "invalid_code",
+        "The code is wrong or no longer valid; check it, or request a new one")
+        .form(Some("code"));
     /// The session was revoked.
     SessionRevoked(SessionRevoked) = row(S::UNAUTHORIZED, "session_revoked",
         "The session was revoked; sign in again")
@@ -74,6 +78,10 @@ catalogue! {
     IpNotAllowed(IpNotAllowed) = row(S::FORBIDDEN, "ip_not_allowed",
         "The organization does not allow your IP address; use its network, or ask an owner")
         .form(None);
+    /// The tenant does not accept email addresses of the domain.
+    RegistrationDomainNotAllowed(RegistrationDomainNotAllowed) = row(S::FORBIDDEN, "email_domain_not_allowed",
+        "Email addresses of this domain are not accepted; use another address")
+        .form(Some("email"));
     /// The key, the token and the header name different tenants.
     TenantMismatch() = row(S::FORBIDDEN, "tenant_mismatch",
         "API key, access token and X-Tenant-ID must name the same tenant");
@@ -89,6 +97,14 @@ catalogue! {
     /// An administrator has suspended the account.
     AccountSuspended(AccountSuspended) = row(S::FORBIDDEN, "account_suspended",
         "The account is suspended; ask an administrator")
+        .form(None);
+    /// The account waits for approval.
+    ApprovalRequired(ApprovalRequired) = row(S::FORBIDDEN, "approval_required",
+        "The account waits for the approval of an administrator")
+        .form(None);
+    /// The tenant has disabled the login method.
+    LoginMethodDisabled(LoginMethodDisabled) = row(S::FORBIDDEN, "login_method_disabled",
+        "This login method is disabled; use another one, or see the setting login.methods")
         .form(None);
     /// A hook has denied the registration or login.
     DeniedByHook(DeniedByHook) = row(S::FORBIDDEN, "denied_by_hook",
@@ -200,6 +216,10 @@ catalogue! {
         "Too many failed attempts; wait, or reset the password")
         .sample(Sample::RetryAfter(900))
         .form(None);
+    /// The request needs a proof of work.
+    ChallengeRequired(ChallengeRequired) = row(S::PRECONDITION_REQUIRED, "challenge_required",
+        "Solve error.challenge, and repeat the request with the payload as X-Janua-Proof")
+        .form(None);
     /// Too many requests.
     RateLimitExceeded(LimitReached) = row(S::TOO_MANY_REQUESTS, "rate_limit_exceeded",
         "Too many requests. Please try again later.")
@@ -308,6 +328,13 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
     };
     Some(message.into())
 }
+
+/// Codes of endpoints that may create an account and log in to it.
+pub const SIGN_UP: &[Code] =
+    &[Code::LoginMethodDisabled, Code::RegistrationDomainNotAllowed, Code::ApprovalRequired];
+
+/// Codes of endpoints at which anybody requests the mail of a login method.
+pub const LOGIN_MAIL: &[Code] = &[Code::LoginMethodDisabled, Code::ChallengeRequired];
 
 /// Codes of endpoints that set a password.
 pub const NEW_PASSWORD: &[Code] = &[Code::WeakPassword, Code::PasswordBreached];

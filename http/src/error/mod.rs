@@ -17,7 +17,7 @@ use janua_state::frame::command::Rejection;
 use serde::Serialize;
 
 pub use self::catalogue::{
-    Code, IN_ORGANIZATION, NEW_PASSWORD, REAUTHENTICATION, RESTRICTED_SESSION,
+    Code, IN_ORGANIZATION, LOGIN_MAIL, NEW_PASSWORD, REAUTHENTICATION, RESTRICTED_SESSION, SIGN_UP,
 };
 pub use self::code::{Row, Sample, row};
 use crate::forwarding::RetryReason;
@@ -238,7 +238,11 @@ impl Error {
         let parts = &*self.0;
         let retry_after = parts.retry_after.map(whole_seconds);
         let (code, message, details) = (parts.code.as_str(), &*parts.message, &*parts.details);
-        Envelope { success: false, error: Body { code, message, details, retry_after } }
+        let challenge = match &parts.rejection {
+            Some(Rejection::ChallengeRequired(Some(json))) => serde_json::from_str(json).ok(),
+            _ => None,
+        };
+        Envelope { success: false, error: Body { code, message, details, retry_after, challenge } }
     }
 
     /// Converts the error into a response with the JSON envelope.
@@ -307,6 +311,8 @@ struct Body<'a> {
     details: &'a [Detail],
     #[serde(skip_serializing_if = "Option::is_none")]
     retry_after: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    challenge: Option<serde_json::Value>,
 }
 
 #[cfg(test)]

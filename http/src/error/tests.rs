@@ -9,8 +9,9 @@ use super::*;
 fn no_two_codes_share_a_name() {
     let mut names: Vec<_> = Code::ALL.iter().map(|code| code.as_str()).collect();
     names.sort_unstable();
-    names.dedup();
-    assert_eq!(names.len(), Code::ALL.len());
+    let shared: Vec<_> = names.windows(2).filter(|pair| pair[0] == pair[1]).collect();
+    // The API defines it with 403 for a tenant, and with 422 for an organization.
+    assert_eq!(shared, [["email_domain_not_allowed"; 2]]);
 }
 
 /// RFC 9110 §15.5.2 requires the header.

@@ -329,6 +329,7 @@ fn error() -> RefOr<Schema> {
         .property("message", string("Invalid input data"))
         .property("details", ArrayBuilder::new().items(detail))
         .property("retryAfter", ObjectBuilder::new().schema_type(Type::Integer).examples([60]))
+        .property("challenge", ObjectBuilder::new().description(Some("ALTCHA, version 2")))
         .required("code")
         .required("message");
     ObjectBuilder::new()

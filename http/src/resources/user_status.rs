@@ -12,12 +12,15 @@ pub enum UserStatus {
     Active,
     /// The user cannot log in until an administrator reactivates the account.
     Suspended,
+    /// The user waits for approval.
+    Pending,
 }
 
 impl From<UserStatus> for Status {
     fn from(status: UserStatus) -> Self {
         match status {
             UserStatus::Active => Self::Active,
+            UserStatus::Pending => Self::Pending,
             UserStatus::Suspended => Self::Suspended,
         }
     }
@@ -27,6 +30,7 @@ impl From<Status> for UserStatus {
     fn from(status: Status) -> Self {
         match status {
             Status::Active => Self::Active,
+            Status::Pending => Self::Pending,
             Status::Suspended => Self::Suspended,
         }
     }

@@ -1,4 +1,5 @@
 import type { ErrorCode } from './generated/operations.gen.js';
+import type { Challenge } from './proof.js';
 
 /** A field of a request that the server has rejected. */
 export interface ErrorDetail {
@@ -13,6 +14,7 @@ export interface ErrorFields {
   details?: ErrorDetail[];
   retryAfter?: number;
   requestId?: string;
+  challenge?: Challenge;
   cause?: unknown;
 }
 
@@ -29,14 +31,18 @@ export class JanuaError extends Error {
   readonly retryAfter?: number;
   /** Id of the request in the log of the server. */
   readonly requestId?: string;
+  /** The work that the server demands with `challenge_required`. */
+  readonly challenge?: Challenge;
 
-  constructor(message: string, { code, status = 0, details = [], retryAfter, requestId, cause }: ErrorFields) {
+  constructor(message: string, fields: ErrorFields) {
+    const { code, status = 0, details = [], retryAfter, requestId, challenge, cause } = fields;
     super(message, { cause });
     this.code = code;
     this.status = status;
     this.details = details;
     this.retryAfter = retryAfter;
     this.requestId = requestId;
+    this.challenge = challenge;
   }
 
   /** Includes the message, which `JSON.stringify` omits for other errors. */
@@ -71,5 +77,6 @@ export async function readError(response: Response): Promise<JanuaError> {
     details: Array.isArray(details) ? details : [],
     retryAfter: Number(retryAfter ?? response.headers.get('Retry-After')) || undefined,
     requestId: response.headers.get('X-Request-ID') ?? undefined,
+    challenge: body.error?.challenge,
   });
 }

@@ -1,10 +1,14 @@
 import { randomKey } from './base64.js';
 import { ServerClock } from './clock.js';
 import { JanuaError, readError, unexpectedResponse } from './errors.js';
+import { solve } from './proof.js';
 import { Deadline, sleep } from './timing.js';
 
 /** Longest time that a request waits before it is repeated. */
 const MAX_DELAY = 30_000;
+
+/** Maximum number of proofs of work for one request. */
+const MAX_PROOFS = 2;
 
 /** Options of all requests of a client. */
 export interface TransportOptions {
@@ -84,6 +88,7 @@ export class Transport {
     const options = { ...this.#options, ...call };
     const init = { method: request.method, headers: headersOf(request, options), body: encode(request.body) };
     let wasInterrupted = false;
+    let proofs = 0;
     for (let attempt = 0; ; attempt++) {
       const node = this.#node;
       try {
@@ -93,6 +98,13 @@ export class Transport {
         const error = toError(cause);
         // An earlier attempt has deleted the resource, but its response was lost.
         if (wasInterrupted && request.method === 'DELETE' && error.status === 404) return undefined as T;
+
+        const proof = error.challenge && proofs++ < MAX_PROOFS && (await solve(error.challenge, options.signal));
+        if (proof) {
+          init.headers.set('X-Janua-Proof', proof);
+          attempt--;
+          continue;
+        }
 
         const delay = error.retryAfter ? error.retryAfter * 1000 : 250 * 2 ** attempt * (0.5 + Math.random());
         if (attempt >= (options.maxRetries ?? 4) || !isTemporary(error) || delay > MAX_DELAY) throw error;

@@ -54,6 +54,8 @@ pub enum Purpose {
     ResetToken,
     /// Permits a login without a password.
     MagicLink,
+    /// Identifies the login to which a mailed code belongs.
+    EmailChallenge,
     /// Invites an address to an organization.
     Invitation,
     /// The `state` of a browser that was redirected to a provider (RFC 6749 §10.12).
@@ -92,6 +94,7 @@ impl Purpose {
             Self::EmailToken => "evt",
             Self::ResetToken => "rst",
             Self::MagicLink => "ml",
+            Self::EmailChallenge => "chl",
             Self::Invitation => "inv",
             Self::ScimToken => "scim",
             Self::State => "state",

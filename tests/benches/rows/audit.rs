@@ -119,6 +119,7 @@ fn export() -> String {
             default_self_service: Default::default(),
             account_changes: Rate::OFF,
             is_space_low: false,
+            proof_of_work: None,
             decisions: Decisions::default(),
             origin: Origin {
                 ip_address: Some("192.0.2.1".into()),

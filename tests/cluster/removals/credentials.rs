@@ -192,7 +192,10 @@ impl Holder {
                 row(Purpose::MagicLink),
                 post("/auth/magic-link/verify", node.magic_link(&user.email).await),
             ),
-            ("code by email", post("/auth/email-code/verify", node.email_code(&user.email).await)),
+            (
+                row(Purpose::EmailChallenge),
+                post("/auth/email-code/verify", node.email_code(&user.email).await),
+            ),
             (
                 row(Purpose::ResetToken),
                 post("/auth/password/reset", reset_link(node, &user.email).await),

@@ -24,13 +24,14 @@ use janua_state::frame::outbox::TokenMail;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::permission::Permissions;
 use janua_state::frame::view::View;
+use janua_state::identity::login_policy::LoginMethod;
 use janua_state::identity::organizations as storage;
 use janua_state::identity::organizations::{
     AcceptInvitation, AcceptListedInvitation, Invitation, InvitationId, InvitationToken, Invite,
     ListFilter, Organization, RegisterByInvitation, ResendInvitation, RevokeInvitation,
 };
 use janua_state::identity::roles::RoleId;
-use janua_state::identity::users::{NewUser, Profile, User};
+use janua_state::identity::users::{NewUser, Profile, Status, User};
 
 use crate::passwords::{Passwords, Rules};
 use crate::users::Users;
@@ -85,6 +86,7 @@ pub struct AcceptedInvitation {
     pub role: RoleId,
     /// The account.
     pub profile: Profile,
+    pub status: Status,
     /// The first session of a new account.
     pub session: Option<LoggedIn>,
 }
@@ -290,6 +292,7 @@ impl<'a> Invitations<'a> {
             organization: accepted.organization,
             role: accepted.member.role,
             profile: accepted.profile,
+            status: accepted.status,
             session: None,
         })
     }
@@ -304,12 +307,13 @@ impl<'a> Invitations<'a> {
         let registering =
             self.tenant.propose_with(context, self.new_member(context, token.hash(), new));
         let (accepted, seed) = registering.await?.with_secrets()?;
-        let storage::AcceptedInvitation { organization, member, profile, session } = accepted;
+        let storage::AcceptedInvitation { organization, member, profile, status, session } =
+            accepted;
         let session = match session {
             Some(session) => Some(self.tenant.login_response(context, session, seed).await?),
             None => None,
         };
-        Ok(AcceptedInvitation { organization, role: member.role, profile, session })
+        Ok(AcceptedInvitation { organization, role: member.role, profile, status, session })
     }
 
     async fn new_member(
@@ -326,21 +330,29 @@ impl<'a> Invitations<'a> {
         let password = match (Users::of(self.tenant).has_account(&email).await?, password) {
             (true, Some(_)) => return Err(Rejection::EmailAlreadyExists.into()),
             (true, None) => return Err(Rejection::AuthenticationRequired.into()),
-            (false, None) => return Err(RequestError::missing("password")),
-            (false, Some(password)) => password,
+            (false, None) if settings.login.methods.contains(&LoginMethod::Password) => {
+                return Err(RequestError::missing("password"));
+            }
+            (false, password) => password,
         };
         if settings.registration == Registration::Closed {
             return Err(Rejection::InsufficientPermissions.into());
         }
         let rules = Rules::of(&settings.passwords, &email, [&first_name, &last_name]);
-        let password =
-            Passwords::of(self.tenant).hash_new(self.tenant.party(None), password, rules).await?;
+        let password = match password {
+            Some(password) => Some(
+                Passwords::of(self.tenant)
+                    .hash_new(self.tenant.party(None), password, rules)
+                    .await?,
+            ),
+            None => None,
+        };
         let (session, seed) = self.tenant.new_session(context, &DeviceInfo::default()).await?;
         let (ms, random) = self.tenant.node().clock.id_bits();
         let user = NewUser {
             first_name,
             last_name,
-            password: Some(password),
+            password,
             ..NewUser::with_email(UserId::new(ms, random), email)
         };
         let register = RegisterByInvitation { token, user, session };

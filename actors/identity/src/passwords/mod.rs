@@ -12,8 +12,9 @@ use janua_base::email::EmailAddress;
 use janua_base::ids::TenantNumber;
 use janua_services::fair::Party;
 use janua_services::hashing::Plaintext;
-use janua_state::features::password_login::LogIn;
+use janua_state::features::password_login::{LogIn, RecordDisabledLogin};
 use janua_state::frame::command::Rejection;
+use janua_state::identity::login_policy::LoginMethod;
 use janua_state::identity::passwords;
 use janua_state::identity::passwords::{
     RecordFailedLogin, RecordFailedReauthentication, SetPassword,
@@ -76,7 +77,13 @@ impl<'a> Passwords<'a> {
         email: &EmailAddress,
         password: Plaintext,
     ) -> Result<PasswordAttempt<RecordFailedLogin>, RequestError> {
-        let policy = self.tenant.settings().await?.lockout_policy();
+        let settings = self.tenant.settings().await?;
+        if !settings.login.methods.contains(&LoginMethod::Password) {
+            // Before the hash, so that the response tells nothing about the password.
+            let refusal = RecordDisabledLogin { email: email.as_str().into() };
+            return Err(self.tenant.record_failure(context, &refusal).await);
+        }
+        let policy = settings.lockout_policy();
         let records = self.tenant.shard().read().await?;
         let (view, email) = (self.tenant.view(&records), email.as_str());
         let account = view.user_by_email(email)?;

@@ -101,8 +101,7 @@ impl Roles<'_> {
             _ => account,
         };
         let is_suspended = member.as_ref().is_some_and(|member| {
-            member.is_suspended
-                || account.is_some_and(|account| account.status == Status::Suspended)
+            member.is_suspended || account.is_some_and(|account| account.status != Status::Active)
         });
         // The answer grants what the server would grant.
         if let (Some(caller), Some(member)) = (caller.filter(|_| is_own && !is_suspended), &member)

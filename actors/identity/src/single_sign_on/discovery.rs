@@ -5,6 +5,7 @@ use janua_actors::runtime::SessionCaller;
 use janua_base::email::EmailAddress;
 use janua_base::ids::ConnectionId;
 use janua_state::identity::organizations::Organization;
+use janua_state::identity::single_sign_on::Connection;
 
 use super::Connections;
 
@@ -32,6 +33,12 @@ impl Connections<'_> {
             }
         }
         Ok(found)
+    }
+
+    /// True if an organization of the tenant has a connection.
+    pub async fn has_any(self) -> Result<bool, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        Ok(!self.tenant.view(&records).first::<Connection>((), 1)?.is_empty())
     }
 
     /// Finds the connection for an address. The result depends only on the domain, so that it does not reveal accounts.

@@ -21,6 +21,7 @@ use janua_services::upstream::{
     KNOWN, MappedGroups, Provider, TenantProvider, TokenPolicy, name_of,
 };
 use janua_state::frame::command::Rejection;
+use janua_state::identity::login_policy::LoginMethod;
 pub use login::ProviderLogin;
 pub use provider::FlowProvider;
 pub use start::{FLOW_SECONDS, FlowParams, HOSTED_PAGE, SETUP_PAGE, StartedFlow};
@@ -82,6 +83,7 @@ impl<'a> UpstreamLogins<'a> {
             let enabled = self.find_provider(id).await?.is_some();
             let known = KNOWN.contains(&id);
             if enabled || known {
+                let enabled = enabled && settings.login.methods.contains(&LoginMethod::Provider);
                 listed.push(ProviderInfo { id: id.into(), name: name_of(id), enabled, known });
             }
         }

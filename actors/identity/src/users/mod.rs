@@ -11,10 +11,9 @@ pub use import::{BATCH, ForeignHash, ImportStart, ImportedUser, RunningImport};
 use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::mail::PostLoginRedirect;
-use janua_actors::proposal::PreparedCommand;
+use janua_actors::proposal::{PreparedCommand, ProofOfWork, ProtectedAction};
 use janua_actors::runtime::SessionCaller;
 use janua_actors::session::{LoggedIn, SessionCookie, Tokens};
-use janua_actors::settings::Registration as Admission;
 use janua_actors::tenant::{LimitKey, TenantRef};
 use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
@@ -23,8 +22,11 @@ use janua_services::hashing::Plaintext;
 use janua_state::features::accounts::Update;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::email_verification::Register;
+use janua_state::identity::sessions::Method;
 use janua_state::identity::users as storage;
-use janua_state::identity::users::{Changes, DeleteOwnAccount, Profile, RegisteredUser};
+use janua_state::identity::users::{
+    AccountSource, Changes, DeleteOwnAccount, Profile, RegisteredUser, Status,
+};
 pub use managed::{NewUser, UserUpdate};
 pub use search::Search;
 pub use support::{LoginFailures, LoginMethods, SupportMail};
@@ -64,6 +66,7 @@ pub struct NewEmail {
 pub struct Registered {
     /// Profile of the user.
     pub profile: Profile,
+    pub status: Status,
     /// Tokens of the first session; `None` if registration starts none.
     pub tokens: Option<Tokens>,
     pub device_token: Option<Secret>,
@@ -90,12 +93,14 @@ impl<'a> Users<'a> {
         registration: Registration,
     ) -> Result<Registered, RequestError> {
         let settings = self.tenant.settings().await?;
-        if settings.registration != Admission::Open {
+        if !settings.registration.is_open() {
             return Err(Rejection::InsufficientPermissions.into());
         }
         let hidden = settings.hide_existing_accounts;
-        let registered = self.tenant.propose_with(context, async {
+        let protected = ProofOfWork::of(self.tenant, ProtectedAction::Registration);
+        let registered = protected.propose_with(context, async {
             let email = registration.email.as_str();
+            self.require_admission(email).await?;
             let permit = self.tenant.enter(LimitKey::Registrations(email.into()), 1).await?;
             // This check only avoids an unnecessary hash: `apply` decides. If accounts are hidden,
             // the work is the same for every address.
@@ -132,13 +137,26 @@ impl<'a> Users<'a> {
             Ok(PreparedCommand::new(&register)?.with_secrets(seed).with_permit(Some(permit)))
         });
         let (registered, seed) = registered.await?.with_secrets()?;
-        let RegisteredUser { profile, session, .. } = registered;
+        let RegisteredUser { profile, status, session, .. } = registered;
         let Some(session) = session else {
-            return Ok(Registered { profile, tokens: None, device_token: None, cookie: None });
+            return Ok(Registered {
+                profile,
+                status,
+                tokens: None,
+                device_token: None,
+                cookie: None,
+            });
         };
         let LoggedIn { profile, tokens, device_token, cookie, .. } =
             self.tenant.login_response(context, session, seed).await?;
-        Ok(Registered { profile, tokens: Some(tokens), device_token, cookie })
+        Ok(Registered { profile, status, tokens: Some(tokens), device_token, cookie })
+    }
+
+    /// Applies the policy before the password is hashed. `apply` checks it again.
+    async fn require_admission(self, email: &str) -> Result<(), RequestError> {
+        let records = self.tenant.shard().read().await?;
+        AccountSource::Own(Method::Password).admit(&self.tenant.view(&records), email)?;
+        Ok(())
     }
 
     pub(crate) async fn has_account(self, email: &str) -> Result<bool, RequestError> {

@@ -54,6 +54,7 @@ pub(super) fn invitation_endpoints() -> Vec<Endpoint> {
             .errors(&[Code::TokenUsed, Code::OrganizationNotFound]),
         post("/organizations/invites/accept", Access::Public, Limit::Authentication, accept)
             .describes("Accept an invitation as the current user, or register by it")
+            .errors(&[Code::RegistrationDomainNotAllowed])
             .tenant_from_body()
             .errors(NEW_PASSWORD)
             .errors(&[
@@ -356,10 +357,10 @@ impl From<ReceivedInvitation> for OwnInvitation {
 
 impl From<AcceptedInvitation> for JoinedOrganization {
     fn from(accepted: AcceptedInvitation) -> Self {
-        let AcceptedInvitation { organization, role, profile, session } = accepted;
+        let AcceptedInvitation { organization, role, profile, status, session } = accepted;
         Self {
             organization: CreatedOrganization::new(organization, Some(role)),
-            user: profile.into(),
+            user: NewUser::new(profile, status),
             device_token: session.as_ref().and_then(|session| session.device_token.clone()),
             session: session.map(|session| session.tokens.into()),
         }

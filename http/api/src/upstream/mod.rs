@@ -14,7 +14,7 @@ use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Detail, Error};
+use janua_http::error::{Code, Detail, Error, SIGN_UP};
 use janua_http::fields::{self, FieldValue, Token};
 use janua_http::input::Empty;
 use janua_http::output::{Data, Redirect};
@@ -58,16 +58,16 @@ fn endpoints() -> Vec<Endpoint> {
         get("/auth/oauth/providers", Access::Public, Limit::Api, providers)
             .describes("List the identity providers"),
         get("/auth/oauth/{provider}", Access::Public, Limit::Authentication, start)
-            .describes("Start a login with an identity provider"),
+            .describes("Start a login with an identity provider").errors(&[Code::LoginMethodDisabled]),
         post("/auth/oauth/{provider}/callback", Access::Public, Limit::Authentication, end)
-            .describes("Complete a login with an identity provider")
+            .describes("Complete a login with an identity provider").errors(SIGN_UP)
             .tenant_from_body()
             .answers(StatusCode::FOUND)
             .errors(LOGIN_ERRORS),
         get("/auth/oauth/{provider}/callback", Access::Public, Limit::Authentication, redirect_callback)
             .describes(
                 "Redirect the browser from the provider to the application, with a single-use code or an error",
-            )
+            ).errors(SIGN_UP)
             .consumes_token()
             .errors(&[Code::TokenUsed]),
     ];

@@ -50,6 +50,7 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Get the current user's profile"),
         put("/users/me", Access::Session, Limit::Api, update)
             .describes("Update the current user's profile")
+            .errors(&[Code::RegistrationDomainNotAllowed])
             .errors(REAUTHENTICATION)
             .errors(&[Code::MemberProvisioned]),
         delete("/users/me", Access::Session, Limit::Api, remove)
@@ -59,6 +60,7 @@ fn endpoints() -> Vec<Endpoint> {
         post("/users/me/change-password", Access::Session, Limit::Api, change_password)
             .paid_by(Payer::OwnSession)
             .describes("Change the current user's password")
+            .errors(&[Code::LoginMethodDisabled])
             .errors(NEW_PASSWORD)
             .errors(REAUTHENTICATION),
         get("/users/me/export", Access::Session, Limit::Api, export::export)

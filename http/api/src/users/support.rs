@@ -51,7 +51,8 @@ pub fn endpoints() -> Vec<Endpoint> {
         delete("/users/{userId}/sessions/{sessionId}", SUPPORT, Limit::Revocation, revoke_session)
             .describes("Revoke one session of a user"),
         post("/users/{userId}/mails", SUPPORT, Limit::Api, send_mail)
-            .describes("Send a password reset, a verification or a magic link to a user"),
+            .describes("Send a password reset, a verification or a magic link to a user")
+            .errors(&[Code::LoginMethodDisabled]),
     ]
 }
 

@@ -2,7 +2,7 @@
 
 import asyncio
 import threading
-from asyncio import AbstractEventLoop, sleep
+from asyncio import AbstractEventLoop, sleep, to_thread
 from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine
 from typing import Any, TypeVar
 
@@ -11,7 +11,7 @@ import httpx
 from ._processes import PerProcess, for_one_process, new_http_client
 from .models import SessionTokens
 
-__all__ = ["Connections", "Lock", "RefreshCallback", "completed", "run_in_background", "sleep"]
+__all__ = ["Connections", "Lock", "RefreshCallback", "completed", "run_in_background", "sleep", "to_thread"]
 
 T = TypeVar("T")
 RefreshCallback = Callable[[SessionTokens], Awaitable[None]]

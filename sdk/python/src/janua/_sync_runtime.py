@@ -10,7 +10,7 @@ import httpx
 from ._processes import PerProcess, for_one_process, new_http_client
 from .models import SessionTokens
 
-__all__ = ["Connections", "Lock", "RefreshCallback", "completed", "run_in_background", "sleep"]
+__all__ = ["Connections", "Lock", "RefreshCallback", "completed", "run_in_background", "sleep", "to_thread"]
 
 T = TypeVar("T")
 RefreshCallback = Callable[[SessionTokens], None]
@@ -19,6 +19,11 @@ RefreshCallback = Callable[[SessionTokens], None]
 def completed(result: T) -> T:
     """Returns the result. Nothing cancels a thread."""
     return result
+
+
+def to_thread(work: Callable[..., T], *arguments: object) -> T:
+    """Does the work in the thread of the caller."""
+    return work(*arguments)
 
 
 def run_in_background(work: Callable[[], None], max_wait: float) -> None:

@@ -59,6 +59,8 @@ class APIError(JanuaError):
         """Id of the request in the logs of the server."""
         self.retry_after = _seconds(response.headers.get("Retry-After"))
         """Seconds until a further request can succeed."""
+        self.challenge: dict[str, Any] | None = error.get("challenge")
+        """The work that the server demands with `challenge_required`."""
         super().__init__(self.message)
 
     def __str__(self) -> str:

@@ -8,6 +8,7 @@ export type Page =
   | 'account'
   | 'authenticator'
   | 'data'
+  | 'email-code'
   | 'forgot'
   | 'identities'
   | 'invitation'
@@ -49,6 +50,7 @@ export interface PageQuery {
 /** Registration, login and account recovery. After a login, the client sends its requests for that user. */
 export class Auth extends Resource {
   readonly magicLinks = new MagicLinks(this.client);
+  readonly emailCodes = new EmailCodes(this.client);
   readonly passkeys = new PasskeyLogin(this.client);
   readonly oauth = new OAuth(this.client);
   readonly sso = new SingleSignOn(this.client);
@@ -136,6 +138,19 @@ export class MagicLinks extends Resource {
   /** Returns the URL that signs in with the token of a link. The browser returns to `redirectUri` with a code. */
   url(query: UrlQuery<'GET /auth/magic-link/verify'>) {
     return this.client.url('GET /auth/magic-link/verify', { query });
+  }
+}
+
+/** Login with a mailed code. */
+export class EmailCodes extends Resource {
+  /** Sends a code, and returns its `challenge`. */
+  send(address: Body<'POST /auth/email-code/send'>, options?: CallOptions) {
+    return this.request('POST /auth/email-code/send', { body: address }, options);
+  }
+
+  /** Signs in with a challenge and its code. */
+  verify(code: Body<'POST /auth/email-code/verify'>, options?: CallOptions) {
+    return this.request('POST /auth/email-code/verify', { body: code }, options);
   }
 }
 

@@ -28,13 +28,16 @@ pub(super) fn set_active(
     if let Some(member) = member.filter(|_| is_active || !is_managed) {
         is_change = member.set_suspended(context, !is_active)?;
     }
-    let before = account.suspended_by.clone();
+    let before = (account.status, account.suspended_by.clone());
+    if is_active && is_managed {
+        users::approve(context, &mut account)?;
+    }
     if is_active {
         users::reactivate(context, &mut account, author)?;
     } else if is_managed {
         users::suspend(context, &mut account, author)?;
     }
-    if account.suspended_by != before {
+    if (account.status, &account.suspended_by) != (before.0, &before.1) {
         account.save(context)?;
         is_change = true;
     }

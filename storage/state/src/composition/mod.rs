@@ -4,10 +4,13 @@ mod change_notices;
 pub mod state_machine;
 
 use crate::features::{
-    accounts, magic_links, mfa, passkeys, password_login, password_reset, phones, upstream,
+    accounts, email_codes, magic_links, mfa, passkeys, password_login, password_reset, phones,
+    upstream,
 };
 use crate::frame::capability::Capability;
-use crate::frame::{expiry, idempotency, limits, one_time_token, outbox, subject_index};
+use crate::frame::{
+    expiry, idempotency, limits, one_time_token, outbox, proof_of_work, subject_index,
+};
 use crate::identity::{
     api_keys, audit, authorship, backups, budget, cluster, device_tokens, email_verification,
     groups, growth, linked_accounts, organizations, passwords, proofs, roles, sessions,
@@ -24,6 +27,7 @@ pub(crate) static CORE: &[&Capability] = &[
     &backups::CAPABILITY,
     &budget::CAPABILITY,
     &cluster::CAPABILITY,
+    &email_codes::CAPABILITY,
     &email_verification::CAPABILITY,
     &expiry::CAPABILITY,
     &growth::CAPABILITY,
@@ -48,6 +52,7 @@ pub(crate) static CORE: &[&Capability] = &[
     &single_sign_on::CAPABILITY,
     &statistics::CAPABILITY,
     &subject_index::CAPABILITY,
+    &proof_of_work::CAPABILITY,
     &proofs::CAPABILITY,
     &tenants::CAPABILITY,
     &users::CAPABILITY,

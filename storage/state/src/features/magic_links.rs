@@ -15,6 +15,7 @@ use crate::frame::outbox;
 use crate::frame::outbox::{OutgoingMessage, TokenMail};
 use crate::frame::subject_index::Subject;
 use crate::identity::email_verification::MailRequested;
+use crate::identity::login_policy::LoginMethod;
 use crate::identity::sessions::Method;
 use crate::identity::users::{AccountSource, NewUser, Status};
 use crate::identity::{email_verification, users};
@@ -91,13 +92,23 @@ impl Command for Send {
     type Reply = MailRequested;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<MailRequested, ApplyError> {
+        context.view().require_method(LoginMethod::MagicLink)?;
+        self.send(context)
+    }
+}
+
+impl Send {
+    pub(super) fn send(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+    ) -> Result<MailRequested, ApplyError> {
         let level = self.limit.take(context, &self.email)?;
         outbox::require_space(context)?;
         let expires = Timestamp(context.now.0.saturating_add(self.mail.mail.ttl_ms));
         let user = context.view().user_by_email(&self.email)?;
         let is_accepted = match &user {
-            Some(user) => user.status == Status::Active,
-            None => self.may_sign_up,
+            Some(user) => user.status != Status::Suspended,
+            None => self.may_sign_up && context.view().accepts_domain_of(&self.email)?,
         };
         if is_accepted {
             let payload = MagicLink {
@@ -121,6 +132,18 @@ impl Command for Redeem {
     type Reply = FlowOutcome;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
+        context.view().require_method(LoginMethod::MagicLink)?;
+        self.redeem(context, Method::MagicLink)
+    }
+}
+
+impl Redeem {
+    /// Logs in the reader of the mail, who has used its link or its code.
+    pub(super) fn redeem(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        method: Method,
+    ) -> Result<FlowOutcome, ApplyError> {
         let (token, link) = OneTimeToken::find::<MagicLink>(context, self.token)?;
         let known = context.view().user_by_email(&link.email)?;
         let is_new_user = known.is_none();
@@ -131,18 +154,13 @@ impl Command for Redeem {
             Some(user) if user.generation() == link.generation => user,
             None if link.may_sign_up && self.may_sign_up => {
                 let new = NewUser::with_email(self.new_user, link.email);
-                new.create(context, AccountSource::Own(Method::MagicLink))?
+                new.create(context, AccountSource::Own(method))?
             }
             _ => return Err(Rejection::InvalidToken.into()),
         };
         token.consume(context, self.token)?;
         email_verification::claim(context, &mut user, self.notice)?;
-        let login = CompletedLogin {
-            method: Method::MagicLink,
-            is_new_user,
-            provider: None,
-            auth_time: None,
-        };
+        let login = CompletedLogin { method, is_new_user, provider: None, auth_time: None };
         let outcome = self.next.run(context, &mut user, login)?;
         user.save(context)?;
         Ok(outcome)

@@ -2,6 +2,7 @@
 
 pub mod accounts;
 pub mod audit;
+pub mod email_codes;
 pub mod magic_links;
 pub mod mfa;
 pub mod passkeys;

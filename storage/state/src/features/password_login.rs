@@ -8,13 +8,16 @@ use crate::features::mfa::{LoginOutcome, NewLogin};
 use crate::frame::capability::{Capability, CommandType};
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
+use crate::frame::event::PendingEvent;
 use crate::identity::passwords::{Lockout, require_unlocked};
-use crate::identity::sessions::Method;
-use crate::identity::users::{Status, User};
+use crate::identity::sessions::{LOGIN_FAILED, Method};
+use crate::identity::users::{EmailOwner, Status, User};
 
 /// Registration of the capability.
-pub const CAPABILITY: Capability =
-    Capability { commands: &[CommandType::of::<LogIn>()], ..Capability::EMPTY };
+pub const CAPABILITY: Capability = Capability {
+    commands: &[CommandType::of::<LogIn>(), CommandType::of::<RecordDisabledLogin>()],
+    ..Capability::EMPTY
+};
 
 /// Logs in with a password that was verified.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,5 +59,29 @@ impl Command for LogIn {
         let outcome = mfa::log_in(context, &mut user, Method::Password, self.new)?;
         user.save(context)?;
         Ok(outcome)
+    }
+}
+
+/// Records a login while passwords are disabled. Its password was not verified, and counts for no lockout.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordDisabledLogin {
+    /// Normalized address.
+    pub email: String,
+}
+
+impl Command for RecordDisabledLogin {
+    const NAME: &'static str = "passwords.record_disabled_login";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let user = context.get::<EmailOwner>(&self.email)?.map(|owner| owner.0);
+        context.record(
+            PendingEvent::new(LOGIN_FAILED, user)
+                .with("method", Method::Password.name())
+                .with("success", false)
+                .with("reason", "login_method_disabled")
+                .with_personal("email", &self.email),
+        );
+        Err(ApplyError::FailedAttempt(Rejection::LoginMethodDisabled))
     }
 }

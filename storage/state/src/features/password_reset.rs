@@ -14,6 +14,7 @@ use crate::frame::outbox;
 use crate::frame::outbox::{Channel, OutgoingMessage, TokenMail, Urgency};
 use crate::frame::subject_index::Subject;
 use crate::identity::email_verification::MailRequested;
+use crate::identity::login_policy::LoginMethod;
 use crate::identity::sessions::EndReason;
 use crate::identity::users::{Status, User};
 use crate::identity::{device_tokens, email_verification, passwords, proofs, sessions, users};
@@ -89,10 +90,11 @@ impl Command for Request {
     type Reply = MailRequested;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<MailRequested, ApplyError> {
+        context.view().require_method(LoginMethod::Password)?;
         let level = self.limit.take(context, &self.email)?;
         outbox::require_space_for(context, Channel::Mail, Urgency::Urgent)?;
         let user = context.view().user_by_email(&self.email)?;
-        if let Some(user) = user.filter(|user| user.status == Status::Active) {
+        if let Some(user) = user.filter(|user| user.status != Status::Suspended) {
             let generation = user.generation();
             let payload = Reset { user: user.profile.id, email: self.email.clone(), generation };
             self.mail.send_to(context, Subject::Address(&self.email), &payload, Urgency::Urgent)?;
@@ -107,6 +109,7 @@ impl Command for Complete {
     type Reply = u32;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
+        context.view().require_method(LoginMethod::Password)?;
         let (token, reset) = OneTimeToken::find::<Reset>(context, self.token)?;
         let user = context.get::<User>(reset.user)?.filter(|user| reset.is_for(user));
         let mut user = user.ok_or(Rejection::InvalidToken)?;

@@ -22,6 +22,7 @@ use crate::frame::level::Level;
 use crate::frame::outbox::Channel;
 use crate::frame::permission::Permission;
 use crate::frame::priority::Priority;
+use crate::frame::proof_of_work::SolvedChallenge;
 
 /// One operation on the records of a tenant. Its capability registers it.
 pub trait Command: Serialize + DeserializeOwned {
@@ -146,6 +147,8 @@ pub struct Proposal {
     pub account_changes: Rate,
     /// True if a voter of the shard has only its reserve of disk space. The leader sets it.
     pub is_space_low: bool,
+    /// The proof of work that an accepted command spends.
+    pub proof_of_work: Option<SolvedChallenge>,
     /// The decisions about a registration or login that the proposer has obtained.
     pub decisions: Decisions,
     /// Address and program of the client, for events.
@@ -198,6 +201,10 @@ pub enum Rejection {
     },
     /// An administrator has suspended the user.
     AccountSuspended,
+    /// The account waits for approval.
+    ApprovalRequired,
+    /// The tenant has disabled the login method.
+    LoginMethodDisabled,
     /// The token is unknown, expired or another tenant's.
     InvalidToken,
     /// The session was revoked.
@@ -214,6 +221,10 @@ pub enum Rejection {
     TokenUsed,
     /// The code of a second factor is wrong, and has been counted.
     InvalidMfaCode,
+    /// The mailed code is wrong, used, expired or beyond a limit.
+    InvalidCode,
+    /// The request lacks a valid proof of work. The proposer adds a new challenge, as JSON.
+    ChallengeRequired(Option<String>),
     /// The address has an account, whose owner must link the provider.
     AccountLinkRequired,
     /// Too many requests for one address or number.
@@ -309,6 +320,8 @@ pub enum Rejection {
     PredefinedPermission,
     /// The organization does not accept email addresses of the domain.
     DomainNotAllowed,
+    /// The tenant does not accept email addresses of the domain.
+    RegistrationDomainNotAllowed,
     /// The organization has no such role.
     RoleNotFound,
     /// The invitation is for another email address.

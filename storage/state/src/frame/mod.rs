@@ -22,6 +22,7 @@ pub mod outbox;
 pub mod pagination;
 pub mod permission;
 pub mod priority;
+pub mod proof_of_work;
 pub mod record;
 pub mod size;
 pub mod snapshot;

@@ -80,6 +80,7 @@ impl LoginMethod {
         match method {
             Method::Password => Some(Self::Password),
             Method::MagicLink => Some(Self::MagicLink),
+            Method::EmailCode => Some(Self::EmailCode),
             Method::Passkey => Some(Self::Passkey),
             Method::Federated => Some(Self::Provider),
             Method::Totp | Method::BackupCode => None,
@@ -119,6 +120,13 @@ pub enum Registration {
     Invite,
     /// Registration is disabled.
     Closed,
+}
+
+impl Registration {
+    /// True if anyone may register.
+    pub const fn is_open(self) -> bool {
+        matches!(self, Self::Open | Self::Approval)
+    }
 }
 
 /// The terms of service.

@@ -20,6 +20,7 @@ use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::audit::resources;
 use crate::identity::hooks::Hooks;
+use crate::identity::login_policy::LoginMethod;
 use crate::identity::sessions::{EndReason, LOGIN_FAILED, NewCookie};
 use crate::identity::users::User;
 use crate::identity::{device_tokens, proofs, sessions};
@@ -262,6 +263,7 @@ impl Command for SetPassword {
     type Reply = u32;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
+        context.view().require_method(LoginMethod::Password)?;
         let mut user = confirmed_user(context, self.verified)?;
         let current = context.session()?;
         device_tokens::end_others(context, &current)?;

@@ -140,6 +140,7 @@ impl World {
             default_self_service: self.default_self_service,
             account_changes: self.account_changes,
             is_space_low: self.is_space_low,
+            proof_of_work: None,
             decisions: self.decisions.clone(),
             origin: self.origin.clone(),
             authorization,

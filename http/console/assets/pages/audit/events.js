@@ -129,6 +129,7 @@ const METHODS = new Map([
   ['passkey', t('a passkey')],
   ['totp', t('an authenticator app')],
   ['backup_code', t('a backup code')],
+  ['email_code', t('a code by email')],
   ['magic_link', t('a magic link')],
 ]);
 

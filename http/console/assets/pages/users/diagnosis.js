@@ -3,6 +3,7 @@
 import { actionButton, Notice, time } from '../../components/index.js';
 import { fill, html, link, t } from '../../lib/index.js';
 import { methodName } from '../audit/events.js';
+import { approveUser } from './list.js';
 
 /** @type {Record<string, string>} The page with the rule behind a code. */
 const RULES = { login_method_disabled: 'sign-in/methods', mfa_required: 'sign-in/security' };
@@ -16,7 +17,7 @@ export function diagnosis(blockers, { user, organizations, codesLockedUntil, las
   /** @type {Record<string, Action>} */
   const remedies = {
     account_suspended: actions.reactivate,
-    approval_required: actions.reactivate,
+    approval_required: approveUser(user),
     account_locked: actions.unlock,
     email_not_verified: actions.sendMail,
   };

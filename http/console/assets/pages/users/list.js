@@ -43,6 +43,7 @@ import {
 /** @type {Record<string, NonNullable<Input<'GET /users'>['query']>>} */
 const FILTERS = {
   active: { status: 'active' },
+  pending: { status: 'pending' },
   suspended: { status: 'suspended' },
   unverified: { emailVerified: false },
 };
@@ -51,6 +52,7 @@ const FILTERS = {
 const STATUSES = [
   { value: '', label: t('All statuses') },
   { value: 'active', label: t('Active') },
+  { value: 'pending', label: t('Awaiting approval') },
   { value: 'suspended', label: t('Suspended') },
   { value: 'unverified', label: t('Unverified') },
 ];
@@ -62,6 +64,29 @@ const COLUMNS = [
   { label: t('Login methods'), cell: (user) => tags(loginMethods(user)) },
   { label: t('Last activity'), cell: (user) => time(user.lastActiveAt) },
 ];
+
+/** @type {Column<Api.ManagedUser>[]} */
+const WAITING_COLUMNS = [
+  ...COLUMNS.slice(0, 1),
+  {
+    label: t('Email address'),
+    cell: (user) => (user.emailVerified ? status('good', t('Verified')) : status('warn', t('Unverified'), 'mail')),
+  },
+  { label: t('Signed up'), cell: (user) => time(user.createdAt) },
+  { label: t('Actions'), cell: (user) => actionButton(approveUser(user), 'plain small') },
+];
+
+/** @param {{ id: string, email: string }} user */
+export function approveUser({ id, email }) {
+  return action({
+    operation: 'POST /users/{userId}/reactivate',
+    path: { userId: id },
+    role: 'support',
+    label: t('Approve'),
+    description: t('{email} receives an email and can then sign in.', { email }),
+    success: t('User approved.'),
+  });
+}
 
 const createUser = action({
   operation: 'POST /users',
@@ -103,7 +128,7 @@ export function Users({ params: { search, status = '', cursor } }) {
         ${table({
           query,
           rows: query.data?.users,
-          columns: COLUMNS,
+          columns: status === 'pending' ? WAITING_COLUMNS : COLUMNS,
           filters: ['search', 'status'],
           empty: {
             icon: 'users',
@@ -119,6 +144,7 @@ export function Users({ params: { search, status = '', cursor } }) {
 /** @param {Api.ManagedUser} user */
 export function userStatus(user) {
   if (user.status === 'suspended') return status('bad', t('Suspended'), 'ban');
+  if (user.status === 'pending') return status('warn', t('Awaiting approval'), 'clock');
   if (user.lockedUntil) return status('bad', t('Locked'), 'lock');
   return user.emailVerified ? status('good', t('Active')) : status('warn', t('Unverified'), 'mail');
 }

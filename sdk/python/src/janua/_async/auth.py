@@ -14,6 +14,7 @@ class AsyncAuth(AsyncResource):
     def __init__(self, transport: AsyncTransport) -> None:
         super().__init__(transport)
         self.magic_links = AsyncMagicLinks(transport)
+        self.email_codes = AsyncEmailCodes(transport)
         self.passkeys = AsyncPasskeyLogins(transport)
         self.oauth = AsyncOAuth(transport)
         self.sso = AsyncSingleSignOn(transport)
@@ -95,6 +96,20 @@ class AsyncMagicLinks(AsyncResource):
     def url(self, **query: Unpack[params.VerifyQuery]) -> str:
         """Get the address that signs a browser in, and redirects it to `redirect_uri` with a code."""
         return self._url("/auth/magic-link/verify", query)
+
+
+class AsyncEmailCodes(AsyncResource):
+    """Logins by a mailed code."""
+
+    async def send(self, **fields: Unpack[params.SendEmailCodeRequest]) -> models.SentEmailCode:
+        """Send a code, if the address may receive one."""
+        body = encode(params.SendEmailCodeRequest, fields)
+        return await self._call(models.SentEmailCode, "POST", "/auth/email-code/send", body)
+
+    async def verify(self, **fields: Unpack[params.VerifyEmailCodeRequest]) -> models.LogIn:
+        """Sign in with a challenge and its code."""
+        body = encode(params.VerifyEmailCodeRequest, fields)
+        return await self._call(models.LogIn, "POST", "/auth/email-code/verify", body)
 
 
 class AsyncPasskeyLogins(AsyncResource):

@@ -7,10 +7,12 @@ from typing import Any
 
 import httpx
 
-from .._async_runtime import Connections, sleep
+from .._async_runtime import Connections, sleep, to_thread
+from .._proof import MAX_PROOFS, solve
 from .._requests import Nodes, Options, Request
 from ..errors import (
     APIConnectionError,
+    APIError,
     AuthenticationError,
     JanuaError,
     RateLimitError,
@@ -50,12 +52,17 @@ class AsyncTransport:
             token, refreshes = await self.session.renew(token), refreshes + 1
 
     async def _send(self, request: Request, token: str | None) -> httpx.Response:
-        attempt = 0
+        attempt = proofs = 0
         while True:
             node = self.nodes.current
             try:
                 return await self._attempt(node, request, token)
             except JanuaError as error:
+                challenge = error.challenge if isinstance(error, APIError) else None
+                if challenge and proofs < MAX_PROOFS and (proof := await to_thread(solve, challenge)):
+                    request = replace(request, headers={**request.headers, "X-Janua-Proof": proof})
+                    proofs += 1
+                    continue
                 attempt += 1
                 error.attempts = attempt
                 if isinstance(error, RateLimitError) and not self.options.retries_rate_limit:

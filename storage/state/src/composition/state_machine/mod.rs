@@ -16,6 +16,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::Origin;
 use crate::frame::idempotency::{CommandResult, Retention};
 use crate::frame::priority::Priority;
+use crate::frame::proof_of_work::SolvedChallenge;
 use crate::frame::record::Record;
 use crate::frame::size::MAX_READ_BYTES;
 use crate::frame::{capability, idempotency};
@@ -41,6 +42,7 @@ pub fn apply(
         mut idempotency_keys,
         account_changes,
         is_space_low,
+        proof_of_work,
         decisions,
         secrets,
         command,
@@ -59,7 +61,7 @@ pub fn apply(
     if let Some(outcome) = idempotency::find(&context.view(), &idempotency_keys)? {
         return Ok(outcome);
     }
-    let result = run(&mut context, &authorization, &origin, &command);
+    let result = run(&mut context, &authorization, &origin, proof_of_work, &command);
     context.lift_read_limit();
     let mut sizes = SizeChanges::default();
     let result = match result {
@@ -148,6 +150,7 @@ fn run(
     context: &mut ApplyContext<'_, '_>,
     authorization: &Authorization,
     origin: &Origin,
+    proof_of_work: Option<SolvedChallenge>,
     command: &EncodedCommand,
 ) -> Result<(capability::EncodedReply, SizeChanges), ApplyError> {
     context.address = origin.ip_address.as_deref().and_then(|address| address.parse().ok());
@@ -162,6 +165,9 @@ fn run(
     context.transaction.reset_read_bytes();
     if context.charge != Charge::Exempt && context.principal != Principal::System {
         context.transaction.max_read_bytes = MAX_READ_BYTES;
+    }
+    if let Some(proof) = proof_of_work {
+        proof.spend(context)?;
     }
     let reply = command_type.apply(context, &command.content)?;
     context.require_recorded_impacts()?;

@@ -3,7 +3,7 @@
 use janua_base::ids::{CredentialId, SessionId, UserId};
 use serde::{Deserialize, Serialize};
 
-use crate::features::{mfa, passkeys, phones, upstream};
+use crate::features::{email_codes, mfa, passkeys, phones, upstream};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
@@ -66,7 +66,7 @@ pub struct Manage {
 pub enum Action {
     /// Ends all sessions and prevents logins.
     Suspend,
-    /// Ends the suspension of the account. Without one, it ends those of the memberships.
+    /// Approves the account, or ends its suspension. For an active one, it ends those of the memberships.
     Reactivate,
     /// Removes failed attempts.
     Unlock,
@@ -177,6 +177,9 @@ impl Command for Manage {
         let mut user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
         match self.action {
             Action::Suspend => suspend(context, &mut user, SuspendedBy::Server)?,
+            Action::Reactivate if user.status == Status::Pending => {
+                users::approve(context, &mut user)?
+            }
             Action::Reactivate if user.status == Status::Suspended => {
                 reactivate(context, &mut user, SuspendedBy::Server)?;
             }
@@ -192,7 +195,10 @@ impl Command for Manage {
 /// Removes wrong passwords and wrong codes.
 fn unlock(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyError> {
     let id = user.profile.id;
-    if passwords::unlock(context, user)? | mfa::unlock(context, id)? {
+    if passwords::unlock(context, user)?
+        | mfa::unlock(context, id)?
+        | email_codes::unlock(context, &user.profile.email)?
+    {
         context.record(PendingEvent::new(UPDATED, id).with("fields", "lockedUntil"));
     }
     Ok(())

@@ -318,7 +318,9 @@ impl ImportedUser {
             }
         }
         match (self.suspended, user.status) {
-            (Some(true), Status::Active) => suspend(context, &mut user, SuspendedBy::Server)?,
+            (Some(true), Status::Active | Status::Pending) => {
+                suspend(context, &mut user, SuspendedBy::Server)?
+            }
             (Some(false), Status::Suspended) => {
                 reactivate(context, &mut user, SuspendedBy::Server)?
             }

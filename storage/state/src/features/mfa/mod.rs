@@ -27,6 +27,7 @@ use crate::frame::subject_index::Subject;
 use crate::frame::view::View;
 use crate::identity::audit::resources;
 use crate::identity::hooks::Hooks;
+use crate::identity::login_policy::LoginMethod;
 use crate::identity::organizations::access;
 use crate::identity::organizations::access::Authentication;
 use crate::identity::sessions;
@@ -199,6 +200,14 @@ pub(crate) fn log_in(
 ) -> Result<LoginOutcome, ApplyError> {
     if user.status == Status::Suspended {
         return Err(Rejection::AccountSuspended.into());
+    }
+    if let Some(method) = LoginMethod::of(first).filter(|_| new.session.connection.is_none()) {
+        context.view().require_method(method)?;
+    }
+    if user.status == Status::Pending {
+        // The account may be new, and stays on the waiting list.
+        user.save(context)?;
+        return Err(ApplyError::FailedAttempt(Rejection::ApprovalRequired));
     }
     if new.requires_verified_email && !user.owner_verified {
         context.record(

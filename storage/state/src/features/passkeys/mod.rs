@@ -22,6 +22,7 @@ use crate::frame::one_time_token::OneTimeToken;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::hooks::Hooks;
+use crate::identity::login_policy::LoginMethod;
 use crate::identity::sessions::Method;
 use crate::identity::users::{MAX_PASSKEYS, Passkey, User};
 use crate::identity::{device_tokens, proofs, users};
@@ -194,6 +195,10 @@ impl Command for Begin {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        // A stored passkey remains a second factor.
+        if !matches!(self.ceremony.purpose, CeremonyPurpose::SecondFactor(_)) {
+            context.view().require_method(LoginMethod::Passkey)?;
+        }
         OneTimeToken::issue(context, self.challenge, &self.ceremony, CHALLENGE_TTL_MS)?;
         Ok(())
     }
@@ -204,6 +209,7 @@ impl Command for Register {
     type Reply = Passkey;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Passkey, ApplyError> {
+        context.view().require_method(LoginMethod::Passkey)?;
         let (user, session) = context.user_session()?;
         if self.passkey.user != user {
             return Err(Rejection::InvalidToken.into());
@@ -285,7 +291,7 @@ pub(crate) fn remove(
     id: CredentialId,
 ) -> Result<(), ApplyError> {
     let passkey = context.get::<Passkey>((user.profile.id, id))?.ok_or(Rejection::NotFound)?;
-    user.require_other_login_method(context)?;
+    user.require_other_login_method(context, Some(LoginMethod::Passkey))?;
     passkey.remove_from_account(context);
     proofs::revoke_tokens(context, user)
 }

@@ -106,6 +106,7 @@ impl Command for Begin {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        context.view().require_provider(&self.flow.provider)?;
         OneTimeToken::issue(context, self.state, &self.flow, FLOW_TTL_MS)?;
         Ok(())
     }

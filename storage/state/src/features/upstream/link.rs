@@ -12,6 +12,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::{CODE_TTL_MS, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
 use crate::identity::linked_accounts::{Identity, IdentityOwner};
+use crate::identity::login_policy::LoginMethod;
 use crate::identity::users::{Profile, Status, User};
 use crate::identity::{proofs, single_sign_on};
 
@@ -101,6 +102,7 @@ fn link(
     context: &mut ApplyContext<'_, '_>,
     mut account: Account,
 ) -> Result<FlowOutcome, ApplyError> {
+    context.view().require_provider(&account.provider)?;
     let mut user = context.user()?;
     if let Some(connection) = single_sign_on::enabled_connection(context, &mut account)? {
         connection.require_linkable(&context.view(), user.profile.id)?;
@@ -149,7 +151,7 @@ pub(crate) fn unlink(
 ) -> Result<(), ApplyError> {
     let identity = context.get::<Identity>((user.profile.id, provider))?;
     let identity = identity.ok_or(Rejection::NotFound)?;
-    user.require_other_login_method(context)?;
+    user.require_other_login_method(context, LoginMethod::of_provider(provider))?;
     identity.unlink(context);
     proofs::revoke_tokens(context, user)
 }

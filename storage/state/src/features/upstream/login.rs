@@ -48,6 +48,7 @@ impl Command for CompleteProviderLogin {
     type Reply = FlowOutcome;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
+        context.view().require_provider(&self.account.provider)?;
         let Self {
             mut account,
             group_mapping,
@@ -71,6 +72,11 @@ impl Command for CompleteProviderLogin {
             return Err(Rejection::AccountSuspended.into());
         }
         if let Some(connection) = connection {
+            // Otherwise a stranger could block an employee, by registering the address first.
+            if account.email_verified && account.email.as_ref() == Some(&user.profile.email) {
+                users::approve(context, &mut user)?;
+                user.save(context)?;
+            }
             user = connection.update_profile(context, user, &account)?;
             connection.admit(context, &user, &account)?;
         } else {

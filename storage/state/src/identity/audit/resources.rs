@@ -52,8 +52,12 @@ fn names(permissions: &Permissions) -> Vec<&str> {
     permissions.iter().map(Permission::as_str).collect()
 }
 
-fn status(is_suspended: bool) -> &'static str {
-    if is_suspended { "suspended" } else { "active" }
+fn status(status: Status) -> &'static str {
+    match status {
+        Status::Active => "active",
+        Status::Suspended => "suspended",
+        Status::Pending => "pending",
+    }
 }
 
 fn user(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
@@ -77,7 +81,7 @@ fn user(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
         .with("lastActiveAt", profile.last_active.to_string())
         .with_json("metadata", profile.metadata)
         .with_json("appMetadata", user.app_metadata)
-        .with("status", status(user.status == Status::Suspended))
+        .with("status", status(user.status))
         .with("lockedUntil", user.locked_until.map(|until| until.to_string()))
         .with("sessionCount", user.sessions)
         .with("deviceCount", user.devices)
@@ -102,7 +106,10 @@ fn member(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
         .with("avatar", account.profile.avatar)
         .with("role", member.role.name())
         .with("permissions", view.grants(&member)?.expand(&view.known_permissions()?))
-        .with("status", status(member.is_suspended || account.status == Status::Suspended))
+        .with(
+            "status",
+            status(if member.is_suspended { Status::Suspended } else { account.status }),
+        )
         .with("joinedAt", member.joined.to_string())
         .with("lastActiveAt", account.profile.last_active.to_string())
         .with("roles", member.roles().map(RoleId::name).collect::<Vec<_>>())

@@ -60,6 +60,7 @@ impl Command for RequestChange {
             return Ok(user.profile);
         }
         context.view().require_no_directory(&user.profile)?;
+        context.view().require_domain_of(&self.email)?;
         self.limit.take(context, &self.email)?;
         outbox::require_space(context)?;
         let expires = Timestamp(context.now.0.saturating_add(self.mail.mail.ttl_ms));
@@ -85,6 +86,7 @@ pub(super) fn complete(
     email: String,
     undo: TokenMail,
 ) -> Result<(), ApplyError> {
+    context.view().require_domain_of(&email)?;
     let id = user.profile.id;
     let old = user.profile.email.clone();
     let owned_until = user.owner_verified.then_some(context.now);

@@ -195,7 +195,7 @@ impl Command for Request {
         let level = self.limit.take(context, &self.email)?;
         outbox::require_space(context)?;
         if let Some(user) = context.view().user_by_email(&self.email)?
-            && user.status == Status::Active
+            && user.status != Status::Suspended
             && (!user.profile.email_verified || self.requires_owner && !user.owner_verified)
         {
             let payload = Verification { user: user.profile.id, email: self.email.clone() };

@@ -39,7 +39,7 @@ pub(crate) fn claim(
     if std::mem::replace(&mut user.owner_verified, true) {
         return Ok(());
     }
-    let had_login_methods = user.login_methods(context)? > 0;
+    let had_login_methods = !user.login_methods(context)?.is_empty();
     remove_access(context, user)?;
     if had_login_methods && outbox::has_space(context, Urgency::Urgent)? {
         notice.send_to(context, Subject::Address(&user.profile.email), Urgency::Urgent)?;

@@ -27,7 +27,7 @@ use crate::frame::subject_index::Subject;
 use crate::identity::authorship::Ending;
 use crate::identity::roles::RoleId;
 use crate::identity::sessions::{Method, NewSession, StartedSession};
-use crate::identity::users::{AccountSource, EmailOwner, NewUser, Profile};
+use crate::identity::users::{AccountSource, EmailOwner, NewUser, Profile, Status};
 use crate::identity::{email_verification, roles, sessions};
 
 /// Maximum number of invitations of an organization that wait for an answer.
@@ -148,6 +148,7 @@ pub struct AcceptedInvitation {
     pub member: Member,
     /// The account.
     pub profile: Profile,
+    pub status: Status,
     /// The session of a new account.
     pub session: Option<StartedSession>,
 }
@@ -365,7 +366,8 @@ impl Command for AcceptInvitation {
             invitation.accept(context, &organization, &user.profile, Default::default())?;
         // Otherwise the membership of a managed user would end the session at its next refresh.
         access::accept_login(&context.view(), Authentication::from(&session))?;
-        Ok(AcceptedInvitation { organization, member, profile: user.profile, session: None })
+        let (profile, status) = (user.profile, user.status);
+        Ok(AcceptedInvitation { organization, member, profile, status, session: None })
     }
 }
 
@@ -380,11 +382,14 @@ impl Command for RegisterByInvitation {
         }
         let new = NewUser { email_verified: true, ..self.user };
         let mut user = new.create(context, AccountSource::Invitation(invitation.invited_by))?;
+        let status = user.status;
         let member =
             invitation.accept(context, &organization, &user.profile, Default::default())?;
-        let session = sessions::start(context, &mut user, self.session, vec![Method::Password])?;
+        let method = if user.password.is_some() { Method::Password } else { Method::MagicLink };
+        let start = || sessions::start(context, &mut user, self.session, vec![method]);
+        let session = (status == Status::Active).then(start).transpose()?;
         user.save(context)?;
         let profile = user.profile;
-        Ok(AcceptedInvitation { organization, member, profile, session: Some(session) })
+        Ok(AcceptedInvitation { organization, member, profile, status, session })
     }
 }

@@ -180,7 +180,7 @@ impl Command for Transfer {
         let target = member(context, id, self.user)?;
         let account = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
         // An organization whose only owner is suspended could not be managed.
-        if target.is_suspended || account.status == Status::Suspended {
+        if target.is_suspended || account.status != Status::Active {
             return Err(Rejection::AccountSuspended.into());
         }
         target.with_main_role(OWNER).replace(context, &target)?;

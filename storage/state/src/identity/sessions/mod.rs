@@ -95,6 +95,8 @@ pub enum Method {
     MagicLink,
     /// `fed`: another identity provider authenticated the user.
     Federated,
+    /// `email`: a code that was sent to their address.
+    EmailCode,
 }
 
 impl Method {
@@ -109,7 +111,7 @@ impl Method {
             Self::Password => "pwd",
             Self::Totp | Self::BackupCode => "otp",
             Self::Passkey => "pop",
-            Self::MagicLink => "email",
+            Self::MagicLink | Self::EmailCode => "email",
             Self::Federated => "fed",
         }
     }
@@ -122,6 +124,7 @@ impl Method {
             Self::BackupCode => "backup_code",
             Self::Passkey => "passkey",
             Self::MagicLink => "magic_link",
+            Self::EmailCode => "email_code",
             Self::Federated => "oauth",
         }
     }

@@ -73,6 +73,9 @@ pub(crate) fn start(
     if user.status == Status::Suspended {
         return Err(Rejection::AccountSuspended.into());
     }
+    if user.status == Status::Pending {
+        return Err(Rejection::ApprovalRequired.into());
+    }
     let id = user.profile.id;
     // The rules read the address of the account, which may be new.
     user.save(context)?;

@@ -1,7 +1,11 @@
-//! The causes of new accounts.
+//! The causes of new accounts, and the rules that depend on them.
 
 use janua_base::ids::UserId;
 
+use super::Status;
+use crate::frame::command::{ApplyError, Rejection};
+use crate::frame::view::View;
+use crate::identity::login_policy::{LoginMethod, Registration};
 use crate::identity::sessions::Method;
 
 /// The cause of a new account.
@@ -17,7 +21,30 @@ pub enum AccountSource {
     Server(&'static str),
 }
 
+impl View<'_> {
+    /// Rejects a normalized address that `registrationDomains` does not admit.
+    pub(crate) fn require_domain_of(&self, email: &str) -> Result<(), ApplyError> {
+        let is_accepted = self.accepts_domain_of(email)?;
+        if is_accepted { Ok(()) } else { Err(Rejection::RegistrationDomainNotAllowed.into()) }
+    }
+}
+
 impl AccountSource {
+    /// Applies the policy of the tenant to a new account, and returns its status.
+    pub fn admit(self, view: &View<'_>, email: &str) -> Result<Status, ApplyError> {
+        match self {
+            Self::Connection | Self::Server(_) => return Ok(Status::Active),
+            Self::Own(method) => {
+                LoginMethod::of(method).map_or(Ok(()), |one| view.require_method(one))?
+            }
+            Self::Invitation(_) => {}
+        }
+        view.require_domain_of(email)?;
+        let needs_approval = view.login_policy()?.registration == Registration::Approval
+            && self != Self::Invitation(None);
+        Ok(if needs_approval { Status::Pending } else { Status::Active })
+    }
+
     /// The `method` of the event `user.created`.
     pub(super) fn name(self) -> &'static str {
         match self {

@@ -1,13 +1,15 @@
 //! The login methods of an account. Rules of ownership and snapshots count them, so the record of a passkey is here.
 
 use janua_base::error::StorageError;
-use janua_base::ids::{CredentialId, UserId};
+use janua_base::ids::{ConnectionId, CredentialId, UserId};
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+use crate::identity::login_policy::LoginMethod;
 use crate::identity::users::User;
 
 /// Maximum number of passkeys of one account.
@@ -47,23 +49,51 @@ impl Record for Passkey {
 }
 
 impl User {
-    /// The number of login methods. Mail does not count, because its delivery depends on other
+    /// The method of each credential. Mail does not count, because its delivery depends on other
     /// servers.
     pub(crate) fn login_methods(
         &self,
         context: &ApplyContext<'_, '_>,
-    ) -> Result<usize, StorageError> {
+    ) -> Result<Vec<Option<LoginMethod>>, StorageError> {
         let id = self.profile.id;
-        let others = context.view().identities_of(id)?.len() + context.list::<Passkey>(id)?.len();
-        Ok(usize::from(self.password.is_some()) + others)
+        let mut methods = vec![Some(LoginMethod::Passkey); context.list::<Passkey>(id)?.len()];
+        methods.extend(self.password.is_some().then_some(Some(LoginMethod::Password)));
+        for identity in context.view().identities_of(id)? {
+            methods.push(LoginMethod::of_provider(&identity.provider));
+        }
+        Ok(methods)
     }
 
-    /// Rejects the removal of the last login method.
+    /// Rejects the removal of the last login method, or of the last enabled one. `None` stands for a connection.
     pub(crate) fn require_other_login_method(
         &self,
         context: &ApplyContext<'_, '_>,
+        removed: Option<LoginMethod>,
     ) -> Result<(), ApplyError> {
-        let has_other = self.login_methods(context)? > 1;
-        if has_other { Ok(()) } else { Err(Rejection::LastLoginMethod.into()) }
+        let (policy, mut methods) = (context.view().login_policy()?, self.login_methods(context)?);
+        let is_enabled = |method: &Option<LoginMethod>| method.is_none_or(|one| policy.allows(one));
+        if is_enabled(&removed) {
+            methods.retain(is_enabled);
+        }
+        if methods.len() > 1 { Ok(()) } else { Err(Rejection::LastLoginMethod.into()) }
+    }
+}
+
+impl LoginMethod {
+    /// The method of a provider; `None` for the connection of an organization, which no tenant disables.
+    pub(crate) fn of_provider(name: &str) -> Option<Self> {
+        name.parse::<ConnectionId>().is_err().then_some(Self::Provider)
+    }
+}
+
+impl View<'_> {
+    /// Rejects the use or setup of a method that `login.methods` does not list.
+    pub fn require_method(&self, method: LoginMethod) -> Result<(), ApplyError> {
+        let is_enabled = self.login_policy()?.allows(method);
+        if is_enabled { Ok(()) } else { Err(Rejection::LoginMethodDisabled.into()) }
+    }
+
+    pub(crate) fn require_provider(&self, name: &str) -> Result<(), ApplyError> {
+        LoginMethod::of_provider(name).map_or(Ok(()), |method| self.require_method(method))
     }
 }

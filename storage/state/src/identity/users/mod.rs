@@ -29,7 +29,7 @@ pub use search::Order;
 use serde::{Deserialize, Serialize};
 pub use support::MAIL_SENT;
 pub(crate) use support::record_mail;
-pub use suspension::{SuspendedBy, reactivate, suspend};
+pub use suspension::{SuspendedBy, approve, reactivate, suspend};
 
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
@@ -73,7 +73,8 @@ pub const SUSPENDED: EventType =
     EventType::new("user.suspended", "User suspended by an administrator").showing(resources::USER);
 /// An administrator has ended the suspension of a user.
 pub const REACTIVATED: EventType =
-    EventType::new("user.reactivated", "Suspension of a user ended").showing(resources::USER);
+    EventType::new("user.reactivated", "User approved, or suspension ended")
+        .showing(resources::USER);
 
 /// Maximum size of `metadata` and of `appMetadata`, as JSON.
 pub const MAX_METADATA_BYTES: usize = 16 * 1024;
@@ -138,6 +139,8 @@ pub enum Status {
     Active,
     /// The user may not act until an administrator reactivates the account.
     Suspended,
+    /// The user has registered, and may not log in before an approval.
+    Pending,
 }
 
 /// A device that a user has logged in from.

@@ -101,6 +101,7 @@ impl NewUser {
         context: &mut ApplyContext<'_, '_>,
         source: AccountSource,
     ) -> Result<User, ApplyError> {
+        let status = source.admit(&context.view(), &self.email)?;
         if context.contains::<EmailOwner>(&self.email)? {
             return Err(Rejection::EmailAlreadyExists.into());
         }
@@ -122,7 +123,7 @@ impl NewUser {
         let mut user = User {
             password_migration: self.password_migration && self.password.is_none(),
             password: self.password.take().map(password),
-            status: Status::Active,
+            status,
             suspended_by: BTreeSet::new(),
             devices: Vec::new(),
             sessions: 0,
@@ -158,6 +159,7 @@ pub struct Registration {
 pub struct RegisteredUser {
     /// The account. If the address already had one and the tenant hides that, no user has this id.
     pub profile: Profile,
+    pub status: Status,
     /// First session of the user.
     pub session: Option<StartedSession>,
     /// The user with the address.
@@ -179,17 +181,20 @@ impl Registration {
         if self.hides_accounts
             && let Some(EmailOwner(email_owner)) = context.get(&*self.user.email)?
         {
+            let status =
+                AccountSource::Own(Method::Password).admit(&context.view(), &self.user.email)?;
             let profile = self.user.profile(context.now);
-            return Ok(RegisteredUser { profile, session: None, email_owner });
+            return Ok(RegisteredUser { profile, status, session: None, email_owner });
         }
         let mut user = self.user.create(context, AccountSource::Own(Method::Password))?;
         if let Some(password) = &mut user.password {
             password.awaits_verification = self.hides_accounts;
         }
+        let status = user.status;
         let start = |new| sessions::start(context, &mut user, new, vec![Method::Password]);
-        let session = self.session.map(start).transpose()?;
+        let session = self.session.filter(|_| status == Status::Active).map(start).transpose()?;
         user.save(context)?;
         let email_owner = user.profile.id;
-        Ok(RegisteredUser { profile: user.profile, session, email_owner })
+        Ok(RegisteredUser { profile: user.profile, status, session, email_owner })
     }
 }

@@ -1,4 +1,4 @@
-//! Suspension of accounts.
+//! Suspension and approval of accounts.
 //!
 //! Invariant: a suspension belongs to its author. A directory ends only its own; a server with `users:support` ends all.
 
@@ -9,6 +9,7 @@ use super::{REACTIVATED, SUSPENDED, Status, UPDATED, User};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
+use crate::frame::notice::{Notice, NoticeKind};
 use crate::identity::impact::Impact;
 use crate::identity::organizations::{suspensions, withdrawal};
 use crate::identity::sessions::EndReason;
@@ -61,13 +62,26 @@ pub fn reactivate(
         context.require(Impact::LiftSuspension)?;
     }
     user.suspended_by.retain(|other| author != SuspendedBy::Server && *other != author);
-    if user.suspended_by.is_empty() && user.status != Status::Active {
+    if user.suspended_by.is_empty() && user.status == Status::Suspended {
         user.status = Status::Active;
         proofs::revoke_tokens(context, user)?;
         context.record(PendingEvent::new(REACTIVATED, user.profile.id));
     }
     for ended in before.difference(&user.suspended_by) {
         suspensions::record_for_account(context, user.profile.id, *ended, false)?;
+    }
+    Ok(())
+}
+
+/// Approves an account if it is pending, and notifies its user. The caller saves the user.
+pub fn approve(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
+    if user.status == Status::Pending {
+        if context.principal.is_server() {
+            context.require(Impact::LiftSuspension)?;
+        }
+        user.status = Status::Active;
+        context.record(PendingEvent::new(REACTIVATED, user.profile.id));
+        Notice::new(NoticeKind::AccountApproved, &user.profile.email).send(context)?;
     }
     Ok(())
 }

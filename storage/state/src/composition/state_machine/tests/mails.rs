@@ -43,7 +43,7 @@ fn reset(number: u16) -> password_reset::Complete {
     password_reset::Complete { token, password, notice }
 }
 
-fn send_link(address: String, number: u16, may_sign_up: bool) -> magic_links::Send {
+pub(super) fn send_link(address: String, number: u16, may_sign_up: bool) -> magic_links::Send {
     magic_links::Send {
         id: MagicLinkId::new(1, number.into()),
         email: address,
@@ -54,7 +54,7 @@ fn send_link(address: String, number: u16, may_sign_up: bool) -> magic_links::Se
     }
 }
 
-fn redeem_link(number: u16, session: u8, may_sign_up: bool) -> magic_links::Redeem {
+pub(super) fn redeem_link(number: u16, session: u8, may_sign_up: bool) -> magic_links::Redeem {
     magic_links::Redeem {
         token: secret(number),
         new_user: user(session),

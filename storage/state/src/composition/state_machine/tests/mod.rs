@@ -8,6 +8,7 @@ mod change_notices;
 mod cluster;
 mod device_tokens;
 mod email_changes;
+mod email_codes;
 mod entry_size;
 mod erasure;
 mod events;

@@ -75,6 +75,7 @@ impl World {
             default_self_service: Default::default(),
             account_changes: Rate::OFF,
             is_space_low: false,
+            proof_of_work: None,
             decisions: Decisions::default(),
             origin: Origin::default(),
             authorization: request.principal.into(),
