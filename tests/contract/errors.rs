@@ -108,7 +108,10 @@ async fn of_tenants() -> Vec<(u16, String)> {
     let backup = node.api.request(Method::GET, "/admin/backup").bearer_auth(&operator);
     let outdated = node.server(Method::PATCH, "/tenant").header("If-Match", "\"outdated\"");
     node.configure(json!({ "requireVerifiedEmail": true })).await;
+    let group = async || node.manage(Method::POST, "/groups", json!({ "name": "Staff" })).await;
+    group().await.expect_ok(201);
     vec![
+met(group().await),
         met(node.api.login(&alice.email, PASSWORD).await),
         met(answer(default.json(&json!({ "slug": "default" }))).await),
         met(answer(backup).await),

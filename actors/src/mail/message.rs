@@ -116,6 +116,8 @@ pub struct PostLoginRedirect {
     pub state: Option<String>,
     /// PKCE challenge of the application (RFC 7636).
     pub challenge: Option<Challenge>,
+    /// The organization in which the application receives the login.
+    pub organization: Option<String>,
     /// Address on this server at which the login ends.
     pub return_to: Option<String>,
     /// Request that waits at that address.
@@ -138,6 +140,7 @@ impl PostLoginRedirect {
             ("state", self.state.clone()),
             ("code_challenge", challenge),
             ("code_challenge_method", method),
+("organization", self.organization.clone()),
             ("return_to", self.return_to.clone()),
             ("pending", self.pending.clone()),
             ("lang", self.language.clone()),

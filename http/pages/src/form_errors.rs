@@ -6,6 +6,9 @@ use janua_identity::passwords::MAX_PASSWORD_LENGTH;
 use super::frame::Frame;
 use super::texts::{Texts, fill};
 
+/// The kind of a detail whose message is a text of the page already.
+pub(crate) const TRANSLATED: Problem = Problem::Protocol("translated");
+
 /// Errors of a form; empty when the form is first displayed.
 #[derive(Debug, Default)]
 pub struct FormErrors {
@@ -108,6 +111,9 @@ fn in_field(detail: &Detail, frame: &Frame) -> Option<(&'static str, String)> {
         ("name", _) => ("name", t.name_invalid.as_str()),
         ("permissions", _) => ("permissions", t.role_permissions_invalid.as_str()),
         ("allowedDomains", _) => ("allowedDomains", t.setup_domain_invalid.as_str()),
+("ssoRequired", TRANSLATED) => ("ssoRequired", &*detail.message),
+("mfaRequired", TRANSLATED) => ("mfaRequired", &*detail.message),
+("allowedIpRanges", TRANSLATED) => ("allowedIpRanges", &*detail.message),
         ("allowedIpRanges", _) => ("allowedIpRanges", t.settings_range_invalid.as_str()),
         ("sessionTimeout", _) => ("sessionTimeout", t.settings_timeout_invalid.as_str()),
         ("domain", _) => ("domain", t.setup_domain_invalid.as_str()),

@@ -15,6 +15,7 @@
 //! bar when it has loaded.
 
 pub mod account;
+mod application;
 pub mod assets;
 pub mod connection;
 pub mod cookies;
@@ -39,6 +40,7 @@ mod password_reset;
 pub mod person;
 mod proof_of_work;
 mod protocol;
+pub mod requirement;
 pub mod sign_in;
 mod sign_up;
 pub mod time;
@@ -58,6 +60,7 @@ const PREFIX: &str = "/ui/";
 pub fn capability() -> Capability {
     let pages = [
         sign_in::endpoints(),
+application::endpoints(),
         sign_up::endpoints(),
         magic_link::endpoints(),
         email_code::endpoints(),

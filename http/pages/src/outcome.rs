@@ -10,7 +10,7 @@ use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::output::{Raw, Response};
 use janua_identity::mfa::{LoginResult, MfaChallenge};
-use janua_identity::sessions::{RevokedSessions, Sessions};
+use janua_identity::sessions::RevokedSessions;
 use janua_state::features::mfa::SecondFactor;
 use url::Url;
 
@@ -93,7 +93,7 @@ impl Page {
     fn redirect_target(&self) -> Option<&ReturnUrl> {
         let flow = &self.frame.flow;
         let has_page =
-            flow.provider.is_some() || flow.return_page.is_some() || flow.return_to.is_some();
+            flow.provider.is_some() || flow.return_page.as_deref().is_some_and(|path| path != super::application::PATH) || flow.return_to.is_some();
         flow.redirect.as_ref().filter(|_| !has_page)
     }
 
@@ -110,23 +110,6 @@ impl Page {
             None => "/ui/account",
         };
         see_other(&flow.to(path))
-    }
-
-    /// Redirects to the application with a single-use code for a session of its own.
-    pub async fn redirect_with_code(
-        &self,
-        call: &Call,
-        redirect: &ReturnUrl,
-        user: UserId,
-        session: SessionId,
-    ) -> Result<Raw, Error> {
-        let challenge = self.frame.flow.challenge;
-        let code = Sessions::of(&self.owner)
-            .issue_transfer_code(&call.context(), user, session, challenge)
-            .await?;
-        let end = self.frame.flow.end(&code).ok_or_else(Error::internal)?;
-        let t = &self.frame.t;
-        self.redirect_to_site(&t.leaving_title, &t.leaving_lead, redirect.as_str(), end)
     }
 
     /// Redirects the browser to another site. The response is a page with an immediate refresh,

@@ -31,9 +31,6 @@ use super::upstream::{ProviderButton, provider_buttons, redirect_to_connection};
 /// Path of the page.
 pub const PATH: &str = "/ui/sign-in";
 
-/// Path that continues to an application with the session of this browser.
-const CONTINUE: &str = "/ui/continue";
-
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -48,10 +45,6 @@ pub fn endpoints() -> Vec<Endpoint> {
                 Code::AccountSuspended,
                 Code::EmailNotVerified,
             ]),
-        post(CONTINUE, Access::Session, Limit::Api, go_on)
-            .describes("Hosted page: go on to the application with the session of this browser")
-            .allows_restricted_session()
-            .errors(&[Code::InsufficientPermissions]),
     ]
 }
 
@@ -77,14 +70,6 @@ pub struct SignInForm {
     email: Email,
     #[garde(dive)]
     password: Password,
-}
-
-/// Fields of the form that continues with an existing session.
-#[derive(Default, Deserialize, Validate, ToSchema)]
-#[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
-pub struct ContinueForm {
-    form_token: String,
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -139,18 +124,6 @@ async fn log_in(page: &Page, call: &Call, form: &SignInForm) -> Result<LoginResu
     Ok(Passwords::of(&page.owner).log_in(&page.login_context(call), credentials).await?)
 }
 
-/// Continues to the application that sent the visitor here, with the existing session of this browser.
-async fn go_on(call: Call, Form(form): Form<ContinueForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, PATH, &form.form_token).await?;
-    match page.continue_flow(&call, call.session()?).await {
-        Err(error) if error.code() == Code::SsoRequired => {
-            let status = page.add_error(error)?;
-            render(&page, &call, status, "").await
-        }
-        continued => continued,
-    }
-}
-
 /// Renders the login page.
 pub async fn render(
     page: &Page,
@@ -162,7 +135,7 @@ pub async fn render(
     // A change of the account requires a recent login.
     let is_repeated = page.frame.flow.return_page.is_some();
     let is_first = page.frame.flow.pending.is_some()
-        || page.frame.flow.return_page.as_deref().is_none_or(|path| path == super::verify::PATH);
+        || page.frame.flow.return_page.as_deref().is_none_or(|path| [super::verify::PATH, super::application::PATH].contains(&path));
     let has_target = page.frame.flow.redirect.is_some() || page.frame.flow.return_to.is_some();
     let signed_in = if has_target && !is_repeated { page.session(call).await? } else { None };
     let signed_in = signed_in.map(|caller| {

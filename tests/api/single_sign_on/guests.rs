@@ -13,13 +13,14 @@ use serde_json::{Value, json};
 use super::{PAGE, connected, id, parameter, scene, sign_in};
 
 /// The endpoints outside an organization that a restricted session may call.
-const PERMITTED: [&str; 7] = [
+const PERMITTED: [&str; 8] = [
     "GET /users/me",
     "GET /permissions",
     "POST /users/{userId}/permissions/check",
     "POST /organizations/{orgId}/leave",
     "POST /organizations/{orgId}/switch",
     "POST /ui/account",
+    "GET /ui/continue",
     "POST /ui/continue",
 ];
 

@@ -3,9 +3,11 @@
 mod features;
 mod invitations;
 mod lifecycle;
+mod lockout;
 mod members;
 mod search;
 mod selection;
+pub mod steps;
 
 pub use invitations::{
     AcceptedInvitation, Invitations, NewInvitation, NewMember, ReceivedInvitation,
@@ -18,6 +20,7 @@ use janua_state::identity::organizations::quota::StorageLevel;
 use janua_state::identity::organizations::{Member, Organization};
 use janua_state::identity::roles::RoleId;
 pub use lifecycle::NewOrganization;
+pub use lockout::Lockout;
 pub use members::{MemberInfo, Members};
 pub use search::OrganizationFilter;
 pub use selection::AccessToken;

@@ -4,16 +4,18 @@
 //! browser has arrived proves nothing.
 
 use std::net::IpAddr;
+use std::ops::ControlFlow;
 
 use janua_actors::runtime::SessionCaller;
 use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;
+use janua_identity::organizations::steps::OrganizationStep;
 use janua_openid_state::{AccessReason, Client, Grant, MfaRule};
 use janua_services::upstream::LoginDemand;
 use janua_state::identity::organizations::Organization;
 use janua_state::identity::organizations::access::SessionRequest;
 
-use super::organization::{self, Selection};
+use super::organization;
 use super::{AuthorizationRequest, rule};
 use crate::{ErrorCode, OAuthError, Provider};
 
@@ -28,12 +30,8 @@ pub enum Step {
     SetUpFactor(MfaRule),
     /// The user must sign in again, with a passkey.
     UsePasskey,
-    /// The user must select one of these organizations.
-    SelectOrganization(Vec<Organization>),
-    /// The organization with this name requires a second factor, and the user has none.
-    SetUpSecondFactor(String),
-    /// The organization with this name requires a guest to sign in through its connection.
-    SingleSignOn(String),
+    /// The user must select an organization, or meet its rules.
+    Organization(OrganizationStep),
     /// The user must prove the ownership of the address.
     VerifyEmail,
     /// The user must allow the access, in this organization.
@@ -62,10 +60,10 @@ impl Step {
             Self::Consent(_) | Self::ConsentBeforeError(_) => {
                 (ErrorCode::ConsentRequired, "The user must give consent")
             }
-            Self::SelectOrganization(_) => {
+            Self::Organization(OrganizationStep::Select(_)) => {
                 (ErrorCode::InteractionRequired, "The user must select an organization")
             }
-            Self::SetUpSecondFactor(_) | Self::SingleSignOn(_) => {
+            Self::Organization(_) => {
                 (ErrorCode::InteractionRequired, "The organization requires another login method")
             }
             Self::VerifyEmail => {
@@ -98,7 +96,7 @@ impl Provider {
         let selection = organization::select(&view, request, client, &active.user, session);
         let grant = view.get::<Grant>((caller.user(), client.id))?;
         let is_granted = grant.is_some_and(|grant| match &selection {
-            Ok(Selection::Done(selected)) => {
+            Ok(ControlFlow::Continue(selected)) => {
                 grant.covers(&request.access, selected.as_ref().map(|it| it.id))
             }
             // The consent for one organization reveals nothing about the membership in another.
@@ -119,8 +117,8 @@ impl Provider {
             return Err(OAuthError::new(ErrorCode::AccessDenied, reason));
         }
         let organization = match selection {
-            Ok(Selection::Done(organization)) => organization,
-            Ok(Selection::Needs(step)) => return Ok(step),
+            Ok(ControlFlow::Continue(organization)) => organization,
+            Ok(ControlFlow::Break(step)) => return Ok(step),
             // Invariant: anybody can register such a client. Without consent, it cannot tell members from others.
             Err(error @ OAuthError::Rejected(..))
                 if needs_consent && client.is_self_registered() =>

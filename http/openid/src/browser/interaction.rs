@@ -11,6 +11,7 @@ use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
 use janua_identity::email_verification::EmailVerification;
+use janua_identity::organizations::steps::OrganizationStep;
 use janua_openid_actors::{
     AuthorizationRequest, Completion, ErrorCode, OAuthError, Provider, Step, Target,
 };
@@ -192,7 +193,7 @@ impl Interaction<'_> {
             Ok(Step::ConsentBeforeError(error)) if form.decision == "allow" => {
                 self.fail(error).await
             }
-            Ok(Step::SelectOrganization(_))
+            Ok(Step::Organization(OrganizationStep::Select(_)))
                 if form.organization.parse::<OrganizationId>().is_ok() =>
             {
                 self.request.organization = Some(form.organization);

@@ -8,10 +8,10 @@ use janua_http::output::Raw;
 use janua_openid_actors::{OAuthError, Step, Target, shorten};
 use janua_openid_state::{AccessReason, Client, MfaRule, ResourceServer, Source, scopes};
 use janua_pages::frame::Frame;
-use janua_pages::hosted_flow::{HostedFlow, parameter, receiver_of};
+use janua_pages::hosted_flow::{parameter, receiver_of};
 use janua_pages::notice::{Anchor, Notice};
 use janua_pages::page::{OPENER_POLICY, Page};
-use janua_pages::person::Person;
+use janua_pages::requirement::{Button, Requirement, Visitor};
 use janua_pages::texts::{OpenidTexts, fill};
 use janua_state::identity::organizations::Organization;
 
@@ -35,14 +35,6 @@ struct Problem<'a> {
     reason: &'a str,
 }
 
-/// The signed-in user, as the pages of a request show them.
-struct Visitor {
-    id: String,
-    person: Person,
-    /// Address of the login page, for another account.
-    switch: String,
-}
-
 #[derive(Template)]
 #[template(path = "consent.html")]
 struct Consent<'a> {
@@ -62,34 +54,6 @@ struct Consent<'a> {
     scopes: Vec<&'a str>,
 }
 
-#[derive(Template)]
-#[template(path = "select_organization.html")]
-struct SelectOrganization<'a> {
-    page: &'a Frame,
-    t: &'a OpenidTexts,
-    visitor: Visitor,
-    lead: String,
-    organizations: Vec<Organization>,
-}
-
-/// A page with a condition that the user meets elsewhere.
-#[derive(Template)]
-#[template(path = "requirement.html")]
-struct Requirement<'a> {
-    page: &'a Frame,
-    t: &'a OpenidTexts,
-    visitor: Visitor,
-    title: &'a str,
-    lead: String,
-    done: Option<&'a str>,
-    /// Label of the button that sends the verification mail.
-    verify: Option<&'a str>,
-    /// The first link is the main one, unless the page has the button.
-    links: Vec<Anchor>,
-    /// True if the client does not admit the user.
-    is_denied: bool,
-}
-
 /// Shows the page of a step.
 pub(super) async fn step(interaction: Interaction<'_>, step: Step) -> Result<Raw, Error> {
     match step {
@@ -97,36 +61,16 @@ pub(super) async fn step(interaction: Interaction<'_>, step: Step) -> Result<Raw
         Step::ConsentBeforeError(_) => return consent(interaction, None).await,
         _ => {}
     }
-    let (page, visitor) = (&interaction.page, Visitor::of(&interaction)?);
+    let (page, visitor) = (&interaction.page, visitor_of(&interaction)?);
     let (frame, t) = (&page.frame, &page.frame.t.openid);
     let of_client = |text| fill(text, "client", &interaction.client.settings.name);
     let link = |address, label: &str| Anchor { address, label: label.into() };
-    let mut template = Requirement {
-        page: frame,
-        t,
-        title: &t.verify_title,
-        lead: of_client(&t.verify_lead),
-        done: None,
-        verify: None,
-        links: Vec::new(),
-        is_denied: matches!(step, Step::Denied(_)),
-        visitor,
-    };
+    let mut template = Requirement::new(frame, visitor, "/ui/authorize");
+    template.exit = Some(Button { name: "action", value: "cancel", label: &frame.t.cancel });
     match step {
-        Step::SelectOrganization(organizations) => {
-            let (visitor, lead) = (template.visitor, of_client(&t.organization_lead));
-            let template = SelectOrganization { page: frame, t, visitor, lead, organizations };
-            return show(page, StatusCode::OK, &template);
-        }
-        Step::SetUpSecondFactor(name) => {
-            (template.title, template.lead) =
-                (t.mfa_title.as_str(), fill(&t.mfa_lead, "organization", &name));
-            template.links = vec![
-                link(frame.flow.to("/ui/authenticator"), &t.mfa_set_up),
-                link(frame.sign_in_again(), &t.mfa_passkey),
-            ];
-        }
+        Step::Organization(step) => template.show_step(step, &interaction.client.settings.name),
         Step::Denied(reason) => {
+template.exit = Some(Button { name: "decision", value: "deny", label: &t.denied_return });
             let lead = if reason == AccessReason::IpNotAllowed {
                 &t.denied_network
             } else {
@@ -160,7 +104,9 @@ pub(super) async fn step(interaction: Interaction<'_>, step: Step) -> Result<Raw
         _ => {
             let is_sent = parameter(&interaction.call.query, "sent").is_some();
             template.done = is_sent.then_some(t.verify_sent.as_str());
-            template.verify = Some(if is_sent { &t.verify_send_again } else { &t.verify_send });
+            (template.title, template.lead) = (t.verify_title.as_str(), of_client(&t.verify_lead));
+let label = if is_sent { &t.verify_send_again } else { &t.verify_send };
+template.submit = Some(Button { name: "action", value: "verify", label });
             template.links = vec![link(frame.flow.next_page(), &t.verify_continue)];
         }
     }
@@ -171,7 +117,7 @@ async fn consent(
     mut interaction: Interaction<'_>,
     organization: Option<&Organization>,
 ) -> Result<Raw, Error> {
-    let visitor = Visitor::of(&interaction)?;
+    let visitor = visitor_of(&interaction)?;
     let Interaction { provider, page, client, request, .. } = &mut interaction;
     let resource = match request.access.resource {
         Some(id) => Some(provider.resource_server(id).await?),
@@ -227,16 +173,9 @@ fn describe<'a>(
     scope_text(t, name).or(defined).unwrap_or(name)
 }
 
-impl Visitor {
-    fn of(interaction: &Interaction<'_>) -> Result<Self, Error> {
-        let profile = &interaction.caller.as_ref().ok_or_else(Error::internal)?.active.user.profile;
-        let flow = HostedFlow { login_hint: None, ..interaction.page.frame.flow.clone() };
-        Ok(Self {
-            id: profile.id.to_string(),
-            person: Person::other(profile),
-            switch: flow.to("/ui/sign-in"),
-        })
-    }
+fn visitor_of(interaction: &Interaction<'_>) -> Result<Visitor, Error> {
+    let caller = interaction.caller.as_ref().ok_or_else(Error::internal)?;
+    Ok(Visitor::of(&interaction.page.frame, &caller.active.user.profile))
 }
 
 /// Shows the error of a request that has no trusted redirect URI.

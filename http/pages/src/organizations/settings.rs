@@ -8,7 +8,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Detail, Error};
 use janua_http::fields::{self, Confirmation, Domains, FieldValue, IpRanges, RequiredName};
 use janua_http::output::{Raw, Response};
-use janua_identity::organizations::Organizations;
+use janua_identity::organizations::{Lockout, Organizations};
 use janua_identity::single_sign_on::Connections;
 use janua_state::frame::feature_set::{Feature, Features};
 use janua_state::frame::pagination::PageRequest;
@@ -19,7 +19,9 @@ use utoipa::ToSchema;
 
 use super::{DELETE, OrganizationForm, Selected, Tab, show_page, submit_form};
 use crate::connection::ConnectionRow;
+use crate::form_errors::TRANSLATED;
 use crate::frame::Frame;
+use crate::texts::fill;
 
 /// Path of the page.
 pub(super) const PATH: &str = "/ui/organization/settings";
@@ -162,8 +164,25 @@ async fn save(selected: &Selected, form: &SettingsForm) -> Result<(), Error> {
         },
         ..Changes::default()
     };
+    require_no_lockout(selected, changes.settings.clone()).await?;
     Organizations::of(&selected.page.owner).update(&selected.context(WRITE), changes).await?;
     Ok(())
+}
+
+/// Rejects a rule that the visitor does not meet, and names the step that comes first.
+async fn require_no_lockout(selected: &Selected, changes: SettingsChanges) -> Result<(), Error> {
+    let Selected { call, page, organization, .. } = selected;
+    let lockout = Organizations::of(&page.owner).find_lockout(call.session()?, call.client, organization.clone(), changes).await?;
+    let t = &page.frame.t;
+    let (field, text) = match lockout {
+        None => return Ok(()),
+        Some(Lockout::AllowedIpAddress) => ("allowedIpRanges", &t.settings_lockout_address),
+        Some(Lockout::Connection) => ("ssoRequired", &t.settings_lockout_connection),
+        Some(Lockout::SingleSignOn) => ("ssoRequired", &t.settings_lockout_sso),
+        Some(Lockout::SecondFactor) => ("mfaRequired", &t.settings_lockout_mfa),
+    };
+    let text = fill(text, "address", &call.client.to_canonical().to_string());
+    Err(Error::invalid(vec![Detail::new(field, text).of_kind(TRANSLATED)]))
 }
 
 /// Converts minutes into seconds; `None` for no limit.

@@ -129,7 +129,8 @@ pub fn meets_rules(
     }
 }
 
-fn require_rules(
+/// Rejects a session that does not meet them.
+pub fn require_rules(
     view: &View<'_>,
     organization: &Organization,
     member: &Member,
@@ -169,6 +170,9 @@ pub(crate) fn membership_of_token(
             authorized => authorized.map(Some),
         };
     }
+    if session.is_personal {
+return Ok(None);
+}
     let Some(id) = view.default_organization(session.user, session.organization)? else {
         return Ok(None);
     };

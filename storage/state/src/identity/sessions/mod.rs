@@ -20,7 +20,7 @@ pub use selection::SelectOrganization;
 use serde::{Deserialize, Serialize};
 pub(crate) use start::start;
 pub use start::{NewSession, StartedSession};
-pub use transfer::{SessionTransfer, Transfer};
+pub use transfer::{OrganizationChoice, SessionTransfer, Transfer};
 
 use crate::frame::capability::{Capability, CommandType, RecordType, TokenType};
 use crate::frame::command::{ApplyError, Rejection, Reply};
@@ -146,6 +146,8 @@ pub struct Session {
     pub connection: Option<(OrganizationId, ConnectionId)>,
     /// The organization in which the session acts, if the user has selected one.
     pub organization: Option<OrganizationId>,
+    /// True if its tokens name no organization until the user selects one, not even the only one.
+    pub is_personal: bool,
     /// The organizations whose `sessionTimeout` has elapsed between two activities.
     pub timed_out: Vec<OrganizationId>,
     pub holder: Holder,

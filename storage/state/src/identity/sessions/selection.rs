@@ -28,7 +28,7 @@ impl Command for SelectOrganization {
         organizations::reveal_membership(context, organization, session.user)?;
         if session.organization != Some(organization) {
             budget::take_renewal(context, session.user)?;
-            session.organization = Some(organization);
+            (session.organization, session.is_personal) = (Some(organization), false);
             session.save(context)?;
         }
         session.claims(context, &self.access)

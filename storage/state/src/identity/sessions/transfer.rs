@@ -21,6 +21,18 @@ pub struct Transfer {
     pub code: SecretHash,
     /// The challenge of the application (RFC 7636), if it has sent one.
     pub challenge: Option<Challenge>,
+    pub organization: OrganizationChoice,
+}
+
+/// The organization of an application's session. It grants nothing: each token checks the membership and the rules.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum OrganizationChoice {
+    /// That of the browser's session.
+    #[default]
+    Inherited,
+    /// No organization.
+    Personal,
+    Selected(OrganizationId),
 }
 
 /// The payload of such a code.
@@ -37,6 +49,7 @@ pub struct SessionTransfer {
     authenticated: Timestamp,
     auth_time: Timestamp,
     timed_out: Vec<OrganizationId>,
+organization: OrganizationChoice,
 }
 
 impl SessionTransfer {
@@ -52,6 +65,7 @@ impl SessionTransfer {
             authenticated,
             auth_time,
             timed_out,
+organization: OrganizationChoice::Inherited,
         }
     }
 }
@@ -79,7 +93,7 @@ impl Command for Transfer {
         let session = context.session()?;
         session.as_browser().ok_or(Rejection::InvalidToken)?;
         session.require_renewable(&context.view(), context.now)?;
-        let payload = SessionTransfer::new(session, context.address);
+        let payload = SessionTransfer { organization: self.organization, ..SessionTransfer::new(session, context.address) };
         let (code, challenge) = (self.code, self.challenge);
         OneTimeToken::issue_with_challenge(context, code, &payload, CODE_TTL_MS, challenge)?;
         Ok(())
@@ -114,6 +128,12 @@ impl SessionTransfer {
             authenticated: self.authenticated,
             auth_time: self.auth_time,
             timed_out: self.timed_out,
+organization: match self.organization {
+OrganizationChoice::Inherited => parent.organization,
+OrganizationChoice::Personal => None,
+OrganizationChoice::Selected(id) => Some(id),
+},
+is_personal: self.organization == OrganizationChoice::Personal,
             ..parent.clone()
         };
         session.require_renewable(&context.view(), now)?;

@@ -42,6 +42,8 @@ pub struct HostedFlow {
     pub state: Option<String>,
     /// PKCE code challenge for the exchange of the code (RFC 7636).
     pub challenge: Option<Challenge>,
+    /// The organization in which the application receives the login: an id, a slug or `none`.
+    pub organization: Option<String>,
     /// The language that the visitor has chosen.
     pub language: Option<String>,
     /// The identity provider that a page concerns.
@@ -91,9 +93,12 @@ impl HostedFlow {
             return Err(Error::invalid(vec![Detail::new("state", rule)]));
         }
         let short = |name: &str, max| parameter(query, name).filter(|text| text.len() <= max);
+        let redirect = listed("redirect_uri")?;
+        let organization = parameter(query, "organization").filter(|_| redirect.is_some());
         Ok(Self {
             tenant: parameter(query, "tenant").and_then(|id| id.parse().ok()),
-            redirect: listed("redirect_uri")?,
+            redirect,
+organization: checked_organization(organization.unwrap_or_default())?,
             application: listed("application")?,
             state,
             challenge: challenge(query)?,
@@ -110,11 +115,13 @@ impl HostedFlow {
         })
     }
 
-    /// Returns the address at which a signed-in visitor continues without a code: `return_to`, else the account page.
+    /// Returns the address at which a signed-in visitor continues without a code: `return_to`, the last page before the
+    /// application, else the account page.
     pub fn next_page(&self) -> String {
         match &self.return_to {
             Some(path) if self.pending.is_some() => self.to(path),
             Some(address) => address.clone(),
+None if self.redirect.is_some() => self.to(super::application::PATH),
             None => self.to("/ui/account"),
         }
     }
@@ -131,7 +138,9 @@ impl HostedFlow {
 
     /// Returns the address of another page with an additional parameter, such as `done=1`.
     pub fn with(&self, path: &str, parameter: &str) -> String {
-        let address = self.to(path);
+        // The pages of an organization have a parameter of the same name, and a duplicate one counts as absent.
+        let organization = self.organization.clone().filter(|_| !parameter.starts_with("organization="));
+        let address = Self { organization, ..self.clone() }.to(path);
         let separator = if address.contains('?') { '&' } else { '?' };
         format!("{address}{separator}{parameter}")
     }
@@ -154,6 +163,7 @@ impl HostedFlow {
             redirect_uri: self.redirect.as_ref().map(|redirect| redirect.as_str().to_owned()),
             state: self.state.clone(),
             challenge: self.challenge,
+organization: self.organization.clone(),
             return_to: self.return_to.clone(),
             pending: self.pending.clone(),
             language: self.language.clone(),
@@ -231,6 +241,7 @@ impl HostedFlow {
             query.append_pair("reauthenticate", "1");
         }
         let texts = [
+("organization", &self.organization),
             ("provider", &self.provider),
             ("return_page", &self.return_page),
             ("return_to", &self.return_to),
@@ -241,6 +252,14 @@ impl HostedFlow {
         let query = query.finish();
         if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") }
     }
+}
+
+/// Rejects a value of `organization` that is longer than each id and slug. An empty one counts as absent.
+pub(crate) fn checked_organization(text: String) -> Result<Option<String>, Error> {
+    if text.len() > 63 {
+        return Err(Error::invalid(vec![Detail::new("organization", "must be an id, a slug or none")]));
+    }
+    Ok(Some(text).filter(|text| !text.is_empty()))
 }
 
 /// True if a text can be the path of a hosted page. Such a path never leads to another site.
@@ -278,121 +297,4 @@ fn challenge(query: &str) -> Result<Option<Challenge>, Error> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn settings() -> Settings {
-        Settings { redirect_urls: vec!["https://app.example/back".into()], ..Settings::default() }
-    }
-
-    fn flow(query: &str) -> Result<HostedFlow, Error> {
-        HostedFlow::of(query, &settings(), "https://own.example/auth")
-    }
-
-    #[test]
-    fn flow_parameters_are_kept_from_page_to_page() {
-        let query =
-            "tenant=ten_1&redirect_uri=https%3A%2F%2Fapp.example%2Fback&state=a%26b&lang=es";
-        assert_eq!(flow(query).unwrap().to("/ui/sign-up"), format!("/ui/sign-up?{query}"));
-        assert_eq!(flow("token=x").unwrap().to("/ui/mfa"), "/ui/mfa");
-    }
-
-    #[test]
-    fn a_flow_redirects_only_to_listed_urls() {
-        let code = Secret::given("code_1_x");
-        let query = "redirect_uri=https://app.example/back&state=s%20t";
-        let end = flow(query).unwrap().end(&code).unwrap();
-        assert_eq!(end, "https://app.example/back?code=code_1_x&state=s+t");
-        for elsewhere in [
-            "https://evil.example/back",
-            "//evil.example",
-            "/\\evil.example",
-            "https://app.example@evil.example/back",
-            "https://app.example/back/../evil",
-            "javascript:alert(1)",
-        ] {
-            let query: String = form_urlencoded::Serializer::new(String::new())
-                .append_pair("redirect_uri", elsewhere)
-                .finish();
-            assert!(flow(&query).is_err(), "{elsewhere}");
-        }
-    }
-
-    #[test]
-    fn a_login_returns_only_to_hosted_pages() {
-        let page = "return_page=%2Fui%2Fprofile";
-        assert_eq!(flow(page).unwrap().to("/ui/mfa"), format!("/ui/mfa?{page}"));
-        for elsewhere in
-            ["//evil.example", "https://evil.example/ui/", "/ui/\\evil", "/ui/../x", "/ui/"]
-        {
-            let query: String = form_urlencoded::Serializer::new(String::new())
-                .append_pair("return_page", elsewhere)
-                .finish();
-            assert_eq!(flow(&query).unwrap().return_page, None, "{elsewhere}");
-        }
-    }
-
-    #[test]
-    fn a_flow_ends_only_at_an_address_of_this_server() {
-        assert_eq!(flow("return_to=/console/&lang=es").unwrap().next_page(), "/console/");
-        let query = "lang=es&return_to=%2Fui%2Fauthorize&pending=x";
-        assert_eq!(flow(query).unwrap().next_page(), format!("/ui/authorize?{query}"));
-        assert_eq!(flow(query).unwrap().for_other_browser().next_page(), "/ui/account?lang=es");
-        for elsewhere in
-            ["//evil.example", "https://evil.example", "/%5Cevil", "/%09/evil", "/../x"]
-        {
-            assert_eq!(flow(&format!("return_to={elsewhere}")).unwrap().return_to, None);
-        }
-    }
-
-    #[test]
-    fn a_flow_may_end_at_the_origin_of_the_public_url() {
-        let own = "https://own.example/orders?page=2";
-        assert_eq!(flow(&format!("return_to={own}")).unwrap().next_page(), own);
-        for rest in [".evil.example/", "@evil.example/", ":8443/", "//evil.example", ""] {
-            let query = format!("return_to=https://own.example{rest}");
-            assert_eq!(flow(&query).unwrap().return_to, None, "{rest}");
-        }
-    }
-
-    #[test]
-    fn a_code_challenge_is_kept_or_rejected_but_never_dropped() {
-        let text = "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM";
-        let query = format!("state=s&code_challenge={text}&code_challenge_method=S256");
-        let flow_with = flow(&query).unwrap();
-        assert_eq!(flow_with.to("/ui/mfa"), format!("/ui/mfa?{query}"));
-        assert_eq!(flow_with.post_login_redirect().challenge, flow_with.challenge);
-        for wrong in [
-            format!("code_challenge={text}"),
-            format!("code_challenge={text}&code_challenge_method=plain"),
-            "code_challenge_method=S256".into(),
-            "code_challenge=&code_challenge_method=S256".into(),
-            format!("{query}&code_challenge={text}"),
-            format!("{query}&code_challenge_method=S256"),
-        ] {
-            assert!(flow(&wrong).is_err(), "{wrong}");
-        }
-    }
-
-    #[test]
-    fn a_flow_in_another_browser_does_not_redirect_to_the_application() {
-        let challenge = "code_challenge=E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM";
-        for waits in ["state=s", &format!("{challenge}&code_challenge_method=S256")] {
-            let query = format!("redirect_uri=https://app.example/back&{waits}&lang=es");
-            let for_other_browser = flow(&query).unwrap().for_other_browser();
-            let application = "application=https%3A%2F%2Fapp.example%2Fback";
-            assert_eq!(for_other_browser.to("/ui/mfa"), format!("/ui/mfa?{application}&lang=es"));
-            let begins = ("https://app.example/".into(), "app.example".into());
-            assert_eq!(for_other_browser.application(), Some(begins));
-        }
-        let plain = "redirect_uri=https%3A%2F%2Fapp.example%2Fback&lang=es";
-        assert_eq!(flow(plain).unwrap().for_other_browser().to("/"), format!("/?{plain}"));
-        assert!(flow("application=https://evil.example/").is_err());
-    }
-
-    #[test]
-    fn duplicate_parameters_are_ignored() {
-        assert_eq!(parameter("token=a&token=b", "token"), None);
-        assert_eq!(parameter("token=a", "token").as_deref(), Some("a"));
-    }
-}
+mod tests;

@@ -1,0 +1,133 @@
+//! The last part of a login for an application with an SDK: the steps of organizations, and the code.
+//!
+//! Invariant: only [`Page::redirect_with_code`] issues the code, and it computes the open step each time.
+
+use garde::Validate;
+use http::StatusCode;
+use janua_actors::redirect::ReturnUrl;
+use janua_base::ids::{SessionId, UserId};
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, Form};
+use janua_http::output::Raw;
+use janua_identity::organizations::Organizations;
+use janua_identity::organizations::steps::{OrganizationStep, Selection};
+use janua_identity::sessions::Sessions;
+use janua_state::identity::sessions::OrganizationChoice;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use crate::hosted_flow::{HostedFlow, checked_organization};
+use crate::page::{Page, see_other};
+use crate::requirement::{Button, Requirement, Visitor};
+use crate::sign_in;
+use crate::texts::fill;
+
+/// Path of the page.
+pub const PATH: &str = "/ui/continue";
+
+/// The value of `organization` for a login without one.
+const NONE: &str = "none";
+
+/// The endpoints of the page.
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        get(PATH, Access::Session, Limit::Api, show)
+            .describes("Hosted page: the step that an organization requires before the application")
+            .allows_restricted_session(),
+        post(PATH, Access::Session, Limit::Api, go_on)
+            .describes("Hosted page: go on to the application with the session of this browser")
+            .allows_restricted_session()
+            .errors(&[Code::InsufficientPermissions]),
+    ]
+}
+
+/// Fields of the form that continues with an existing session.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", default)]
+#[garde(allow_unvalidated)]
+pub struct ContinueForm {
+    form_token: String,
+    /// Id of the selected organization, or `none`.
+    organization: String,
+}
+
+async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
+    let (page, caller) = (Page::of(&call, PATH).await?, call.session()?);
+    let (frame, t) = (&page.frame, &page.frame.t);
+    let Some(host) = frame.flow.receiver() else { return page.go_to("/ui/account").map(Raw) };
+    let selection = match page.select_organization(&call, caller.user(), caller.session()).await {
+        // A rule rejects the browser's login itself.
+        Err(error) if error.code().status() == StatusCode::FORBIDDEN => Selection::NeedsLogin,
+        selection => selection?,
+    };
+    let mut template = Requirement::new(frame, Visitor::of(frame, &caller.active.user.profile), PATH);
+    // Each user can set up a factor. The other steps may be impossible.
+    if !matches!(selection, Selection::Done(_) | Selection::Needs(OrganizationStep::SetUpSecondFactor(_))) {
+        template.exit = Some(Button { name: "organization", value: NONE, label: &t.organization_skip });
+    }
+    let mut status = StatusCode::OK;
+    match selection {
+        Selection::NeedsLogin => return see_other(&frame.sign_in_again()).map(Raw),
+        Selection::Needs(step) => template.show_step(step, &host),
+        // Any site can send the browser here, so the application receives its code only through a form.
+        Selection::Done(_) => {
+            (template.title, template.lead) = (t.ready_title.as_str(), fill(&t.ready_lead, "host", &host));
+            template.submit = Some(Button { name: "action", value: "continue", label: &t.continue_ });
+        }
+        Selection::IpNotAllowed | Selection::NoMember => {
+            let is_member = matches!(selection, Selection::IpNotAllowed);
+            template.lead = if is_member { &t.error.ip_not_allowed } else { &t.organization_denied_lead }.clone();
+            (template.title, status) = (t.organization_denied_title.as_str(), StatusCode::FORBIDDEN);
+        }
+    }
+    page.show(status, &template)
+}
+
+/// Continues to the application that sent the visitor here, with the existing session of this browser.
+async fn go_on(call: Call, Form(form): Form<ContinueForm>) -> Result<Raw, Error> {
+    let mut page = Page::posted(&call, sign_in::PATH, &form.form_token).await?;
+    if let Some(chosen) = checked_organization(form.organization)? {
+page.frame.flow.organization = Some(chosen);
+}
+    match page.continue_flow(&call, call.session()?).await {
+        Err(error) if error.code() == Code::SsoRequired => {
+            let status = page.add_error(error)?;
+            sign_in::render(&page, &call, status, "").await
+        }
+        continued => continued,
+    }
+}
+
+impl Page {
+    /// Redirects to the application with a single-use code for a session of its own, or first to an open step.
+    pub async fn redirect_with_code(
+        &self,
+        call: &Call,
+        redirect: &ReturnUrl,
+        user: UserId,
+        session: SessionId,
+    ) -> Result<Raw, Error> {
+        let (flow, t) = (&self.frame.flow, &self.frame.t);
+        let choice = match self.select_organization(call, user, session).await? {
+            Selection::Done(Some(organization)) => OrganizationChoice::Selected(organization.id),
+            Selection::Done(None) if flow.organization.is_some() => OrganizationChoice::Personal,
+            Selection::Done(None) => OrganizationChoice::Inherited,
+            _ => return see_other(&HostedFlow { return_page: None, ..flow.clone() }.to(PATH)).map(Raw),
+        };
+        let code = Sessions::of(&self.owner)
+            .issue_transfer_code(&call.context(), user, session, flow.challenge, choice)
+            .await?;
+        let end = flow.end(&code).ok_or_else(Error::internal)?;
+        self.redirect_to_site(&t.leaving_title, &t.leaving_lead, redirect.as_str(), end)
+    }
+
+    async fn select_organization(&self, call: &Call, user: UserId, session: SessionId) -> Result<Selection, Error> {
+        let named = self.frame.flow.organization.as_deref();
+        if named == Some(NONE) {
+            return Ok(Selection::Done(None));
+        }
+        Ok(Organizations::of(&self.owner).select_for_application(user, session, call.client, named).await?)
+    }
+}
