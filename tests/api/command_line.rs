@@ -1,4 +1,4 @@
-//! `janua tenant`, `janua users` and `janua webhook` against a running node.
+//! The commands that manage tenants, against a running node.
 
 use janua_tests::Node;
 use janua_tests::command::{Done, Janua};
@@ -160,4 +160,61 @@ async fn the_list_of_webhooks_shows_their_status_and_no_secret() {
     let list = object(&node, "webhook list").await;
     assert_eq!(list["webhooks"][0]["id"], id);
     assert!(!list.to_string().contains(&created.text_of("secret")));
+}
+
+#[tokio::test]
+async fn groups_organizations_clients_and_hooks_are_managed_by_their_names() {
+    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    node.manage(Method::POST, "/users", json!({ "email": "ada@example.com" })).await.expect_ok(201);
+    let file = node.directory().join("claims.json");
+    std::fs::write(&file, r#"[{"name": "teams", "value": "user.groups"}]"#).unwrap();
+    let update = format!(
+        "client update wiki --allow-group ops access.mfa=required --claims {}",
+        file.display()
+    );
+    let create = "client create Wiki --client-id wiki --redirect-uri https://wiki.example/cb";
+    for (line, field, expected) in [
+        ("group create Staff --external-id 7", "/externalId", json!("7")),
+        ("group update staff name=ops", "/name", json!("ops")),
+        ("group add ops ada@example.com", "/effective", json!(true)),
+        ("group get ops", "/memberCount", json!(1)),
+        ("group members ops", "/members/0/email", json!("ada@example.com")),
+        ("group list --user ada@example.com", "/groups/0/name", json!("ops")),
+        ("organization create Acme --slug corp", "/slug", json!("corp")),
+        ("organization update corp plan=pro", "/plan", json!("pro")),
+        ("member add corp ada@example.com", "/role", json!("member")),
+        ("member set-role corp ada@example.com admin", "/role", json!("admin")),
+        ("member list corp", "/members/0/role", json!("admin")),
+        ("member remove corp ada@example.com", "/removed", json!(true)),
+        ("organization get corp", "/memberCount", json!(0)),
+        ("organization delete corp", "/deleted", json!(true)),
+        ("organization list", "/organizations", json!([])),
+        ("hook set login http://127.0.0.1:1/ --disabled", "/enabled", json!(false)),
+        ("hook rotate-secret login", "/point", json!("login")),
+        ("hook list", "/hooks/0/onFailure", json!("deny")),
+        (create, "/clientId", json!("wiki")),
+        (&update, "/access/mfa", json!("required")),
+        ("client check wiki ada@example.com", "/reason", json!("group")),
+        ("client preview wiki ada@example.com", "/claims/teams", json!(["ops"])),
+    ] {
+        assert_eq!(object(&node, line).await.pointer(field), Some(&expected), "{line}");
+    }
+    for (line, code, words) in [
+        ("group get op", 1, "has no group op"),
+        ("client update wiki acess.mfa=optional", 1, "acess is not known"),
+        ("client update wiki", 2, "KEY=VALUE"),
+        ("organization update corp mfaRequired=true", 2, "settings.mfaRequired"),
+        ("hook test login", 1, "the hook has failed"),
+    ] {
+        run(&node, line).await.expect_failure(code, words);
+    }
+    for (line, row) in [
+        ("group remove ops ada@example.com", ["Removed", "ada@example.com"]),
+        ("client check wiki ada@example.com", ["granted", "false"]),
+        ("client get wiki", ["access.mfa", "required"]),
+        ("group delete ops", ["Deleted", "the"]),
+        ("hook delete login", ["Deleted", "the"]),
+    ] {
+        assert!(has_row(&text(&node, line).await, &row), "{line}");
+    }
 }

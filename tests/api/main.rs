@@ -11,6 +11,7 @@ mod event_objects;
 mod events;
 mod examples;
 mod fairness;
+mod groups;
 mod hooks;
 mod limits;
 mod magic_links;

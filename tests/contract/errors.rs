@@ -111,7 +111,7 @@ async fn of_tenants() -> Vec<(u16, String)> {
     let group = async || node.manage(Method::POST, "/groups", json!({ "name": "Staff" })).await;
     group().await.expect_ok(201);
     vec![
-met(group().await),
+        met(group().await),
         met(node.api.login(&alice.email, PASSWORD).await),
         met(answer(default.json(&json!({ "slug": "default" }))).await),
         met(answer(backup).await),

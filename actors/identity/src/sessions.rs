@@ -13,7 +13,9 @@ use janua_base::pkce::Challenge;
 use janua_base::secret::{Purpose, Secret};
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::pagination::{Page, PageRequest};
-use janua_state::identity::sessions::{OrganizationChoice, LogOut, Revoke, RevokeOthers, Session, Transfer};
+use janua_state::identity::sessions::{
+    LogOut, OrganizationChoice, Revoke, RevokeOthers, Session, Transfer,
+};
 
 /// Result of a request that ends the other sessions of its user.
 #[derive(Debug, Clone)]
@@ -100,12 +102,14 @@ impl<'a> Sessions<'a> {
         user: UserId,
         session: SessionId,
         challenge: Option<Challenge>,
-organization: OrganizationChoice,
+        organization: OrganizationChoice,
     ) -> Result<Secret, RequestError> {
         let code =
             Secret::new(Purpose::Code, self.tenant.number(), &self.tenant.node().clock.random());
         let context = context.for_step().in_session(user, session);
-        self.tenant.propose(&context, Transfer { code: code.hash(), challenge, organization }).await?;
+        self.tenant
+            .propose(&context, Transfer { code: code.hash(), challenge, organization })
+            .await?;
         Ok(code)
     }
 }

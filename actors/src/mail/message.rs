@@ -140,7 +140,7 @@ impl PostLoginRedirect {
             ("state", self.state.clone()),
             ("code_challenge", challenge),
             ("code_challenge_method", method),
-("organization", self.organization.clone()),
+            ("organization", self.organization.clone()),
             ("return_to", self.return_to.clone()),
             ("pending", self.pending.clone()),
             ("lang", self.language.clone()),

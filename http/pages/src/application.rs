@@ -62,10 +62,15 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
         Err(error) if error.code().status() == StatusCode::FORBIDDEN => Selection::NeedsLogin,
         selection => selection?,
     };
-    let mut template = Requirement::new(frame, Visitor::of(frame, &caller.active.user.profile), PATH);
+    let mut template =
+        Requirement::new(frame, Visitor::of(frame, &caller.active.user.profile), PATH);
     // Each user can set up a factor. The other steps may be impossible.
-    if !matches!(selection, Selection::Done(_) | Selection::Needs(OrganizationStep::SetUpSecondFactor(_))) {
-        template.exit = Some(Button { name: "organization", value: NONE, label: &t.organization_skip });
+    if !matches!(
+        selection,
+        Selection::Done(_) | Selection::Needs(OrganizationStep::SetUpSecondFactor(_))
+    ) {
+        template.exit =
+            Some(Button { name: "organization", value: NONE, label: &t.organization_skip });
     }
     let mut status = StatusCode::OK;
     match selection {
@@ -73,13 +78,18 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
         Selection::Needs(step) => template.show_step(step, &host),
         // Any site can send the browser here, so the application receives its code only through a form.
         Selection::Done(_) => {
-            (template.title, template.lead) = (t.ready_title.as_str(), fill(&t.ready_lead, "host", &host));
-            template.submit = Some(Button { name: "action", value: "continue", label: &t.continue_ });
+            (template.title, template.lead) =
+                (t.ready_title.as_str(), fill(&t.ready_lead, "host", &host));
+            template.submit =
+                Some(Button { name: "action", value: "continue", label: &t.continue_ });
         }
         Selection::IpNotAllowed | Selection::NoMember => {
             let is_member = matches!(selection, Selection::IpNotAllowed);
-            template.lead = if is_member { &t.error.ip_not_allowed } else { &t.organization_denied_lead }.clone();
-            (template.title, status) = (t.organization_denied_title.as_str(), StatusCode::FORBIDDEN);
+            template.lead =
+                if is_member { &t.error.ip_not_allowed } else { &t.organization_denied_lead }
+                    .clone();
+            (template.title, status) =
+                (t.organization_denied_title.as_str(), StatusCode::FORBIDDEN);
         }
     }
     page.show(status, &template)
@@ -89,8 +99,8 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 async fn go_on(call: Call, Form(form): Form<ContinueForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, sign_in::PATH, &form.form_token).await?;
     if let Some(chosen) = checked_organization(form.organization)? {
-page.frame.flow.organization = Some(chosen);
-}
+        page.frame.flow.organization = Some(chosen);
+    }
     match page.continue_flow(&call, call.session()?).await {
         Err(error) if error.code() == Code::SsoRequired => {
             let status = page.add_error(error)?;
@@ -114,7 +124,10 @@ impl Page {
             Selection::Done(Some(organization)) => OrganizationChoice::Selected(organization.id),
             Selection::Done(None) if flow.organization.is_some() => OrganizationChoice::Personal,
             Selection::Done(None) => OrganizationChoice::Inherited,
-            _ => return see_other(&HostedFlow { return_page: None, ..flow.clone() }.to(PATH)).map(Raw),
+            _ => {
+                return see_other(&HostedFlow { return_page: None, ..flow.clone() }.to(PATH))
+                    .map(Raw);
+            }
         };
         let code = Sessions::of(&self.owner)
             .issue_transfer_code(&call.context(), user, session, flow.challenge, choice)
@@ -123,11 +136,18 @@ impl Page {
         self.redirect_to_site(&t.leaving_title, &t.leaving_lead, redirect.as_str(), end)
     }
 
-    async fn select_organization(&self, call: &Call, user: UserId, session: SessionId) -> Result<Selection, Error> {
+    async fn select_organization(
+        &self,
+        call: &Call,
+        user: UserId,
+        session: SessionId,
+    ) -> Result<Selection, Error> {
         let named = self.frame.flow.organization.as_deref();
         if named == Some(NONE) {
             return Ok(Selection::Done(None));
         }
-        Ok(Organizations::of(&self.owner).select_for_application(user, session, call.client, named).await?)
+        Ok(Organizations::of(&self.owner)
+            .select_for_application(user, session, call.client, named)
+            .await?)
     }
 }

@@ -57,7 +57,8 @@ impl ErrorPage {
         let keeps_flow = endpoint.is_none_or(|endpoint| !endpoint.consumes_token);
         // Another page would read `done` as the result of its own form.
         let pairs: Vec<_> = query.split('&').filter(|pair| !pair.starts_with("done=")).collect();
-        let query = Some(pairs.join("&")).filter(|query| !query.is_empty() && !query.contains("token="));
+        let query =
+            Some(pairs.join("&")).filter(|query| !query.is_empty() && !query.contains("token="));
         let query = query.filter(|query| keeps_flow && query.len() <= MAX_QUERY_BYTES);
         let sign_in = query.map_or("/ui/sign-in".into(), |query| format!("/ui/sign-in?{query}"));
         let accepted = language::accepted(&request.headers).into_iter().map(str::to_owned);
@@ -100,12 +101,12 @@ impl ErrorPage {
             Code::ResourceNotFound | Code::OrganizationNotFound | Code::MethodNotAllowed
         );
         let title = match error.code() {
-_ if is_missing => &t.not_found_title,
-Code::SsoRequired => &t.openid.sso_title,
-Code::MfaRequired => &t.openid.mfa_title,
-Code::IpNotAllowed => &t.organization_denied_title,
-_ => &t.problem_title,
-};
+            _ if is_missing => &t.not_found_title,
+            Code::SsoRequired => &t.openid.sso_title,
+            Code::MfaRequired => &t.openid.mfa_title,
+            Code::IpNotAllowed => &t.organization_denied_title,
+            _ => &t.problem_title,
+        };
         let text = match error.code() {
             _ if is_missing => t.not_found.clone(),
             Code::ServiceUnavailable => t.unavailable.clone(),
@@ -127,10 +128,14 @@ _ => &t.problem_title,
                 address: self.sign_in.replacen("/ui/sign-in", "/ui/identities", 1),
                 label: t.continue_.clone(),
             },
-Code::MfaRequired if self.needs_session && parameter(&self.query, "organization").is_some() => Anchor {
-address: self.sign_in.replacen("/ui/sign-in", "/ui/authenticator", 1),
-label: t.openid.mfa_set_up.clone(),
-},
+            Code::MfaRequired
+                if self.needs_session && parameter(&self.query, "organization").is_some() =>
+            {
+                Anchor {
+                    address: self.sign_in.replacen("/ui/sign-in", "/ui/authenticator", 1),
+                    label: t.openid.mfa_set_up.clone(),
+                }
+            }
             // The account page offers a logout beyond the rate limit.
             Code::RateLimitExceeded if self.needs_session => Anchor {
                 address: self.sign_in.replacen("/ui/sign-in", "/ui/account", 1),

@@ -60,7 +60,7 @@ const PREFIX: &str = "/ui/";
 pub fn capability() -> Capability {
     let pages = [
         sign_in::endpoints(),
-application::endpoints(),
+        application::endpoints(),
         sign_up::endpoints(),
         magic_link::endpoints(),
         email_code::endpoints(),

@@ -92,8 +92,9 @@ impl Page {
     /// Returns the application at which the flow continues now; `None` if a hosted page comes first.
     fn redirect_target(&self) -> Option<&ReturnUrl> {
         let flow = &self.frame.flow;
-        let has_page =
-            flow.provider.is_some() || flow.return_page.as_deref().is_some_and(|path| path != super::application::PATH) || flow.return_to.is_some();
+        let has_page = flow.provider.is_some()
+            || flow.return_page.as_deref().is_some_and(|path| path != super::application::PATH)
+            || flow.return_to.is_some();
         flow.redirect.as_ref().filter(|_| !has_page)
     }
 

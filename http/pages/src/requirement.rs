@@ -23,7 +23,11 @@ impl Visitor {
     /// Describes a user within the flow of a page.
     pub fn of(frame: &Frame, profile: &Profile) -> Self {
         let flow = HostedFlow { login_hint: None, ..frame.flow.clone() };
-        Self { id: profile.id.to_string(), person: Person::other(profile), switch: flow.to("/ui/sign-in") }
+        Self {
+            id: profile.id.to_string(),
+            person: Person::other(profile),
+            switch: flow.to("/ui/sign-in"),
+        }
     }
 }
 
@@ -56,7 +60,18 @@ pub struct Requirement<'a> {
 impl<'a> Requirement<'a> {
     /// Creates a page without texts and buttons.
     pub fn new(page: &'a Frame, visitor: Visitor, action: &'static str) -> Self {
-        Self { page, action, organizations: Vec::new(), visitor, title: "", lead: String::new(), done: None, submit: None, links: Vec::new(), exit: None }
+        Self {
+            page,
+            action,
+            organizations: Vec::new(),
+            visitor,
+            title: "",
+            lead: String::new(),
+            done: None,
+            submit: None,
+            links: Vec::new(),
+            exit: None,
+        }
     }
 
     /// Fills the page with the step of an organization, for the application with this name.

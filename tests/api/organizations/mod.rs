@@ -1,6 +1,7 @@
 //! Organizations: creation, lists, changes, deletion, members, and the claims of access tokens.
 
 mod features;
+mod hosted_steps;
 mod invitation_limits;
 mod invitations;
 mod parallel;

@@ -5,6 +5,7 @@ mod deviations;
 mod exchange;
 mod flows;
 mod github;
+mod groups;
 mod links;
 mod microsoft;
 mod tampering;

@@ -32,7 +32,9 @@ impl Organizations<'_> {
     ) -> Result<Option<Lockout>, RequestError> {
         let records = self.tenant.shard().read().await?;
         let view = self.tenant.view(&records);
-        let member = view.get::<Member>((organization.id, caller.user()))?.ok_or(Rejection::OrganizationNotFound)?;
+        let member = view
+            .get::<Member>((organization.id, caller.user()))?
+            .ok_or(Rejection::OrganizationNotFound)?;
         // The command rejects the rules for IP addresses and single sign-on from all others.
         let is_owner = member.is_owner();
         let request = caller.request_from(Some(address));
@@ -41,13 +43,18 @@ impl Organizations<'_> {
             if connections.is_empty() {
                 return Ok(Some(Lockout::Connection));
             }
-            if !connections.iter().any(|one| request.session.connection == Some((organization.id, one.id))) {
+            if !connections
+                .iter()
+                .any(|one| request.session.connection == Some((organization.id, one.id)))
+            {
                 return Ok(Some(Lockout::SingleSignOn));
             }
         }
         organization.settings = changes.merge_into(organization.settings);
         Ok(match access::require_rules(&view, &organization, &member, request) {
-            Err(ApplyError::Rejected(Rejection::IpNotAllowed)) if is_owner => Some(Lockout::AllowedIpAddress),
+            Err(ApplyError::Rejected(Rejection::IpNotAllowed)) if is_owner => {
+                Some(Lockout::AllowedIpAddress)
+            }
             Err(ApplyError::Rejected(Rejection::MfaRequired)) => Some(Lockout::SecondFactor),
             Err(ApplyError::Storage(error)) => return Err(error.into()),
             _ => None,

@@ -78,10 +78,14 @@ pub fn apply_rules(
     Ok(match rejection {
         Rejection::IpNotAllowed => Selection::IpNotAllowed,
         Rejection::MfaRequired if user.profile.mfa_enabled => Selection::NeedsLogin,
-        Rejection::MfaRequired => Selection::Needs(OrganizationStep::SetUpSecondFactor(organization.name)),
+        Rejection::MfaRequired => {
+            Selection::Needs(OrganizationStep::SetUpSecondFactor(organization.name))
+        }
         Rejection::SsoRequired if view.manages(id, &user.profile.email)? => Selection::NeedsLogin,
         _ if !is_named => Selection::Done(None),
-        Rejection::SsoRequired => Selection::Needs(OrganizationStep::SingleSignOn(organization.name)),
+        Rejection::SsoRequired => {
+            Selection::Needs(OrganizationStep::SingleSignOn(organization.name))
+        }
         Rejection::SessionTimedOut | Rejection::SessionExpired => Selection::NeedsLogin,
         _ => Selection::NoMember,
     })
@@ -109,7 +113,9 @@ impl Organizations<'_> {
         if let Some(named) = named {
             return Ok(match find(&view, named)? {
                 // Invariant: a link selects no hidden membership. The stranger who has attached it could send the link.
-                Some(id) if view.default_organization(user, Some(id))? == Some(id) => apply_rules(&view, id, &account, request, true)?,
+                Some(id) if view.default_organization(user, Some(id))? == Some(id) => {
+                    apply_rules(&view, id, &account, request, true)?
+                }
                 _ => Selection::NoMember,
             });
         }

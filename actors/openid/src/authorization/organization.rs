@@ -28,9 +28,14 @@ pub(super) fn select(
     let default = view.default_organization(user.profile.id, session.session.organization)?;
     let selection = match (named(view, request, client)?, default) {
         (Some(id), _) => apply_rules(view, id, user, session, true)?,
-        (None, Some(id)) if is_used || view.manages(id, &user.profile.email)? => apply_rules(view, id, user, session, false)?,
+        (None, Some(id)) if is_used || view.manages(id, &user.profile.email)? => {
+            apply_rules(view, id, user, session, false)?
+        }
         // Invariant: an owner cannot keep a guest from a client that has no use for the organization.
-        (None, Some(id)) if request.access.has(scopes::GROUPS) && access::authorize(view, id, session, None).is_ok() => {
+        (None, Some(id))
+            if request.access.has(scopes::GROUPS)
+                && access::authorize(view, id, session, None).is_ok() =>
+        {
             Selection::Done(view.get::<Organization>(id)?.map(Box::new))
         }
         (None, None) if is_used => offer_choice(view, user.profile.id)?,
@@ -40,7 +45,9 @@ pub(super) fn select(
         Selection::Done(organization) => Ok(ControlFlow::Continue(organization)),
         Selection::Needs(step) => Ok(ControlFlow::Break(Step::Organization(step))),
         Selection::NeedsLogin => Ok(ControlFlow::Break(Step::Login)),
-        Selection::IpNotAllowed => Err(denied("The organization does not allow the user's IP address")),
+        Selection::IpNotAllowed => {
+            Err(denied("The organization does not allow the user's IP address"))
+        }
         Selection::NoMember => Err(no_member()),
     }
 }

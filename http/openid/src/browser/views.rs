@@ -70,7 +70,8 @@ pub(super) async fn step(interaction: Interaction<'_>, step: Step) -> Result<Raw
     match step {
         Step::Organization(step) => template.show_step(step, &interaction.client.settings.name),
         Step::Denied(reason) => {
-template.exit = Some(Button { name: "decision", value: "deny", label: &t.denied_return });
+            template.exit =
+                Some(Button { name: "decision", value: "deny", label: &t.denied_return });
             let lead = if reason == AccessReason::IpNotAllowed {
                 &t.denied_network
             } else {
@@ -105,8 +106,8 @@ template.exit = Some(Button { name: "decision", value: "deny", label: &t.denied_
             let is_sent = parameter(&interaction.call.query, "sent").is_some();
             template.done = is_sent.then_some(t.verify_sent.as_str());
             (template.title, template.lead) = (t.verify_title.as_str(), of_client(&t.verify_lead));
-let label = if is_sent { &t.verify_send_again } else { &t.verify_send };
-template.submit = Some(Button { name: "action", value: "verify", label });
+            let label = if is_sent { &t.verify_send_again } else { &t.verify_send };
+            template.submit = Some(Button { name: "action", value: "verify", label });
             template.links = vec![link(frame.flow.next_page(), &t.verify_continue)];
         }
     }

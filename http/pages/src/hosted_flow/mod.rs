@@ -98,7 +98,7 @@ impl HostedFlow {
         Ok(Self {
             tenant: parameter(query, "tenant").and_then(|id| id.parse().ok()),
             redirect,
-organization: checked_organization(organization.unwrap_or_default())?,
+            organization: checked_organization(organization.unwrap_or_default())?,
             application: listed("application")?,
             state,
             challenge: challenge(query)?,
@@ -121,7 +121,7 @@ organization: checked_organization(organization.unwrap_or_default())?,
         match &self.return_to {
             Some(path) if self.pending.is_some() => self.to(path),
             Some(address) => address.clone(),
-None if self.redirect.is_some() => self.to(super::application::PATH),
+            None if self.redirect.is_some() => self.to(super::application::PATH),
             None => self.to("/ui/account"),
         }
     }
@@ -139,7 +139,8 @@ None if self.redirect.is_some() => self.to(super::application::PATH),
     /// Returns the address of another page with an additional parameter, such as `done=1`.
     pub fn with(&self, path: &str, parameter: &str) -> String {
         // The pages of an organization have a parameter of the same name, and a duplicate one counts as absent.
-        let organization = self.organization.clone().filter(|_| !parameter.starts_with("organization="));
+        let organization =
+            self.organization.clone().filter(|_| !parameter.starts_with("organization="));
         let address = Self { organization, ..self.clone() }.to(path);
         let separator = if address.contains('?') { '&' } else { '?' };
         format!("{address}{separator}{parameter}")
@@ -163,7 +164,7 @@ None if self.redirect.is_some() => self.to(super::application::PATH),
             redirect_uri: self.redirect.as_ref().map(|redirect| redirect.as_str().to_owned()),
             state: self.state.clone(),
             challenge: self.challenge,
-organization: self.organization.clone(),
+            organization: self.organization.clone(),
             return_to: self.return_to.clone(),
             pending: self.pending.clone(),
             language: self.language.clone(),
@@ -241,7 +242,7 @@ organization: self.organization.clone(),
             query.append_pair("reauthenticate", "1");
         }
         let texts = [
-("organization", &self.organization),
+            ("organization", &self.organization),
             ("provider", &self.provider),
             ("return_page", &self.return_page),
             ("return_to", &self.return_to),
@@ -257,7 +258,10 @@ organization: self.organization.clone(),
 /// Rejects a value of `organization` that is longer than each id and slug. An empty one counts as absent.
 pub(crate) fn checked_organization(text: String) -> Result<Option<String>, Error> {
     if text.len() > 63 {
-        return Err(Error::invalid(vec![Detail::new("organization", "must be an id, a slug or none")]));
+        return Err(Error::invalid(vec![Detail::new(
+            "organization",
+            "must be an id, a slug or none",
+        )]));
     }
     Ok(Some(text).filter(|text| !text.is_empty()))
 }

@@ -172,7 +172,9 @@ async fn save(selected: &Selected, form: &SettingsForm) -> Result<(), Error> {
 /// Rejects a rule that the visitor does not meet, and names the step that comes first.
 async fn require_no_lockout(selected: &Selected, changes: SettingsChanges) -> Result<(), Error> {
     let Selected { call, page, organization, .. } = selected;
-    let lockout = Organizations::of(&page.owner).find_lockout(call.session()?, call.client, organization.clone(), changes).await?;
+    let lockout = Organizations::of(&page.owner)
+        .find_lockout(call.session()?, call.client, organization.clone(), changes)
+        .await?;
     let t = &page.frame.t;
     let (field, text) = match lockout {
         None => return Ok(()),

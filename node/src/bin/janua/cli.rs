@@ -14,8 +14,12 @@ use crate::client::ClientCommand;
 use crate::cluster::ClusterCommand;
 use crate::demo::Demo;
 use crate::failure::Failure;
+use crate::group::GroupCommand;
+use crate::hook::HookCommand;
 use crate::key::KeyCommand;
+use crate::member::MemberCommand;
 use crate::operator_token::OperatorTokenCommand;
+use crate::organization::OrganizationCommand;
 use crate::remote::Remote;
 use crate::restore::Restore;
 use crate::tenant::TenantCommand;
@@ -68,6 +72,18 @@ pub enum Command {
     /// Find, suspend and import the users of a tenant
     #[command(subcommand)]
     Users(UsersCommand),
+    /// Manage the groups of a tenant, and their members
+    #[command(subcommand)]
+    Group(GroupCommand),
+    /// Manage the organizations of a tenant
+    #[command(subcommand)]
+    Organization(OrganizationCommand),
+    /// Manage the members of an organization
+    #[command(subcommand)]
+    Member(MemberCommand),
+    /// Manage the hooks that decide about registrations and logins
+    #[command(subcommand)]
+    Hook(HookCommand),
     /// List the webhooks of a tenant
     #[command(subcommand)]
     Webhook(WebhookCommand),

@@ -5,13 +5,22 @@ use reqwest::Method;
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use crate::change::{Change, merge_patch};
 use crate::failure::Failure;
-use crate::offline::block_on;
-use crate::output::print_result;
-use crate::remote::Target;
+use crate::lookup;
+use crate::remote::{OperatorClient, Target};
 use crate::table::{self, Column, text};
 
 const DEVICE_GRANT: &str = "urn:ietf:params:oauth:grant-type:device_code";
+
+const UPDATE_EXAMPLES: &str = "\
+The --allow flags together replace the list of those who may use the client.
+
+Examples:
+  janua client update grafana --allow-group engineering --allow-user ada@example.com
+  janua client update grafana access.mfa=required 'defaultScopes=[\"groups\"]'
+  janua client update grafana access.allow=null     # admit every user
+  janua client update grafana --claims claims.json";
 
 const COLUMNS: &[Column] = &[
     ("ID", |client| text(&client["id"])),
@@ -36,9 +45,58 @@ pub enum ClientCommand {
         #[command(flatten)]
         target: Target,
     },
+    /// Show a client
+    Get {
+        /// The client's id or clientId
+        #[arg(value_parser = client_id)]
+        id: String,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Change the access rule, the options or the claims of a client
+    #[command(after_help = UPDATE_EXAMPLES)]
+    Update {
+        /// The client's id or clientId
+        #[arg(value_parser = client_id)]
+        id: String,
+        #[command(flatten)]
+        changes: ClientChanges,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Show whether a client admits a user, and why
+    #[command(after_help = "Example:\n  janua client check grafana ada@example.com")]
+    Check {
+        /// The client's id or clientId
+        #[arg(value_parser = client_id)]
+        id: String,
+        /// The user's email address or id
+        user: String,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Compute the custom claims of a client for a user, without issuing a token
+    #[command(
+        after_help = "Example:\n  janua client preview grafana ada@example.com --claims claims.json"
+    )]
+    Preview {
+        /// The client's id or clientId
+        #[arg(value_parser = client_id)]
+        id: String,
+        /// The user's email address or id
+        user: String,
+        /// Slug or id of the organization of the login
+        #[arg(long, value_name = "SLUG")]
+        organization: Option<String>,
+        /// A JSON file with a list of claims, in place of the stored ones
+        #[arg(long, value_name = "FILE", value_parser = json_file)]
+        claims: Option<Value>,
+        #[command(flatten)]
+        target: Target,
+    },
     /// Delete a client, and end all its tokens
     Delete {
-        /// The client's id, cli_…
+        /// The client's id or clientId
         #[arg(value_parser = client_id)]
         id: String,
         #[command(flatten)]
@@ -52,6 +110,9 @@ pub enum ClientCommand {
 pub struct NewClient {
     /// The name that users see
     name: String,
+    /// The client_id that the application sends [default: generated]
+    #[arg(long, value_name = "ID")]
+    client_id: Option<String>,
     /// An address that receives codes; can be repeated
     #[arg(long = "redirect-uri", value_name = "URI")]
     redirect_uris: Vec<String>,
@@ -86,54 +147,120 @@ pub struct NewClient {
     first_party: bool,
 }
 
+/// The body of `PATCH /clients/{id}`.
+#[derive(Debug, Args)]
+pub struct ClientChanges {
+    /// A field of `get` and its new value: JSON, or else text
+    #[arg(value_name = "KEY=VALUE", value_parser = Change::parse)]
+    fields: Vec<Change>,
+    /// Admit the members of the group with this name or id; can be repeated
+    #[arg(long, value_name = "GROUP")]
+    allow_group: Vec<String>,
+    /// Admit the user with this email address or id; can be repeated
+    #[arg(long, value_name = "USER")]
+    allow_user: Vec<String>,
+    /// Admit the members of the organization with this slug or id; can be repeated
+    #[arg(long, value_name = "ORGANIZATION")]
+    allow_organization: Vec<String>,
+    /// A JSON file with a list of claims, in place of the stored ones
+    #[arg(long, value_name = "FILE", value_parser = json_file)]
+    claims: Option<Value>,
+}
+
+impl ClientChanges {
+    async fn to_patch(&self, node: &OperatorClient) -> Result<Value, Failure> {
+        let (mut groups, mut users, mut organizations) = (Vec::new(), Vec::new(), Vec::new());
+        for group in &self.allow_group {
+            groups.push(lookup::group_id(node, group).await?);
+        }
+        for user in &self.allow_user {
+            users.push(lookup::user_id(node, user).await?);
+        }
+        for organization in &self.allow_organization {
+            organizations.push(lookup::organization_id(node, organization).await?);
+        }
+        let mut changes = self.fields.clone();
+        if groups.len() + users.len() + organizations.len() > 0 {
+            let value =
+                json!({ "groupIds": groups, "userIds": users, "organizationIds": organizations });
+            changes.push(Change { key: "access.allow".into(), value });
+        }
+        changes.extend(self.claims.clone().map(|value| Change { key: "claims".into(), value }));
+        if changes.is_empty() {
+            return Err(Failure::Usage("name a change: KEY=VALUE, --allow-… or --claims".into()));
+        }
+        merge_patch(&changes)
+    }
+}
+
 /// `janua client …`
 pub fn run(command: &ClientCommand) -> Result<(), Failure> {
-    let (ClientCommand::Create { target, .. }
-    | ClientCommand::List { target }
-    | ClientCommand::Delete { target, .. }) = command;
-    let node = target.node()?;
-    let (object, text) = block_on(async {
-        match command {
-            ClientCommand::Create { client, .. } => {
-                let discovery =
-                    format!("/tenants/{}/.well-known/openid-configuration", target.tenant);
-                let mut created =
-                    node.data(node.request(Method::POST, "/clients").json(client)).await?;
-                // The secret must be printed, also if the issuer is not available.
-                let metadata = node.data(node.request(Method::GET, &discovery)).await;
-                created["issuer"] =
-                    metadata.map_or(Value::Null, |mut metadata| metadata["issuer"].take());
-                let text = describe(&created);
-                Ok((created, text))
-            }
-            ClientCommand::List { .. } => {
-                let clients = node.list("/clients", &[], None).await?;
-                let empty = "The tenant has no clients. Create one with `janua client create`.";
-                Ok(table::of_list("clients", &clients, COLUMNS, empty))
-            }
-            ClientCommand::Delete { id, .. } => {
-                node.send(node.request(Method::DELETE, &format!("/clients/{id}"))).await?;
-                Ok((json!({ "id": id, "deleted": true }), format!("Deleted the client {id}.\n")))
-            }
+    match command {
+        ClientCommand::Create { client, target } => target.run(async |node| {
+            let discovery = format!("/tenants/{}/.well-known/openid-configuration", target.tenant);
+            let mut created =
+                node.data(node.request(Method::POST, "/clients").json(client)).await?;
+            // The secret must be printed, also if the issuer is not available.
+            let metadata = node.data(node.request(Method::GET, &discovery)).await;
+            created["issuer"] =
+                metadata.map_or(Value::Null, |mut metadata| metadata["issuer"].take());
+            let text = describe(&created);
+            Ok((created, text))
+        }),
+        ClientCommand::List { target } => target.run(async |node| {
+            let clients = node.list("/clients", &[], None).await?;
+            let empty = "The tenant has no clients. Create one with `janua client create`.";
+            Ok(table::of_list("clients", &clients, COLUMNS, empty))
+        }),
+        ClientCommand::Get { id, target } => target.run(async |node| {
+            node.call(Method::GET, &format!("/clients/{id}"), None).await.map(table::of_resource)
+        }),
+        ClientCommand::Update { id, changes, target } => target.run(async |node| {
+            let (path, patch) = (format!("/clients/{id}"), changes.to_patch(node).await?);
+            node.call(Method::PATCH, &path, Some(patch)).await.map(table::of_resource)
+        }),
+        ClientCommand::Check { id, user, target } => target.run(async |node| {
+            let body = json!({ "userId": lookup::user_id(node, user).await? });
+            let path = format!("/clients/{id}/access/check");
+            node.call(Method::POST, &path, Some(body)).await.map(table::of_resource)
+        }),
+        ClientCommand::Preview { id, user, organization, claims, target } => {
+            target.run(async |node| {
+                let user = lookup::user_id(node, user).await?;
+                let mut body = json!({ "userId": user, "clientId": id, "claims": claims });
+                if let Some(slug) = organization {
+                    body["organizationId"] = lookup::organization_id(node, slug).await?.into();
+                }
+                node.call(Method::POST, "/claims/preview", Some(body)).await.map(table::of_resource)
+            })
         }
-    })?;
-    print_result(target.json, &object, &text)
+        ClientCommand::Delete { id, target } => target.run(async |node| {
+            node.call(Method::DELETE, &format!("/clients/{id}"), None).await?;
+            Ok(table::of_deletion("client", id))
+        }),
+    }
 }
 
 fn describe(client: &Value) -> String {
     let note =
         if client["secret"].is_string() { " Store its secret; it is shown only once:" } else { "" };
-    let rows = [("issuer", "issuer"), ("client id", "id"), ("client secret", "secret")];
+    let rows = [("issuer", "issuer"), ("client id", "clientId"), ("client secret", "secret")];
     let rows = rows
         .iter()
         .filter_map(|(label, name)| Some(format!("  {label:<15}{}\n", client[name].as_str()?)));
     format!("Created a client.{note}\n\n{}\n", rows.collect::<String>())
 }
 
+/// Rejects a text that would change the path of a request.
 fn client_id(text: &str) -> Result<String, &'static str> {
-    text.parse::<janua_openid_state::ClientId>()
-        .map(|id| id.to_string())
-        .map_err(|_| "must be cli_…")
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
+    let is_valid = text.len() >= 3 && text.bytes().all(is_plain);
+    is_valid.then(|| text.into()).ok_or("must be cli_… or a clientId")
+}
+
+fn json_file(file: &str) -> Result<Value, String> {
+    let bytes = std::fs::read(file).map_err(|error| format!("it cannot be read: {error}"))?;
+    serde_json::from_slice(&bytes).map_err(|error| format!("it is not JSON: {error}"))
 }
 
 fn grant_type(name: &str) -> Result<String, std::convert::Infallible> {

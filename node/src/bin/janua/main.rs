@@ -3,6 +3,7 @@
 mod administrators;
 mod audit_verify;
 mod backup;
+mod change;
 mod cli;
 mod client;
 mod cluster;
@@ -14,13 +15,18 @@ mod descriptors;
 mod failure;
 mod first_link;
 mod founding;
+mod group;
 mod health;
+mod hook;
 mod import;
 mod key;
 mod log_limit;
+mod lookup;
 mod manual;
+mod member;
 mod offline;
 mod operator_token;
+mod organization;
 mod output;
 mod ownership;
 mod recover;
@@ -67,6 +73,10 @@ fn main() -> ExitCode {
         Command::Key(key) => key::run(&key),
         Command::Client(client) => client::run(&client),
         Command::Users(users) => users::run(&users),
+        Command::Group(group) => group::run(&group),
+        Command::Organization(organization) => organization::run(&organization),
+        Command::Member(member) => member::run(&member),
+        Command::Hook(hook) => hook::run(&hook),
         Command::Webhook(webhook) => webhook::run(&webhook),
         Command::OperatorToken(token) => operator_token::run(&token),
         Command::Audit(audit) => audit_verify::run(&audit),

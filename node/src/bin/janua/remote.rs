@@ -11,7 +11,8 @@ use serde_json::Value;
 use url::form_urlencoded::Serializer;
 
 use crate::failure::{Failure, failed};
-use crate::output::{print_error, printable};
+use crate::offline::block_on;
+use crate::output::{print_error, print_result, printable};
 
 /// Variable with the operator token. Other users could read a flag.
 const TOKEN: &str = "JANUA_OPERATOR_TOKEN";
@@ -56,6 +57,16 @@ impl Target {
     pub fn node(&self) -> Result<OperatorClient, Failure> {
         Ok(self.remote.node()?.for_tenant(&self.tenant))
     }
+
+    /// Runs the requests of a command, and prints its result: a JSON object, or the text.
+    pub fn run(
+        &self,
+        work: impl AsyncFnOnce(&OperatorClient) -> Result<(Value, String), Failure>,
+    ) -> Result<(), Failure> {
+        let node = self.node()?;
+        let (object, text) = block_on(work(&node))?;
+        print_result(self.json, &object, &text)
+    }
 }
 
 /// Parses the slug or id of a tenant. The node accepts both.
@@ -74,7 +85,7 @@ pub struct List {
 pub struct OperatorClient {
     base: String,
     token: String,
-    tenant: Option<TenantId>,
+    pub tenant: Option<TenantId>,
     http: reqwest::Client,
 }
 
@@ -166,6 +177,20 @@ impl OperatorClient {
     /// Sends a request, and returns `data` of the response, or the whole response if it has none.
     pub async fn data(&self, request: RequestBuilder) -> Result<Value, Failure> {
         self.data_of(self.send(request).await?).await
+    }
+
+    /// Sends a request with an optional body, and returns `data` of the response.
+    pub async fn call(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<Value>,
+    ) -> Result<Value, Failure> {
+        let mut request = self.request(method, path);
+        if let Some(body) = body {
+            request = request.json(&body);
+        }
+        self.data(request).await
     }
 
     /// Returns `data` of a successful response, or the whole response if it has none.

@@ -33,6 +33,17 @@ pub fn of_list(name: &str, list: &List, columns: &[Column], empty: &str) -> (Val
     (object, aligned(&rows) + more)
 }
 
+/// Returns a resource, and its fields as text.
+pub fn of_resource(resource: Value) -> (Value, String) {
+    let text = of_fields(&resource, &["id", "name"]);
+    (resource, text)
+}
+
+/// Returns the result of a deletion, as a JSON object and as a sentence.
+pub fn of_deletion(kind: &str, id: &str) -> (Value, String) {
+    (json!({ "id": id, "deleted": true }), format!("Deleted the {kind} {id}.\n"))
+}
+
 /// Formats an object with one row for each field. The fields `first` lead; nested fields follow last, with dotted keys.
 pub fn of_fields(object: &Value, first: &[&str]) -> String {
     let mut rows = Vec::new();

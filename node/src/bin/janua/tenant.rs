@@ -7,6 +7,7 @@ use janua_base::ids::TenantId;
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use crate::change::{Change, merge_patch};
 use crate::failure::Failure;
 use crate::offline::block_on;
 use crate::output::print_result;
@@ -84,7 +85,7 @@ pub enum TenantCommand {
         #[arg(value_parser = tenant_name)]
         tenant: TenantId,
         /// A setting and its new value; the key may begin with `settings.`
-        #[arg(value_name = "KEY=VALUE", value_parser = Change::parse)]
+        #[arg(value_name = "KEY=VALUE", value_parser = setting)]
         changes: Vec<Change>,
         /// Display name
         #[arg(long)]
@@ -103,14 +104,6 @@ pub struct Options {
     /// The node to contact.
     #[command(flatten)]
     remote: Remote,
-}
-
-/// A new value for a field of a tenant.
-#[derive(Debug, Clone)]
-pub struct Change {
-    /// `name`, `storageQuota`, or the path of a setting, such as `settings.tokens.accessTtl`.
-    key: String,
-    value: Value,
 }
 
 /// `janua tenant …`
@@ -175,45 +168,10 @@ fn describe_updated(tenant: &Value, changes: &[Change]) -> String {
     format!("Updated the tenant {}:\n{}", text(&tenant["slug"]), table::aligned(&rows))
 }
 
-impl Change {
-    fn parse(argument: &str) -> Result<Self, String> {
-        let (key, text) = argument
-            .split_once('=')
-            .filter(|(key, _)| !key.split('.').any(str::is_empty))
-            .ok_or("must be KEY=VALUE, such as tokens.accessTtl=600")?;
-        let value = if let Some(file) = text.strip_prefix('@') {
-            let read = std::fs::read_to_string(file);
-            read.map_err(|error| format!("{file} cannot be read: {error}"))?.trim_end().into()
-        } else if key == "name" {
-            text.into()
-        } else if text.starts_with(['[', '{', '"']) {
-            serde_json::from_str(text).map_err(|error| format!("the value is not JSON: {error}"))?
-        } else {
-            serde_json::from_str(text).unwrap_or_else(|_| text.into())
-        };
-        let is_complete =
-            ["name", "storageQuota"].contains(&key) || key.split('.').next() == Some("settings");
-        Ok(Self { key: if is_complete { key.into() } else { format!("settings.{key}") }, value })
-    }
-
-    /// True if this change sets the field of the other one, or an object that contains it.
-    fn covers(&self, other: &Self) -> bool {
-        let rest = other.key.strip_prefix(&self.key);
-        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
-    }
-}
-
-/// Combines changes into a JSON merge patch (RFC 7396). None may overwrite another one.
-fn merge_patch(changes: &[Change]) -> Result<Value, Failure> {
-    let mut patch = json!({});
-    for (index, change) in changes.iter().enumerate() {
-        let overlaps = |earlier: &&Change| earlier.covers(change) || change.covers(earlier);
-        if let Some(earlier) = changes[..index].iter().find(overlaps) {
-            let message = format!("{} would overwrite {}: omit one", change.key, earlier.key);
-            return Err(Failure::Usage(message));
-        }
-        *change.key.split('.').fold(&mut patch, |object, name| &mut object[name]) =
-            change.value.clone();
-    }
-    Ok(patch)
+/// Parses a change. A key that is no field of the tenant names a setting.
+fn setting(argument: &str) -> Result<Change, String> {
+    let Change { key, value } = Change::parse(argument)?;
+    let is_complete =
+        ["name", "storageQuota"].contains(&&*key) || key.split('.').next() == Some("settings");
+    Ok(Change { key: if is_complete { key } else { format!("settings.{key}") }, value })
 }

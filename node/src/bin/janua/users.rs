@@ -7,11 +7,12 @@ use janua_base::ids::UserId;
 use reqwest::Method;
 use serde_json::Value;
 
-use crate::failure::{Failure, failed};
+use crate::failure::Failure;
 use crate::import::{self, Import};
+use crate::lookup;
 use crate::offline::block_on;
 use crate::output::print_result;
-use crate::remote::{OperatorClient, Target};
+use crate::remote::Target;
 use crate::table::{self, Column, text};
 
 const PATH: &str = "/users";
@@ -107,7 +108,7 @@ impl List {
 
 impl User {
     fn print(&self) -> Result<(), Failure> {
-        let user = block_on(self.find(&self.target.node()?))?;
+        let user = block_on(lookup::user(&self.target.node()?, &self.user))?;
         let first = ["id", "email", "firstName", "lastName", "status", "lockedUntil", "mfaEnabled"];
         print_result(self.target.json, &user, &table::of_fields(&user, &first))
     }
@@ -121,25 +122,15 @@ impl User {
     ) -> Result<(), Failure> {
         let node = self.target.node()?;
         let user = block_on(async {
-            let id = text(&self.find(&node).await?["id"]);
+            let id = lookup::user_id(&node, &self.user).await?;
             node.data(node.request(method, &format!("{PATH}/{id}/{action}"))).await
         })?;
         print_result(self.target.json, &user, &(done(&text(&user["email"])) + "\n"))
     }
-
-    async fn find(&self, node: &OperatorClient) -> Result<Value, Failure> {
-        let Self { user, target: Target { tenant, .. } } = self;
-        let is_address = user.contains('@');
-        let filter = (if is_address { "email" } else { "prefix" }, Some(user.as_str()));
-        let found = node.list(PATH, &[filter], None).await?.items;
-        // A prefix also finds a stranger whose name begins with the id.
-        found.into_iter().find(|found| is_address || found["id"] == *user).ok_or_else(|| {
-            failed(format!("the tenant {tenant} has no user {user}; check --tenant"))
-        })
-    }
 }
 
-fn full_name(user: &Value) -> String {
+/// Returns the first and the last name.
+pub fn full_name(user: &Value) -> String {
     let names = [&user["firstName"], &user["lastName"]].into_iter().filter(|name| name.is_string());
     names.map(text).collect::<Vec<_>>().join(" ")
 }

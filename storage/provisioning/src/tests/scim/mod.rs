@@ -4,6 +4,7 @@ mod authority;
 mod budgets;
 mod events;
 mod quota;
+mod tenant_groups;
 
 use janua_base::ids::OrganizationId;
 use janua_state::frame::permission::{Permission, Permissions};

@@ -171,8 +171,8 @@ pub(crate) fn membership_of_token(
         };
     }
     if session.is_personal {
-return Ok(None);
-}
+        return Ok(None);
+    }
     let Some(id) = view.default_organization(session.user, session.organization)? else {
         return Ok(None);
     };

@@ -94,7 +94,7 @@ pub(crate) fn start(
         methods,
         connection,
         organization: connection.map(|(organization, _)| organization),
-is_personal: false,
+        is_personal: false,
         timed_out: Vec::new(),
         holder: Holder::Client,
         created: context.now,

@@ -49,7 +49,7 @@ pub struct SessionTransfer {
     authenticated: Timestamp,
     auth_time: Timestamp,
     timed_out: Vec<OrganizationId>,
-organization: OrganizationChoice,
+    organization: OrganizationChoice,
 }
 
 impl SessionTransfer {
@@ -65,7 +65,7 @@ impl SessionTransfer {
             authenticated,
             auth_time,
             timed_out,
-organization: OrganizationChoice::Inherited,
+            organization: OrganizationChoice::Inherited,
         }
     }
 }
@@ -93,7 +93,10 @@ impl Command for Transfer {
         let session = context.session()?;
         session.as_browser().ok_or(Rejection::InvalidToken)?;
         session.require_renewable(&context.view(), context.now)?;
-        let payload = SessionTransfer { organization: self.organization, ..SessionTransfer::new(session, context.address) };
+        let payload = SessionTransfer {
+            organization: self.organization,
+            ..SessionTransfer::new(session, context.address)
+        };
         let (code, challenge) = (self.code, self.challenge);
         OneTimeToken::issue_with_challenge(context, code, &payload, CODE_TTL_MS, challenge)?;
         Ok(())
@@ -128,12 +131,12 @@ impl SessionTransfer {
             authenticated: self.authenticated,
             auth_time: self.auth_time,
             timed_out: self.timed_out,
-organization: match self.organization {
-OrganizationChoice::Inherited => parent.organization,
-OrganizationChoice::Personal => None,
-OrganizationChoice::Selected(id) => Some(id),
-},
-is_personal: self.organization == OrganizationChoice::Personal,
+            organization: match self.organization {
+                OrganizationChoice::Inherited => parent.organization,
+                OrganizationChoice::Personal => None,
+                OrganizationChoice::Selected(id) => Some(id),
+            },
+            is_personal: self.organization == OrganizationChoice::Personal,
             ..parent.clone()
         };
         session.require_renewable(&context.view(), now)?;

@@ -39,7 +39,10 @@ impl World {
     /// An application obtains a session through one of user 1.
     pub(super) fn open_application(&mut self, browser: u8, new: NewSession) -> StartedSession {
         let code = SecretHash::of(&new.session.to_string());
-        self.must(request(within(browser), &Transfer { code, challenge: None, organization: Default::default() }));
+        self.must(request(
+            within(browser),
+            &Transfer { code, challenge: None, organization: Default::default() },
+        ));
         let mut login = new_login(0, temporary(0));
         login.session = new;
         match self.propose(RedeemCode { code, proof: Proof::None, new: login }) {
@@ -114,7 +117,8 @@ fn an_application_inherits_the_login_and_the_expiry_of_the_browser() {
 fn only_the_session_of_a_browser_issues_codes() {
     let mut world = World::with_browser();
     for number in [2, 4] {
-        let transfer = Transfer { code: secret(1, 9), challenge: None, organization: Default::default() };
+        let transfer =
+            Transfer { code: secret(1, 9), challenge: None, organization: Default::default() };
         assert_eq!(world.propose_as(within(number), transfer), Err(Rejection::InvalidToken));
     }
 }
@@ -123,7 +127,10 @@ fn only_the_session_of_a_browser_issues_codes() {
 fn a_code_of_an_application_sets_no_cookie() {
     let mut world = World::with_browser();
     let (code, mut new) = (secret(1, 9), new_login(9, temporary(9)));
-    world.must(request(within(1), &Transfer { code, challenge: None, organization: Default::default() }));
+    world.must(request(
+        within(1),
+        &Transfer { code, challenge: None, organization: Default::default() },
+    ));
     new.session.browser = browser_login(9, None);
     let redeemed = world.propose(RedeemCode { code, proof: Proof::None, new });
     assert_eq!(redeemed, Err(Rejection::InvalidToken));
@@ -193,7 +200,10 @@ fn a_logout_ends_the_largest_number_of_applications_in_one_entry() {
 fn a_kept_code_gains_nothing_by_a_later_login() {
     let mut world = World::with_browser();
     let code = secret(1, 9);
-    world.must(request(within(1), &Transfer { code, challenge: None, organization: Default::default() }));
+    world.must(request(
+        within(1),
+        &Transfer { code, challenge: None, organization: Default::default() },
+    ));
     world.pass(Duration::from_secs(30));
     world.log_in_on_page(1, 5, (1, 1));
     let new = new_login(6, temporary(6));

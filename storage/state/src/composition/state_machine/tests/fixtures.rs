@@ -81,7 +81,11 @@ fn all(number: u8) -> Vec<Request> {
         response: None,
         exchanged: None,
     };
-    let transfer = Transfer { code: secret(number, TRANSFER), challenge: None, organization: Default::default() };
+    let transfer = Transfer {
+        code: secret(number, TRANSFER),
+        challenge: None,
+        organization: Default::default(),
+    };
     let offer = OfferLink { account: account(), code: secret(number, LINK_CODE) };
     vec![
         request_reset(number, Channel::Mail),

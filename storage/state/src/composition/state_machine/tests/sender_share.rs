@@ -42,7 +42,10 @@ fn the_stored_replies_of_one_address_do_not_fill_the_reserve() {
     log_in(&mut world, 201).expect("the login of another client");
     world.keep_in_browser(1);
     let (code, new) = (secret(1, 9), new_login(203, temporary(203)));
-    world.must(request(acting(1), &Transfer { code, challenge: None, organization: Default::default() }));
+    world.must(request(
+        acting(1),
+        &Transfer { code, challenge: None, organization: Default::default() },
+    ));
     world.move_to("192.0.2.1");
     let exchange = RedeemCode { code, proof: Proof::None, new };
     world.propose_as(Principal::Anonymous, exchange).expect("the browser pays for its code");

@@ -1,0 +1,55 @@
+//! Arguments of the form `KEY=VALUE`, which change the fields of a resource.
+
+use serde_json::{Value, json};
+
+use crate::failure::Failure;
+
+/// A new value for a field.
+#[derive(Debug, Clone)]
+pub struct Change {
+    /// The path of the field, such as `settings.tokens.accessTtl`.
+    pub key: String,
+    pub value: Value,
+}
+
+impl Change {
+    /// Parses an argument. The value is JSON, `@FILE`, or else text.
+    pub fn parse(argument: &str) -> Result<Self, String> {
+        let (key, text) = argument
+            .split_once('=')
+            .filter(|(key, _)| !key.split('.').any(str::is_empty))
+            .ok_or("must be KEY=VALUE, such as name=Acme")?;
+        let value = if let Some(file) = text.strip_prefix('@') {
+            let read = std::fs::read_to_string(file);
+            read.map_err(|error| format!("{file} cannot be read: {error}"))?.trim_end().into()
+        } else if key == "name" || (key == "externalId" && text.parse::<f64>().is_ok()) {
+            text.into()
+        } else if text.starts_with(['[', '{', '"']) {
+            serde_json::from_str(text).map_err(|error| format!("the value is not JSON: {error}"))?
+        } else {
+            serde_json::from_str(text).unwrap_or_else(|_| text.into())
+        };
+        Ok(Self { key: key.into(), value })
+    }
+
+    /// True if this change sets the field of the other one, or an object that contains it.
+    fn covers(&self, other: &Self) -> bool {
+        let rest = other.key.strip_prefix(&self.key);
+        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+    }
+}
+
+/// Combines changes into a JSON merge patch (RFC 7396). None may overwrite another one.
+pub fn merge_patch(changes: &[Change]) -> Result<Value, Failure> {
+    let mut patch = json!({});
+    for (index, change) in changes.iter().enumerate() {
+        let overlaps = |earlier: &&Change| earlier.covers(change) || change.covers(earlier);
+        if let Some(earlier) = changes[..index].iter().find(overlaps) {
+            let message = format!("{} would overwrite {}: omit one", change.key, earlier.key);
+            return Err(Failure::Usage(message));
+        }
+        *change.key.split('.').fold(&mut patch, |object, name| &mut object[name]) =
+            change.value.clone();
+    }
+    Ok(patch)
+}

@@ -1,0 +1,176 @@
+//! `janua group …`: the groups of a tenant.
+
+use clap::Subcommand;
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use crate::change::{Change, merge_patch};
+use crate::failure::Failure;
+use crate::lookup;
+use crate::remote::{OperatorClient, Target};
+use crate::table::{self, Column, text};
+use crate::users::full_name;
+
+const COLUMNS: &[Column] = &[
+    ("ID", |group| text(&group["id"])),
+    ("MEMBERS", |group| text(&group["memberCount"])),
+    ("SOURCE", |group| text(&group["source"])),
+    ("NAME", |group| text(&group["name"])),
+];
+
+const MEMBERS: &[Column] = &[
+    ("ID", |member| text(&member["id"])),
+    ("EMAIL", |member| text(&member["email"])),
+    ("EFFECTIVE", |member| text(&member["effective"])),
+    ("NAME", full_name),
+];
+
+/// `janua group …`
+#[derive(Debug, Subcommand)]
+pub enum GroupCommand {
+    /// Create a group
+    #[command(
+        after_help = "Example:\n  janua group create engineering --description 'All engineers'"
+    )]
+    Create {
+        /// The name that applications receive in the claim `groups`
+        name: String,
+        /// A note for administrators
+        #[arg(long, value_name = "TEXT")]
+        description: Option<String>,
+        /// The id in another system
+        #[arg(long, value_name = "ID")]
+        external_id: Option<String>,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// List the groups
+    List {
+        /// Part of the name
+        #[arg(long, value_name = "TEXT")]
+        search: Option<String>,
+        /// List the groups of the user with this email address or id
+        #[arg(long, conflicts_with = "search")]
+        user: Option<String>,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Show a group
+    Get {
+        /// The group's name or id
+        group: String,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Change the name, description or externalId of a group
+    #[command(after_help = "Example:\n  janua group update engineering name=developers")]
+    Update {
+        /// The group's name or id
+        group: String,
+        /// A field of `get` and its new value: JSON, or else text
+        #[arg(value_name = "KEY=VALUE", value_parser = Change::parse, required = true)]
+        changes: Vec<Change>,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Delete a group, and end the access that it grants
+    Delete {
+        /// The group's name or id
+        group: String,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// List the members of a group
+    Members {
+        /// The group's name or id
+        group: String,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Add a user to a group
+    #[command(after_help = "Example:\n  janua group add engineering ada@example.com")]
+    Add {
+        /// The group's name or id
+        group: String,
+        /// The user's email address or id
+        user: String,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Remove a user from a group
+    Remove {
+        /// The group's name or id
+        group: String,
+        /// The user's email address or id
+        user: String,
+        #[command(flatten)]
+        target: Target,
+    },
+}
+
+/// `janua group …`
+pub fn run(command: &GroupCommand) -> Result<(), Failure> {
+    match command {
+        GroupCommand::Create { name, description, external_id, target } => {
+            target.run(async |node| {
+                let body =
+                    json!({ "name": name, "description": description, "externalId": external_id });
+                node.call(Method::POST, "/groups", Some(body)).await.map(table::of_resource)
+            })
+        }
+        GroupCommand::List { search, user, target } => target.run(async |node| {
+            let path = match user {
+                Some(user) => format!("/users/{}/groups", lookup::user_id(node, user).await?),
+                None => "/groups".into(),
+            };
+            let groups = node.list(&path, &[("search", search.as_deref())], None).await?;
+            Ok(table::of_list("groups", &groups, COLUMNS, "No group was found."))
+        }),
+        GroupCommand::Get { group, target } => target.run(async |node| {
+            node.call(Method::GET, &path(node, group).await?, None).await.map(table::of_resource)
+        }),
+        GroupCommand::Update { group, changes, target } => target.run(async |node| {
+            let (patch, path) = (merge_patch(changes)?, path(node, group).await?);
+            node.call(Method::PATCH, &path, Some(patch)).await.map(table::of_resource)
+        }),
+        GroupCommand::Delete { group, target } => target.run(async |node| {
+            let id = lookup::group_id(node, group).await?;
+            node.call(Method::DELETE, &format!("/groups/{id}"), None).await?;
+            Ok(table::of_deletion("group", &id))
+        }),
+        GroupCommand::Members { group, target } => target.run(async |node| {
+            let members = node.list(&(path(node, group).await? + "/members"), &[], None).await?;
+            Ok(table::of_list("members", &members, MEMBERS, "The group has no members."))
+        }),
+        GroupCommand::Add { group, user, target } => target.run(async |node| {
+            let mut result = set_member(node, Method::PUT, group, user).await?;
+            let path = format!("/users/{}/groups?limit=1", text(&result["userId"]));
+            result["effective"] = node.call(Method::GET, &path, None).await?["effective"].take();
+            let note = if result["effective"] == true {
+                ""
+            } else {
+                " The membership counts once the user has verified the email address."
+            };
+            Ok((result, format!("Added {user} to {group}.{note}\n")))
+        }),
+        GroupCommand::Remove { group, user, target } => target.run(async |node| {
+            let result = set_member(node, Method::DELETE, group, user).await?;
+            Ok((result, format!("Removed {user} from {group}.\n")))
+        }),
+    }
+}
+
+async fn path(node: &OperatorClient, group: &str) -> Result<String, Failure> {
+    Ok(format!("/groups/{}", lookup::group_id(node, group).await?))
+}
+
+async fn set_member(
+    node: &OperatorClient,
+    method: Method,
+    group: &str,
+    user: &str,
+) -> Result<Value, Failure> {
+    let (group, user) = (lookup::group_id(node, group).await?, lookup::user_id(node, user).await?);
+    node.call(method, &format!("/groups/{group}/members/{user}"), None).await?;
+    Ok(json!({ "groupId": group, "userId": user }))
+}

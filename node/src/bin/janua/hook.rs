@@ -1,0 +1,114 @@
+//! `janua hook …`: the hooks of a tenant.
+
+use clap::Subcommand;
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use crate::failure::{Failure, failed};
+use crate::remote::Target;
+use crate::table::{self, Column, text};
+
+const POINTS: [&str; 3] = ["registration", "login", "password"];
+
+const COLUMNS: &[Column] = &[
+    ("POINT", |hook| text(&hook["point"])),
+    ("ENABLED", |hook| text(&hook["enabled"])),
+    ("ON FAILURE", |hook| text(&hook["onFailure"])),
+    ("TIMEOUT MS", |hook| text(&hook["timeoutMs"])),
+    ("URL", |hook| text(&hook["url"])),
+];
+
+/// `janua hook …`
+#[derive(Debug, Subcommand)]
+pub enum HookCommand {
+    /// List the hooks
+    List {
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Create a hook and print its secret, or replace all settings of one
+    #[command(
+        after_help = "Example:\n  janua hook set login https://api.example.com/hook --disabled"
+    )]
+    Set {
+        /// The moment at which the hook runs
+        #[arg(value_parser = POINTS)]
+        point: String,
+        /// The URL of your backend that receives the calls
+        endpoint: String,
+        /// Time to wait for the response [default: 2000]
+        #[arg(long, value_name = "MILLISECONDS")]
+        timeout_ms: Option<u32>,
+        /// The decision without a valid response [default: deny]
+        #[arg(long, value_parser = ["deny", "allow"])]
+        on_failure: Option<String>,
+        /// Call the hook only for tests
+        #[arg(long)]
+        disabled: bool,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Call a hook about test@example.com; fails without a valid response
+    Test {
+        /// The moment at which the hook runs
+        #[arg(value_parser = POINTS)]
+        point: String,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Replace the secret of a hook, and print the new one
+    RotateSecret {
+        /// The moment at which the hook runs
+        #[arg(value_parser = POINTS)]
+        point: String,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Delete a hook
+    Delete {
+        /// The moment at which the hook runs
+        #[arg(value_parser = POINTS)]
+        point: String,
+        #[command(flatten)]
+        target: Target,
+    },
+}
+
+/// `janua hook …`
+pub fn run(command: &HookCommand) -> Result<(), Failure> {
+    match command {
+HookCommand::List { target } => target.run(async |node| {
+let hooks = node.list("/hooks", &[], None).await?;
+Ok(table::of_list("hooks", &hooks, COLUMNS, "The tenant has no hooks."))
+}),
+HookCommand::Set { point, endpoint, timeout_ms, on_failure, disabled, target } => target.run(async |node| {
+let body = json!({
+                    "url": endpoint, "timeoutMs": timeout_ms, "onFailure": on_failure, "enabled": !disabled,
+                });
+node.call(Method::PUT, &format!("/hooks/{point}"), Some(body)).await.map(describe)
+}),
+HookCommand::Test { point, target } => target.run(async |node| {
+let result = node.call(Method::POST, &format!("/hooks/{point}/test"), None).await?;
+if result["ok"] != true {
+return Err(failed(format!("the hook has failed: {}", text(&result["message"]))));
+}
+Ok(table::of_resource(result))
+}),
+HookCommand::RotateSecret { point, target } => target.run(async |node| {
+let path = format!("/hooks/{point}/rotate-secret");
+node.call(Method::POST, &path, None).await.map(describe)
+}),
+HookCommand::Delete { point, target } => target.run(async |node| {
+node.call(Method::DELETE, &format!("/hooks/{point}"), None).await?;
+Ok(table::of_deletion("hook", point))
+}),
+}
+}
+
+fn describe(hook: Value) -> (Value, String) {
+    let mut text = table::of_fields(&hook, &["point", "url", "secret"]);
+    if hook["secret"].is_string() {
+        text += "\nStore the secret; it is shown only once.\n";
+    }
+    (hook, text)
+}

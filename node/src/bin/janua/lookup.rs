@@ -1,0 +1,59 @@
+//! Users, groups and organizations by the names that people type.
+
+use janua_base::ids::OrganizationId;
+use janua_state::identity::groups::GroupId;
+use serde_json::Value;
+
+use crate::failure::{Failure, failed};
+use crate::remote::OperatorClient;
+use crate::table::text;
+
+/// Finds a user by email address or id.
+pub async fn user(node: &OperatorClient, user: &str) -> Result<Value, Failure> {
+    let is_address = user.contains('@');
+    let filter = (if is_address { "email" } else { "prefix" }, Some(user));
+    let found = node.list("/users", &[filter], None).await?.items;
+    // A prefix also finds a stranger whose name begins with the id.
+    found
+        .into_iter()
+        .find(|found| is_address || found["id"] == user)
+        .ok_or_else(|| missing(node, "user", user))
+}
+
+/// Returns the id of that user.
+pub async fn user_id(node: &OperatorClient, name: &str) -> Result<String, Failure> {
+    Ok(text(&user(node, name).await?["id"]))
+}
+
+/// Returns the id of a group with this name or id.
+pub async fn group_id(node: &OperatorClient, name: &str) -> Result<String, Failure> {
+    match name.parse::<GroupId>() {
+        Ok(id) => Ok(id.to_string()),
+        Err(_) => search(node, "group", "name", name).await,
+    }
+}
+
+/// Returns the id of an organization with this slug or id. Names are not unique, and strangers choose them.
+pub async fn organization_id(node: &OperatorClient, slug: &str) -> Result<String, Failure> {
+    match slug.parse::<OrganizationId>() {
+        Ok(id) => Ok(id.to_string()),
+        Err(_) => search(node, "organization", "slug", slug).await,
+    }
+}
+
+async fn search(
+    node: &OperatorClient,
+    kind: &str,
+    field: &str,
+    name: &str,
+) -> Result<String, Failure> {
+    let found = node.list(&format!("/{kind}s"), &[("search", Some(name))], None).await?.items;
+    let wanted = Some(name.to_lowercase());
+    let found = found.iter().find(|one| one[field].as_str().map(str::to_lowercase) == wanted);
+    found.map(|one| text(&one["id"])).ok_or_else(|| missing(node, kind, name))
+}
+
+fn missing(node: &OperatorClient, kind: &str, name: &str) -> Failure {
+    let tenant = node.tenant.as_ref().map_or("default", |tenant| tenant.as_str());
+    failed(format!("the tenant {tenant} has no {kind} {name}; check --tenant"))
+}

@@ -1,0 +1,99 @@
+//! `janua member …`: the members of an organization.
+
+use clap::Subcommand;
+use reqwest::Method;
+use serde_json::json;
+
+use crate::failure::Failure;
+use crate::lookup;
+use crate::remote::{OperatorClient, Target};
+use crate::table::{self, Column, text};
+use crate::users::full_name;
+
+const COLUMNS: &[Column] = &[
+    ("ID", |member| text(&member["id"])),
+    ("EMAIL", |member| text(&member["email"])),
+    ("ROLE", |member| text(&member["role"])),
+    ("STATUS", |member| text(&member["status"])),
+    ("NAME", full_name),
+];
+
+/// `janua member …`
+#[derive(Debug, Subcommand)]
+pub enum MemberCommand {
+    /// List the members of an organization
+    List {
+        /// The organization's slug or id
+        organization: String,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Add a user to an organization, without an invitation
+    #[command(after_help = "Example:\n  janua member add acme ada@example.com --role admin")]
+    Add {
+        /// The organization's slug or id
+        organization: String,
+        /// The user's email address or id
+        user: String,
+        /// owner, admin, member, viewer or the id of a custom role
+        #[arg(long, default_value = "member")]
+        role: String,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Change the role of a member
+    SetRole {
+        /// The organization's slug or id
+        organization: String,
+        /// The user's email address or id
+        user: String,
+        /// owner, admin, member, viewer or the id of a custom role
+        role: String,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Remove a member; the account remains
+    Remove {
+        /// The organization's slug or id
+        organization: String,
+        /// The user's email address or id
+        user: String,
+        #[command(flatten)]
+        target: Target,
+    },
+}
+
+/// `janua member …`
+pub fn run(command: &MemberCommand) -> Result<(), Failure> {
+    match command {
+        MemberCommand::List { organization, target } => target.run(async |node| {
+            let members = node.list(&path(node, organization).await?, &[], None).await?;
+            Ok(table::of_list("members", &members, COLUMNS, "The organization has no members."))
+        }),
+        MemberCommand::Add { organization, user, role, target } => target.run(async |node| {
+            let body = json!({ "userId": lookup::user_id(node, user).await?, "role": role });
+            let member =
+                node.call(Method::POST, &path(node, organization).await?, Some(body)).await?;
+            Ok((member, format!("Added {user} to {organization} as {role}.\n")))
+        }),
+        MemberCommand::SetRole { organization, user, role, target } => target.run(async |node| {
+            let id = lookup::user_id(node, user).await?;
+            let path = format!("{}/{id}/role", path(node, organization).await?);
+            let member = node.call(Method::POST, &path, Some(json!({ "role": role }))).await?;
+            Ok((member, format!("{user} now has the role {role} in {organization}.\n")))
+        }),
+        MemberCommand::Remove { organization, user, target } => target.run(async |node| {
+            let id = lookup::user_id(node, user).await?;
+            let path = format!("{}/{id}", path(node, organization).await?);
+            node.call(Method::DELETE, &path, None).await?;
+            Ok((
+                json!({ "id": id, "removed": true }),
+                format!("Removed {user} from {organization}.\n"),
+            ))
+        }),
+    }
+}
+
+async fn path(node: &OperatorClient, organization: &str) -> Result<String, Failure> {
+    Ok(crate::organization::path(node, organization).await? + "/members")
+}

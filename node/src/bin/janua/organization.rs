@@ -1,0 +1,118 @@
+//! `janua organization …`: the organizations of a tenant.
+
+use clap::Subcommand;
+use reqwest::Method;
+use serde_json::json;
+
+use crate::change::{Change, merge_patch};
+use crate::failure::Failure;
+use crate::lookup;
+use crate::remote::{OperatorClient, Target};
+use crate::table::{self, Column, text};
+
+const COLUMNS: &[Column] = &[
+    ("SLUG", |organization| text(&organization["slug"])),
+    ("ID", |organization| text(&organization["id"])),
+    ("MEMBERS", |organization| text(&organization["memberCount"])),
+    ("PLAN", |organization| text(&organization["plan"])),
+    ("NAME", |organization| text(&organization["name"])),
+];
+
+/// `janua organization …`
+#[derive(Debug, Subcommand)]
+pub enum OrganizationCommand {
+    /// Create an organization
+    #[command(after_help = "Example:\n  janua organization create Acme --owner ada@example.com")]
+    Create {
+        /// Display name
+        name: String,
+        /// Its name in commands and URLs [default: derived from the name]
+        #[arg(long, value_name = "SLUG")]
+        slug: Option<String>,
+        /// Email address or id of its owner
+        #[arg(long, value_name = "USER")]
+        owner: Option<String>,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// List the organizations
+    List {
+        /// Part of the name or slug
+        #[arg(long, value_name = "TEXT")]
+        search: Option<String>,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Show an organization and its rules
+    Get {
+        /// The organization's slug or id
+        organization: String,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Change an organization or its rules
+    #[command(after_help = "Example:\n  janua organization update acme settings.ssoRequired=false")]
+    Update {
+        /// The organization's slug or id
+        organization: String,
+        /// A field of `get` and its new value: JSON, or else text
+        #[arg(value_name = "KEY=VALUE", value_parser = Change::parse, required = true)]
+        changes: Vec<Change>,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Delete an organization with its roles and connections; its members keep their accounts
+    Delete {
+        /// The organization's slug or id
+        organization: String,
+        #[command(flatten)]
+        target: Target,
+    },
+}
+
+/// `janua organization …`
+pub fn run(command: &OrganizationCommand) -> Result<(), Failure> {
+    match command {
+        OrganizationCommand::Create { name, slug, owner, target } => target.run(async |node| {
+            let mut body = json!({ "name": name, "slug": slug });
+            if let Some(owner) = owner {
+                body["ownerId"] = lookup::user_id(node, owner).await?.into();
+            }
+            node.call(Method::POST, "/organizations", Some(body)).await.map(table::of_resource)
+        }),
+        OrganizationCommand::List { search, target } => target.run(async |node| {
+            let found = node.list("/organizations", &[("search", search.as_deref())], None).await?;
+            Ok(table::of_list("organizations", &found, COLUMNS, "No organization was found."))
+        }),
+        OrganizationCommand::Get { organization, target } => target.run(async |node| {
+            let path = path(node, organization).await?;
+            node.call(Method::GET, &path, None).await.map(table::of_resource)
+        }),
+        OrganizationCommand::Update { organization, changes, target } => target.run(async |node| {
+            changes.iter().try_for_each(require_known)?;
+            let (patch, path) = (merge_patch(changes)?, path(node, organization).await?);
+            node.call(Method::PATCH, &path, Some(patch)).await.map(table::of_resource)
+        }),
+        OrganizationCommand::Delete { organization, target } => target.run(async |node| {
+            let id = lookup::organization_id(node, organization).await?;
+            node.call(Method::DELETE, &format!("/organizations/{id}"), None).await?;
+            Ok(table::of_deletion("organization", &id))
+        }),
+    }
+}
+
+/// Returns the path of an organization in the API.
+pub async fn path(node: &OperatorClient, organization: &str) -> Result<String, Failure> {
+    Ok(format!("/organizations/{}", lookup::organization_id(node, organization).await?))
+}
+
+/// Rejects a misspelled key, which the API would ignore.
+fn require_known(Change { key, .. }: &Change) -> Result<(), Failure> {
+    const KEYS: &str = "name slug domain logo plan subscriptionStatus storageQuota externalId metadata \
+        features maxMembers settings.allowedDomains settings.allowedIpRanges settings.mfaRequired \
+        settings.sessionTimeout settings.ssoRequired";
+    if KEYS.split(' ').any(|known| known == key) {
+        return Ok(());
+    }
+    Err(Failure::Usage(format!("{key} cannot be set; the keys are: {KEYS}")))
+}
