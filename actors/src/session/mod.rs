@@ -100,6 +100,9 @@ impl TenantRef {
         if user.status == Status::Suspended {
             return Err(Rejection::AccountSuspended.into());
         }
+        if session.has_lost_provider(&view)? {
+            return Err(Rejection::SessionRevoked.into());
+        }
         let restriction = access::restriction(&view, session.user, session.connection)?;
         let timeouts = Timeouts::of(&view, session.user)?;
         Ok(ActiveSession { user, session, restriction, timeouts })

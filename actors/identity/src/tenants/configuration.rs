@@ -19,6 +19,7 @@ use janua_state::identity::tenants::{
 use serde_json::{Map, Value};
 
 use super::merge_settings;
+use crate::upstream::UpstreamLogins;
 
 /// Maximum number of attempts of a change that conflicts with concurrent ones.
 const MAX_ATTEMPTS: usize = 8;
@@ -206,6 +207,7 @@ impl<'a> TenantConfiguration<'a> {
             storage_quota,
             paths,
             changes_values,
+            providers: UpstreamLogins::of(self.tenant).switched_providers(&cached, &new)?,
         })
     }
 

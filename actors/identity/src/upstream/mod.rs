@@ -154,6 +154,28 @@ impl<'a> UpstreamLogins<'a> {
         found.ok_or(Rejection::NotFound.into())
     }
 
+    /// The providers that new settings enable (true) or disable.
+    pub(crate) fn switched_providers(
+        self,
+        cached: &CachedTenant,
+        new: &Settings,
+    ) -> Result<Vec<(String, bool)>, RequestError> {
+        let exists = |settings: &Settings, name: &str| -> Result<bool, RequestError> {
+            let own =
+                settings.oauth.get(name).map(|own| tenant_provider(cached, own)).transpose()?;
+            Ok(Provider::find(name, self.tenant.node().upstream.configured.get(name), own.as_ref())
+                .is_some())
+        };
+        let mut switched = Vec::new();
+        for name in BTreeSet::from_iter(cached.settings.oauth.keys().chain(new.oauth.keys())) {
+            let is_enabled = exists(new, name)?;
+            if is_enabled != exists(&cached.settings, name)? {
+                switched.push((name.clone(), is_enabled));
+            }
+        }
+        Ok(switched)
+    }
+
     /// Finds a provider of the cluster or the tenant.
     async fn find_provider(self, name: &str) -> Result<Option<Provider>, RequestError> {
         let cached = self.tenant.cached().await?;

@@ -18,7 +18,9 @@ export function Hooks() {
       ${loaded(query, ({ hooks }) =>
         POINTS.map(([point, title, description]) => {
           const hook = hooks.find((hook) => hook.point === point);
-          const buttons = [save(point, title, hook), ...(hook ? actionsOf(point) : [])].map((one) => actionButton(one, 'plain small'));
+          const buttons = [save(point, title, hook), ...(hook ? actionsOf(point) : [])].map((one) =>
+            actionButton(one, 'plain small'),
+          );
           return html`<${Card} title=${title} description=${description} actions=${buttons}>${hook && summary(hook)}<//>`;
         }),
       )}

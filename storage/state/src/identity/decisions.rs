@@ -10,14 +10,16 @@ use crate::frame::context::ApplyContext;
 use crate::frame::decision::{Decider, Decision, Occasion, Question};
 use crate::frame::event::{Origin, PendingEvent};
 use crate::frame::merge_patch::merge;
-use crate::identity::users::{MAX_METADATA_BYTES, NewUser, UPDATED, User};
+use crate::identity::tenants::LoginMethod;
+use crate::identity::users::{AccountSource, MAX_METADATA_BYTES, NewUser, UPDATED, User};
 
 /// Demands the decisions about a new account, and applies their `appMetadata`.
 pub(crate) fn admit_registration(
     context: &ApplyContext<'_, '_>,
     new: &mut NewUser,
-    method: &str,
+    source: AccountSource,
 ) -> Result<(), ApplyError> {
+    let Some(method) = method_name(source) else { return Ok(()) };
     for decider in deciders(context, Occasion::Registration)? {
         let question = Question {
             occasion: Occasion::Registration,
@@ -38,7 +40,7 @@ pub(crate) fn admit_registration(
 pub(crate) fn admit_login(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
-    method: &str,
+    source: AccountSource,
     origin: &Origin,
 ) -> Result<(), ApplyError> {
     let (profile, mut is_changed) = (&user.profile, false);
@@ -50,7 +52,7 @@ pub(crate) fn admit_login(
             email: profile.email.clone(),
             first_name: profile.first_name.clone(),
             last_name: profile.last_name.clone(),
-            method: method.into(),
+            method: method_name(source).unwrap_or_default().into(),
             origin: Some(origin.clone()),
         };
         is_changed |= demand(context, question, &mut user.app_metadata)?;
@@ -59,6 +61,18 @@ pub(crate) fn admit_login(
         context.record(PendingEvent::new(UPDATED, profile.id).with("fields", "appMetadata"));
     }
     Ok(())
+}
+
+/// The `method` of a question; `None` for the action of a server.
+fn method_name(source: AccountSource) -> Option<&'static str> {
+    match source {
+        AccountSource::Own(method) => {
+            Some(LoginMethod::of(method).map_or(method.name(), LoginMethod::name))
+        }
+        AccountSource::Invitation(_) => Some("invitation"),
+        AccountSource::Connection => Some("connection"),
+        AccountSource::Server(_) => None,
+    }
 }
 
 fn deciders(

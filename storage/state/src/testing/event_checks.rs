@@ -29,6 +29,7 @@ const BOOKKEEPING: &[(u16, &str)] = &[
     (130, "number of messages of an organization"),
     (152, "used SAML assertion"),
     (176, "use of the tenant's storage"),
+    (219, "end of a provider"),
     (226, "spent proof of work"),
     (227, "counter of wrong codes by email"),
 ];

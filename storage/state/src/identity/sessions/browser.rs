@@ -107,13 +107,15 @@ impl BrowserLogin {
         let cookie = self.cookie;
         let mut browser = Browser::new(cookie, context.now);
         match self.former_session(context, session.user)? {
+            Some(former) if former.has_lost_provider(&context.view())? => {}
             Some(former) if session.restricts(&context.view(), &former)? => {
                 browser.applications.push(former.id);
             }
-            Some(Session { id, user, created, expires, organization, holder, .. })
-                if user == session.user =>
-            {
+            Some(former) if former.user == session.user => {
+                former.remove_from_provider(context);
+                let Session { id, created, expires, organization, holder, .. } = former;
                 (session.id, session.created) = (id, created);
+                session.add_to_provider(context)?;
                 session.organization = session.organization.or(organization);
                 session.expires = session.expires.max(expires);
                 if let Holder::Browser(former) = holder {

@@ -257,6 +257,7 @@ pub(super) fn end(
         return Ok(());
     }
     context.delete::<Session>((session.user, session.id));
+    session.remove_from_provider(context);
     let expires = session.expires.max(context.now.after(MIN_MARKER_LIFETIME));
     let marker = EndedSession { reason, family: session.token.family, expires };
     context.put::<EndedSession>(session.id, &marker)?;

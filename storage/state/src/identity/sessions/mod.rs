@@ -3,6 +3,7 @@
 mod browser;
 mod end;
 mod offline;
+mod providers;
 mod refresh;
 mod selection;
 mod start;
@@ -15,6 +16,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, DeviceId, OrganizationId, SessionId, UserId};
 use janua_base::refresh_token::TokenHashes;
 use janua_base::timestamp::Timestamp;
+pub(crate) use providers::ProviderEnd;
 pub use refresh::{PREDECESSOR_GRACE, Refresh, RefreshedSession, Rotation};
 pub use selection::SelectOrganization;
 use serde::{Deserialize, Serialize};
@@ -48,7 +50,12 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<SelectOrganization>(),
         CommandType::of::<RecordVisit>(),
     ],
-    records: &[RecordType::of::<Session>(), RecordType::of::<EndedSession>()],
+    records: &[
+        RecordType::of::<Session>(),
+        RecordType::of::<EndedSession>(),
+        RecordType::of::<providers::ProviderSession>(),
+        RecordType::of::<ProviderEnd>(),
+    ],
     tokens: &[TokenType::of::<SessionTransfer>()],
     events: &[LOGGED_IN, LOGIN_FAILED, LOGGED_OUT, CREATED, REVOKED, REUSE_DETECTED],
     hooks: Hooks { revoke_access: Some(end::revoke_access), ..Hooks::NONE },
@@ -234,6 +241,9 @@ pub(crate) fn require_live(
     let Some(session) = context.get::<Session>((user, id))? else {
         return Err(context.view().rejection_of_ended(id)?.into());
     };
+    if session.has_lost_provider(&context.view())? {
+        return Err(Rejection::SessionRevoked.into());
+    }
     if Timeouts::of(&context.view(), user)?.has_ended(&session, context.now) {
         return Err(Rejection::SessionExpired.into());
     }

@@ -128,6 +128,9 @@ impl View<'_> {
         if let Some(session) = self.get::<Session>((token.user, token.session))?
             && session.token.family == family
         {
+            if session.has_lost_provider(self)? {
+                return Err(Rejection::SessionRevoked.into());
+            }
             return Ok(session);
         }
         let ended = self.get::<EndedSession>(token.session)?.filter(|ended| ended.family == family);
@@ -138,6 +141,9 @@ impl View<'_> {
 impl Session {
     /// Checks that the session may receive another refresh token. A suspended user has no session.
     pub fn require_renewable(&self, view: &View<'_>, now: Timestamp) -> Result<(), ApplyError> {
+        if self.has_lost_provider(view)? {
+            return Err(Rejection::SessionRevoked.into());
+        }
         if Timeouts::of(view, self.user)?.has_ended(self, now) {
             return Err(Rejection::SessionExpired.into());
         }

@@ -134,6 +134,7 @@ pub(super) fn admit(
     max: u32,
 ) -> Result<(), StorageError> {
     end::make_room(context, user, session, max)?;
+    session.add_to_provider(context)?;
     user.sessions += 1;
     let created = PendingEvent::new(CREATED, session.user);
     context.record(created.with("sessionId", session.id.to_string().as_str()));

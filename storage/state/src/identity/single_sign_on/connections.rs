@@ -26,6 +26,7 @@ use crate::identity::authorship::Ending;
 use crate::identity::groups::Remapping;
 use crate::identity::organizations::{Member, Withdrawal};
 use crate::identity::roles::{Grants, RoleId, SystemRole};
+use crate::identity::sessions::ProviderEnd;
 use crate::identity::{organizations, roles};
 
 /// Maximum number of connections of an organization.
@@ -129,6 +130,9 @@ impl Connection {
     /// Writes the record. Another mapping applies to the existing groups and members.
     pub fn put(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         let before = context.get::<Self>((self.organization, self.id))?;
+        if before.as_ref().is_some_and(|before| before.is_enabled != self.is_enabled) {
+            ProviderEnd::switch(context, &self.id.to_string(), self.is_enabled)?;
+        }
         if before.as_ref().map_or(&[][..], Self::active_mapping) != self.active_mapping() {
             Remapping::start(context, self.organization)?;
         }
@@ -297,6 +301,7 @@ impl Command for DeleteConnection {
         require_authority(context, SetupChange::Connection)?;
         let connection = find(context, self.id)?;
         connection.delete(context)?;
+        ProviderEnd::switch(context, &self.id.to_string(), false)?;
         if !connection.active_mapping().is_empty() {
             Remapping::start(context, connection.organization)?;
         }

@@ -10,6 +10,7 @@ use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::identity::growth;
 use crate::identity::impact::Impact;
+use crate::identity::sessions::ProviderEnd;
 
 /// The settings and sections that have no influence on where logins, tokens and codes go.
 ///
@@ -54,6 +55,8 @@ pub struct Configure {
     pub paths: Vec<String>,
     /// False if only the source of the values changes: the tenant, or the deployment.
     pub changes_values: bool,
+    /// The providers that the change enables (true) or disables.
+    pub providers: Vec<(String, bool)>,
 }
 
 impl Configure {
@@ -86,6 +89,9 @@ impl Command for Configure {
                 return Err(Rejection::InsufficientPermissions.into());
             }
             growth::set_quota(context, self.storage_quota)?;
+        }
+        for (name, is_enabled) in &self.providers {
+            ProviderEnd::switch(context, name, *is_enabled)?;
         }
         let (name, settings, revision) = (self.name, self.settings, self.revision + 1);
         let tenant = Tenant { name, settings, revision, ..tenant };

@@ -11,6 +11,7 @@ use super::{AccountSource, CREATED, EmailOwner, Profile, Status, User, search};
 use crate::frame::command::{ApplyError, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
+use crate::identity::decisions;
 use crate::identity::sessions::{self, Method, NewSession, StartedSession};
 
 /// A new account.
@@ -108,6 +109,7 @@ impl NewUser {
         if context.contains::<User>(self.id)? {
             return Err(Rejection::AlreadyExists.into());
         }
+        decisions::admit_registration(context, &mut self, source)?;
         context.put::<EmailOwner>(&self.email, &EmailOwner(self.id))?;
         context.record(
             PendingEvent::new(CREATED, self.id)
@@ -175,7 +177,7 @@ impl Reply for RegisteredUser {
 impl Registration {
     /// Creates the account and its session.
     pub(crate) fn complete(
-        self,
+        mut self,
         context: &mut ApplyContext<'_, '_>,
     ) -> Result<RegisteredUser, ApplyError> {
         if self.hides_accounts
@@ -183,6 +185,12 @@ impl Registration {
         {
             let status =
                 AccountSource::Own(Method::Password).admit(&context.view(), &self.user.email)?;
+            // A denial would otherwise reveal that an address has no account.
+            decisions::admit_registration(
+                context,
+                &mut self.user,
+                AccountSource::Own(Method::Password),
+            )?;
             let profile = self.user.profile(context.now);
             return Ok(RegisteredUser { profile, status, session: None, email_owner });
         }

@@ -106,6 +106,7 @@ fn changes_of_tenants_have_events() {
         storage_quota: None,
         paths,
         changes_values: true,
+        providers: Vec::new(),
     };
     let mut world = World::new();
     world.must_all([

@@ -2,6 +2,7 @@
 
 mod address_subjects;
 mod authority;
+mod disabled;
 mod escapes;
 mod former_members;
 mod guests;
