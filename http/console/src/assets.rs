@@ -27,6 +27,9 @@ const INDEX: &str = "index.html";
 /// Placeholder in that page for the directory of the files.
 const PLACEHOLDER: &str = "{{assets}}";
 
+/// The script whose texts are code for applications. They need their comments and indentation.
+const EXAMPLES: &str = "pages/applications/frameworks.js";
+
 /// A release build contains the files. A debug build reads them from disk.
 #[derive(Embed)]
 #[folder = "assets"]
@@ -98,8 +101,8 @@ impl Bundle {
 fn read_files() -> BTreeMap<String, Bytes> {
     let own = Directory::iter().filter_map(|path| {
         let content = Directory::get(&path)?.data.into_owned();
-        let is_own_script = path.ends_with(".js") && !path.starts_with("vendor/");
-        let content = if is_own_script { without_jsdoc(&content) } else { content };
+        let is_compacted = media_type(&path).starts_with("text/javascript") && path != EXAMPLES;
+        let content = if is_compacted { compact(&content) } else { content };
         Some((path.into_owned(), content.into()))
     });
     let shared = [
@@ -109,8 +112,8 @@ fn read_files() -> BTreeMap<String, Bytes> {
     own.chain(shared.map(|(path, text)| (path.to_owned(), Bytes::from(text)))).collect()
 }
 
-/// Empties the lines that contain only JSDoc. Browsers do not need the types, and line numbers stay the same.
-fn without_jsdoc(script: &[u8]) -> Vec<u8> {
+/// Removes indentation, and empties the lines that contain only a comment. Line numbers stay the same.
+fn compact(script: &[u8]) -> Vec<u8> {
     let mut is_in_comment = false;
     let lines = script.split(|byte| *byte == b'\n').map(|line| {
         let text = line.trim_ascii();
@@ -118,7 +121,13 @@ fn without_jsdoc(script: &[u8]) -> Vec<u8> {
         let has_code = end.is_some_and(|end| end + 2 < text.len());
         let is_comment = is_in_comment || (text.starts_with(b"/**") && !has_code);
         is_in_comment = is_comment && end.is_none();
-        if is_comment { end.map_or(&[][..], |end| &text[end + 2..]) } else { line }
+        if is_comment {
+            end.map_or(&[][..], |end| &text[end + 2..])
+        } else if text.starts_with(b"//") {
+            &[][..]
+        } else {
+            text
+        }
     });
     lines.collect::<Vec<_>>().join(&b'\n')
 }
@@ -200,9 +209,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_lines_of_jsdoc_are_emptied() {
-        let script = "/** a */\n  /**\n * b\n */\n/** @type {C} */ (c);\n * d;\n";
-        assert_eq!(without_jsdoc(script.as_bytes()), b"\n\n\n\n/** @type {C} */ (c);\n * d;\n");
+    fn only_lines_of_comments_are_emptied() {
+        let script = "/** a */\n  /**\n * b\n */\n/** @type {C} */ (c);\n * d; // e\n\t// f\n";
+        assert_eq!(compact(script.as_bytes()), b"\n\n\n\n/** @type {C} */ (c);\n* d; // e\n\n");
     }
 
     /// The largest download has both languages. No browser loads the licences.

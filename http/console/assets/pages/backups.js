@@ -15,7 +15,7 @@ import {
   time,
 } from '../components/index.js';
 import { action, formatBytes, formatDuration, html, request, t, today, useQuery } from '../lib/index.js';
-import { FIXED_ACTORS } from './audit/events.js';
+import { FIXED_ACTORS } from './audit/details.js';
 
 /** @typedef {Output<'GET /admin/backups'>['backups'][number]} Backup */
 
