@@ -87,6 +87,8 @@ declare global {
     /** Text behind a number. */
     unit?: string;
     choices?: Choice[];
+    /** A list of ids has at most one. */
+    isSingle?: boolean;
     isRequired?: boolean;
     /** The field takes half of the form's width. */
     isHalf?: boolean;

@@ -154,13 +154,15 @@ def generate_module(module: str, schemas: dict[str, Any], options: list[str], pr
 
 def queries(document: dict[str, Any]) -> dict[str, Any]:
     """Returns a schema for the query of each operation: `UsersQuery` for `/users`."""
+    prefixes = {"/scim/": "Scim", "/groups/": "Group", "/users/.*/groups": "User"}
     schemas: dict[str, Any] = {}
     for path, operations in document["paths"].items():
         method = "get" if "get" in operations else "post"
         parameters = [one for one in operations.get(method, {}).get("parameters", []) if one["in"] == "query"]
         if parameters:
             noun = [part for part in path.split("/") if "{" not in part][-1]
-            name = ("Scim" if path.startswith("/scim/") else "") + noun.title().replace("-", "") + "Query"
+            prefix = next((prefix for pattern, prefix in prefixes.items() if re.match(pattern, path)), "")
+            name = prefix + noun.title().replace("-", "") + "Query"
             schemas.setdefault(
                 name,
                 {

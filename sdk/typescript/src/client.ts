@@ -9,6 +9,7 @@ import { ApiKeys } from './resources/api-keys.js';
 import { Clients, ResourceServers } from './resources/clients.js';
 import { Auth } from './resources/auth.js';
 import { Audit, Events } from './resources/events.js';
+import { Groups } from './resources/groups.js';
 import { Hooks } from './resources/hooks.js';
 import { Passkeys } from './resources/me.js';
 import { Organizations } from './resources/organizations.js';
@@ -57,6 +58,7 @@ export class JanuaClient {
   readonly apiKeys = new ApiKeys(this);
   readonly clients = new Clients(this);
   readonly resourceServers = new ResourceServers(this);
+  readonly groups = new Groups(this);
   readonly webhooks = new Webhooks(this);
   readonly hooks = new Hooks(this);
   readonly events = new Events(this);

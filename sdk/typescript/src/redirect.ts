@@ -11,6 +11,8 @@ export interface RedirectOptions {
   redirectUri?: string;
   /** Page of this origin that `handleCallback` returns; by default the current one. */
   returnTo?: string;
+  /** Organization of the login: an id, a slug or `none`. By default a member of several chooses one. */
+  organization?: string;
   /** First hosted page; `sign-in` by default. */
   page?: 'sign-in' | 'sign-up';
   /** `en` or `es`. */
@@ -29,7 +31,13 @@ export class Redirects {
     this.#client = client;
   }
 
-  async start({ redirectUri = '/', returnTo = location.href, page = 'sign-in', lang }: RedirectOptions): Promise<void> {
+  async start({
+    redirectUri = '/',
+    returnTo = location.href,
+    page = 'sign-in',
+    lang,
+    organization,
+  }: RedirectOptions): Promise<void> {
     for (const key of Object.keys(localStorage)) {
       if (key.startsWith(PREFIX) && !isPending(readItem(key))) localStorage.removeItem(key);
     }
@@ -37,7 +45,7 @@ export class Redirects {
     localStorage.setItem(PREFIX + login.state, JSON.stringify(login));
     // The server compares the address exactly, so an absolute one stays unchanged.
     if (redirectUri.startsWith('/')) redirectUri = location.origin + redirectUri;
-    location.assign(this.#client.auth.pageUrl(page, { ...query, redirectUri, lang }));
+    location.assign(this.#client.auth.pageUrl(page, { ...query, redirectUri, lang, organization }));
   }
 
   /** Calls for the same login share one exchange: React runs effects twice in development. */

@@ -55,6 +55,28 @@ async function download(label) {
   return readFileSync(await file.path());
 }
 
+test('group', async () => {
+  const provider = { clientId: 'janua', issuer: 'https://login.example' };
+  await api('PATCH /tenant', { settings: { oauth: { corp: provider } } });
+  await open('groups');
+  await act('Create group', { Name: 'Sales' });
+  await visitor.button('Add member').click();
+  await dialog.getByRole('searchbox').fill(user.email);
+  await dialog.getByLabel(user.email).check();
+  await visitor.button('Add member', dialog).click();
+  await outcome();
+  const [{ id, memberCount }] = (await api('GET /groups?search=sales')).groups;
+  assert.equal(memberCount, 1);
+  await act('Remove');
+  await visitor.see('The group has no members.');
+  await open(`groups/${id}/settings`);
+  await save('Profile', { Name: 'Field' });
+  await act('Edit', { 'Groups at the provider': 'emea' }, page.getByRole('row', { name: 'corp' }));
+  assert.deepEqual((await api('GET /tenant')).settings.oauth.corp.groupMapping, [{ group: 'emea', groupId: id }]);
+  await act('Delete group', { 'Type Field to confirm': 'Field' });
+  await api('PATCH /tenant', { settings: { oauth: { corp: null } } });
+});
+
 test('user', async () => {
   const current = () => api(`GET /users/${user.id}`);
   await open(`users/${user.id}`);

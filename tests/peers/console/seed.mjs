@@ -51,6 +51,7 @@ export async function seed(node, slug, mark = (text) => text) {
   await api('POST /clients', { name: mark('Nightly export'), grantTypes: ['client_credentials'] });
 
   const users = await seedUsers(tenant, mark);
+  const group = await seedGroup(tenant, users, mark);
   const organization = await seedOrganization(tenant, users, mark);
   const connection = await seedSaml(tenant, organization, mark);
   const user = users.at(-1);
@@ -63,7 +64,7 @@ export async function seed(node, slug, mark = (text) => text) {
   );
   const [event] = (await api('POST /audit/events', {})).events;
   const mail = await until('a mail', async () => (await node.api('GET /admin/outbox')).mails[0]);
-  return { tenant, user, organization, connection, client, webhook, delivery, event, mail };
+  return { tenant, user, group, organization, connection, client, webhook, delivery, event, mail };
 }
 
 async function seedUsers({ api, send }, mark) {
@@ -86,6 +87,12 @@ async function seedUsers({ api, send }, mark) {
   }
   await api(`POST /users/${users[6].id}/suspend`);
   return users;
+}
+
+async function seedGroup({ api }, users, mark) {
+  const group = await api('POST /groups', { name: mark('Engineering'), description: mark('All engineers') });
+  for (const user of users.slice(0, 2)) await api(`PUT /groups/${group.id}/members/${user.id}`);
+  return group;
 }
 
 async function seedOrganization({ api }, users, mark) {
@@ -135,6 +142,7 @@ export function createBackup(node) {
 export const LISTS = [
   'overview',
   'users',
+  'groups',
   'organizations',
   'audit',
   'applications',
@@ -146,11 +154,13 @@ export const LISTS = [
 export const OPERATOR_PAGES = ['tenants', 'cluster', 'backups', 'mail', 'audit/console'];
 
 /** Returns the addresses of the pages of a tenant, with every tab. */
-export function tenantPages({ user, organization, connection, client, webhook, delivery, event }) {
+export function tenantPages({ user, group, organization, connection, client, webhook, delivery, event }) {
   const tabs = (page, ...names) => names.map((name) => `${page}/${name}`);
   return [
     ...LISTS.map((page) => (page === 'audit' ? `audit?row=${event.id}` : page)),
     `users/${user.id}`,
+    `groups?user=${user.id}`,
+    ...tabs(`groups/${group.id}`, 'members', 'settings'),
     ...tabs(
       `organizations/${organization.id}`,
       'members',

@@ -222,7 +222,7 @@ function FormField(props) {
 
 /** @param {ControlProps} props */
 function Control({
-  field: { type = 'text', label, choices = [], placeholder, pattern, unit },
+  field: { type = 'text', label, choices = [], placeholder, pattern, unit, isSingle },
   input,
   onInput,
   attributes,
@@ -249,7 +249,7 @@ function Control({
     case 'groups':
     case 'users':
     case 'organizations':
-      return html`<${Picker} kind=${type} input=${input} onInput=${onInput} attributes=${attributes} />`;
+      return html`<${Picker} isSingle=${isSingle} kind=${type} input=${input} onInput=${onInput} attributes=${attributes} />`;
     case 'color': {
       const color = /^#[\da-f]{6}$/i.test(input) ? input : placeholder;
       return html`

@@ -31,8 +31,8 @@ export function NameOf({ kind = 'groups', id }) {
   return error?.status === 404 ? t('Deleted') : (data?.email ?? data?.name ?? id);
 }
 
-/** @param {{ kind: Kind, input: string[], onInput: (input: string[]) => void, attributes: Record<string, unknown> }} props */
-export function Picker({ kind, input, onInput, attributes }) {
+/** @param {{ kind: Kind, isSingle?: boolean, input: string[], onInput: (input: string[]) => void, attributes: Record<string, unknown> }} props */
+export function Picker({ kind, isSingle, input, onInput, attributes }) {
   const [search, setSearch] = useState('');
   /** @type {Query<any>} */
   const { data, error } = useQuery(request(`GET /${kind}`, { query: { search: useDebounced(search), limit: 6 } }));
@@ -42,15 +42,16 @@ export function Picker({ kind, input, onInput, attributes }) {
   // A chosen entry stays visible and removable during a search.
   const ids = data ? [...input.filter((id) => !names.has(id)), ...names.keys()] : [];
   /** @param {string} id */
-  const toggle = (id) => onInput(input.includes(id) ? input.filter((other) => other !== id) : [...input, id]);
+  const toggle = (id) =>
+    onInput(input.includes(id) ? input.filter((other) => other !== id) : [...(isSingle ? [] : input), id]);
   const type = (/** @type {{ currentTarget: HTMLInputElement }} */ event) => setSearch(event.currentTarget.value);
   return html`
-    <input ...${attributes} required=${false} type="search" placeholder=${KINDS[kind].placeholder} value=${search} onInput=${type} />
+    <input ...${attributes} required=${attributes.required && input.length === 0} type="search" placeholder=${KINDS[kind].placeholder} value=${search} onInput=${type} />
     <div class="choices">
       ${ids.map(
         (id, index) => html`
           <label class="check" key=${id}>
-            <input type="checkbox" checked=${input.includes(id)} onChange=${() => toggle(id)} />
+            <input type=${isSingle ? 'radio' : 'checkbox'} checked=${input.includes(id)} onChange=${() => toggle(id)} />
             <span>${names.get(id) ?? (index < MAX_LOOKUPS ? html`<${NameOf} kind=${kind} id=${id} />` : id)}</span>
           </label>`,
       )}

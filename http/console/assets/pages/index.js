@@ -8,6 +8,7 @@ import { applicationPlaces, Applications } from './applications/list.js';
 import { AuditLog } from './audit/log.js';
 import { Backups } from './backups.js';
 import { Cluster } from './cluster.js';
+import { Group, Groups } from './groups.js';
 import { Hooks } from './hooks.js';
 import { Mail } from './mail.js';
 import { Organization, Organizations } from './organizations/organizations.js';
@@ -43,6 +44,7 @@ export const NAVIGATION = [
     pages: [
       { name: 'overview', label: t('Overview'), icon: 'home', role: 'viewer', component: Overview },
       { name: 'users', label: t('Users'), icon: 'users', role: 'viewer', component: Users, detail: User },
+      { name: 'groups', label: t('Groups'), icon: 'layers', role: 'viewer', component: Groups, detail: Group },
       {
         name: 'organizations',
         label: t('Organizations'),

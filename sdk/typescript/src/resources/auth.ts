@@ -7,6 +7,7 @@ import { Resource } from './resource.js';
 export type Page =
   | 'account'
   | 'authenticator'
+  | 'continue'
   | 'data'
   | 'email-code'
   | 'forgot'
@@ -37,6 +38,8 @@ export interface PageQuery {
   redirectUri?: string;
   /** Application that the page links to: one of the tenant's `redirectUrls`. */
   application?: string;
+  /** Organization of the login: an id, a slug or `none`. By default a member of several chooses one. */
+  organization?: string;
   /** Opaque value that is returned to `redirectUri` with the code. */
   state?: string;
   /** PKCE code challenge for the exchange of the code (RFC 7636). */

@@ -13,6 +13,11 @@ export class CurrentUser extends Resource {
     return this.request('GET /users/me', {}, options);
   }
 
+  /** Lists the groups of the tenant that count for the user. */
+  groups(query: Query<'GET /users/me/groups'> = {}, options?: CallOptions) {
+    return this.items('GET /users/me/groups', 'groups', { query }, options);
+  }
+
   update(changes: Body<'PUT /users/me'>, options?: CallOptions) {
     return this.request('PUT /users/me', { body: changes }, options);
   }

@@ -14,6 +14,11 @@ export class Users extends Resource {
     return this.items('GET /users', 'users', { query }, options);
   }
 
+  /** Lists the groups of a user. They grant access only while `effective` is true. */
+  groups(userId: string, query: Query<'GET /users/{userId}/groups'> = {}, options?: CallOptions) {
+    return this.items('GET /users/{userId}/groups', 'groups', { path: { userId }, query }, options);
+  }
+
   create(user: Body<'POST /users'>, options?: CallOptions) {
     return this.request('POST /users', { body: user }, options);
   }

@@ -92,7 +92,7 @@ export class JanuaAuth {
    * Serves the routes below `basePath`, and returns `undefined` for other requests. Each route but the callback ends at
    * the page in its parameter `returnTo`.
    *
-   * - `GET /auth/login`, with `page=sign-up` for the registration
+   * - `GET /auth/login`, with `page=sign-up` for the registration, and `organization=…` for an id, a slug or `none`
    * - `GET /auth/callback`
    * - `POST /auth/logout`
    * - `POST /auth/switch?organizationId=…`
@@ -137,8 +137,9 @@ export class JanuaAuth {
     for (const name of open.slice(0, 1 - MAX_LOGINS)) cookies.delete(name);
     const { login, query } = await startLogin(returnTo);
     await cookies.set(LOGIN + login.state, login, LOGIN_LIFETIME);
-    const page = parameters.get('page') === 'sign-up' ? 'sign-up' : 'sign-in';
-    return this.client.auth.pageUrl(page, { ...query, redirectUri: `${origin}${basePath}/callback` });
+    const page = (['sign-up', 'continue'] as const).find((page) => page === parameters.get('page')) ?? 'sign-in';
+    const organization = parameters.get('organization') || undefined;
+    return this.client.auth.pageUrl(page, { ...query, organization, redirectUri: `${origin}${basePath}/callback` });
   }
 
   async #callback(query: URLSearchParams, cookies: Cookies, options: CallOptions): Promise<string> {

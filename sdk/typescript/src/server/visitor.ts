@@ -1,10 +1,13 @@
 import { claimsOf } from '../claims.js';
 import type { JanuaClient, PermissionContext } from '../client.js';
-import type { JanuaError } from '../errors.js';
+import { isSessionEnd, JanuaError } from '../errors.js';
 import type { AccessTokenClaims } from '../tokens.js';
 import { acceptsPage, failure, isRead, redirect, reject, rejectCrossOrigin, type RequestHead } from './responses.js';
 import type { CookieSession, Sessions, SessionUser } from './sessions.js';
 import type { Settings } from './settings.js';
+
+/** Codes with which a rule of an organization rejects a session. A hosted page repairs or explains each. */
+const RULES = ['mfa_required', 'sso_required', 'reauthentication_required', 'ip_not_allowed'];
 
 /** The result of reading the cookies of a request. */
 export interface Authentication {
@@ -67,26 +70,50 @@ export class Visitor {
 
   /**
    * Returns `undefined` for a user with the permission, and else the response that rejects the request: a redirect to
-   * the login for a page, 401, 403 or 503. It also rejects changes that a page of another origin requests.
+   * the login or to the step of an organization for a page, 401, 403 or 503.
+   * It also rejects changes that a page of another origin requests.
    */
   async guard(permission?: string, context?: PermissionContext): Promise<Response | undefined> {
     const request = this.#request;
-    const { origin, basePath } = this.#settings;
-    const crossOrigin = rejectCrossOrigin(request, origin);
+    const crossOrigin = rejectCrossOrigin(request, this.#settings.origin);
     if (crossOrigin) return crossOrigin;
     if (this.error) return failure(request, this.error);
-    if (!this.user) {
-      if (!isRead(request) || !acceptsPage(request)) {
-        return reject(request, 401, 'authentication_required', 'Sign in to continue.');
-      }
-      const { pathname, search } = new URL(request.url);
-      return redirect(`${origin}${basePath}/login?${new URLSearchParams({ returnTo: pathname + search })}`);
-    }
+    if (!this.user) return this.#toLogin({}) ?? reject(request, 401, 'authentication_required', 'Sign in to continue.');
     try {
       if (permission === undefined || (await this.has(permission, context))) return undefined;
+      const step = await this.#toOpenStep(this.user.id, permission, context?.organizationId ?? this.claims?.org);
+      return step ?? reject(request, 403, 'insufficient_permissions', `You need the permission ${permission}.`);
     } catch (error) {
-      return failure(request, error);
+      return (isSessionEnd(error) && this.#toLogin({})) || failure(request, error);
     }
-    return reject(request, 403, 'insufficient_permissions', `You need the permission ${permission}.`);
+  }
+
+  /** Returns a response if the visitor has yet to choose an organization, or to meet its rules. */
+  async #toOpenStep(userId: string, permission: string, organizationId?: string): Promise<Response | undefined> {
+    const isOfToken = organizationId !== undefined && organizationId === this.claims?.org;
+    if (isOfToken && this.claims?.permissions) return undefined;
+    if (!organizationId) {
+      const [first, second] = (await this.client.organizations.list({ limit: 2 })).organizations;
+      if (second) return this.#toLogin({ page: 'continue' });
+      if (!first) return undefined;
+      organizationId = first.id;
+    }
+    try {
+      await this.client.users.checkPermissions(userId, { permissions: [permission], context: { organizationId } });
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof JanuaError) || ![403, 404].includes(error.status)) throw error;
+      // The check has the IP address of this server. The token proves that the visitor's own is allowed.
+      if (!RULES.includes(error.code) || (isOfToken && error.code === 'ip_not_allowed')) return undefined;
+      return this.#toLogin({ page: 'continue', organization: organizationId }) ?? failure(this.#request, error);
+    }
+  }
+
+  /** Returns the redirect to the hosted pages, if the request is for a page. */
+  #toLogin(query: Record<string, string>): Response | undefined {
+    if (!isRead(this.#request) || !acceptsPage(this.#request)) return undefined;
+    const { origin, basePath } = this.#settings;
+    const { pathname, search } = new URL(this.#request.url);
+    return redirect(`${origin}${basePath}/login?${new URLSearchParams({ returnTo: pathname + search, ...query })}`);
   }
 }

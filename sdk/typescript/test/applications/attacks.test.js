@@ -160,6 +160,22 @@ async function attack(context, name) {
     assert.deepEqual(await selectWith(20), [1, true]);
   });
 
+  await context.test('a guard leads to the open step of an organization', async () => {
+    const agent = await signedIn();
+    const ownerId = (await userOf(agent)).id;
+    const stepPage = async () => {
+      const login = await agent.request((await agent.request(`${url}/billing`)).location.replace(ORIGIN, url));
+      return (await agent.request(login.location.replace(proxy.url, baseUrl))).text;
+    };
+    await server.organizations.create({ name: 'Strict', ownerId, settings: { mfaRequired: true } });
+    assert.match(await stepPage(), /Strict requires an authenticator app/);
+    const { status, text } = await agent.request(`${url}/billing`, { headers: { Accept: 'application/json' } });
+    assert.equal(status, 403);
+    assert.match(text, /second factor/);
+    await server.organizations.create({ name: 'Second', ownerId });
+    assert.match(await stepPage(), /Choose an organization/);
+  });
+
   await operator.admin.tenants.update(tenant.id, { settings: { tokens: { accessTtl: 10 } } });
   const [parallel, lost, victim, revoked, waiting] = await Promise.all(Array.from({ length: 5 }, signedIn));
   const thief = victim.copy();

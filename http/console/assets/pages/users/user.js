@@ -74,6 +74,7 @@ export function User({ id }) {
           [t('User ID'), html`<${Id} value=${user.id} />`],
           [t('Signed up'), time(user.createdAt)],
           [t('Last activity'), time(user.lastActiveAt)],
+          [t('Groups'), html`<a href=${link('groups', { user: id })}>${t('View groups')}</a>`],
         ])}
       <//>
       <${FormCard} action=${actions.edit} />

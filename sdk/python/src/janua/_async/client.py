@@ -19,6 +19,7 @@ from .api_keys import AsyncApiKeys
 from .audit import AsyncAudit
 from .auth import AsyncAuth
 from .events import AsyncEvents, AsyncWebhooks
+from .groups import AsyncGroups
 from .hooks import AsyncHooks
 from .keys import AsyncKeys
 from .me import AsyncPasskeys, AsyncSessions
@@ -87,6 +88,7 @@ class AsyncJanuaClient:
         self.api_keys = AsyncApiKeys(transport)
         self.clients = AsyncClients(transport)
         self.resource_servers = AsyncResourceServers(transport)
+        self.groups = AsyncGroups(transport)
         self.webhooks = AsyncWebhooks(transport)
         self.hooks = AsyncHooks(transport)
         self.events = AsyncEvents(transport)

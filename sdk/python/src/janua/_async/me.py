@@ -28,6 +28,10 @@ class AsyncCurrentUser(AsyncResource):
         """Get the current user's profile."""
         return await self._call(models.Profile, "GET", "/users/me")
 
+    def groups(self, **query: Unpack[params.UserGroupsQuery]) -> AsyncList[models.UserGroups, models.Group]:
+        """List the groups of the tenant that count for the user."""
+        return self._list(models.UserGroups, "groups", "/users/me/groups", encode(params.UserGroupsQuery, query))
+
     async def update(self, **fields: Unpack[params.UpdateRequest]) -> models.UpdatedProfile:
         """Update the current user's profile."""
         return await self._call(models.UpdatedProfile, "PUT", "/users/me", encode(params.UpdateRequest, fields))

@@ -110,6 +110,13 @@ class AsyncUsers(AsyncResource):
         """Send a password reset, a verification or a magic link to a user."""
         await self._run("POST", f"/users/{segment(user_id)}/mails", encode(params.SendMailRequest, fields))
 
+    def groups(
+        self, user_id: str, **query: Unpack[params.UserGroupsQuery]
+    ) -> AsyncList[models.UserGroups, models.Group]:
+        """List the groups of a user. They grant access only while `effective` of the page is true."""
+        path = f"/users/{segment(user_id)}/groups"
+        return self._list(models.UserGroups, "groups", path, encode(params.UserGroupsQuery, query))
+
     async def check_permissions(
         self, user_id: str, **fields: Unpack[params.CheckPermissionsRequest]
     ) -> models.CheckedPermissions:
