@@ -12,6 +12,7 @@ pub mod bootstrap;
 mod cache_versions;
 mod cluster;
 pub mod context;
+pub mod custom_claims;
 mod deliveries;
 pub mod entity_tag;
 pub mod error;

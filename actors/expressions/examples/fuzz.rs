@@ -110,7 +110,8 @@ fn variables(unit: &str, metadata: &Json, divisor: usize) -> Variables {
 }
 
 fn result(expression: &Expression, variables: &Variables) -> Result<Json, EvaluationError> {
-    expression.evaluate(variables, MAX_STEPS)?.to_json(&mut 4096)
+    let mut budget = MAX_STEPS;
+    expression.evaluate(variables, &mut budget)?.to_json(&mut 4096)
 }
 
 /// The CPU time of some work. A time above `record` is measured again, because interrupts count too.
@@ -185,7 +186,7 @@ fn main() {
         }
         let names = source.replace("user.", "");
         if !["user", "etadata", "split", "replace"].iter().any(|name| names.contains(name)) {
-            let error = expression.evaluate(variables, expression.steps()).err();
+            let error = expression.evaluate(variables, &mut expression.steps()).err();
             assert_ne!(error, Some(EvaluationError::Steps), "the estimate is too low");
         }
         // CEL does not define the text of a large double.

@@ -4,8 +4,10 @@ use crate::parser::{Loop, LoopKind, Node};
 use crate::steps::{self, Meter};
 use crate::{EvaluationError as Error, Value, Variables};
 
-pub(crate) fn run(root: &Node, variables: &Variables, meter: Meter) -> Result<Value, Error> {
-    Evaluation { variables, meter, items: Vec::new() }.value(root)
+/// Returns the result and the remaining steps.
+pub(crate) fn run(root: &Node, variables: &Variables, steps: u64) -> (Result<Value, Error>, u64) {
+    let mut evaluation = Evaluation { variables, meter: Meter(steps), items: Vec::new() };
+    (evaluation.value(root), evaluation.meter.0)
 }
 
 struct Evaluation<'a> {

@@ -99,8 +99,15 @@ impl Expression {
         self.steps
     }
 
-    /// Computes the result within a number of steps, usually [`MAX_STEPS`].
-    pub fn evaluate(&self, variables: &Variables, steps: u64) -> Result<Value, EvaluationError> {
-        evaluate::run(&self.root, variables, steps::Meter(steps.min(MAX_STEPS)))
+    /// Computes the result, and subtracts its steps from a budget that several expressions may share.
+    pub fn evaluate(
+        &self,
+        variables: &Variables,
+        budget: &mut u64,
+    ) -> Result<Value, EvaluationError> {
+        let steps = MAX_STEPS.min(*budget);
+        let (result, rest) = evaluate::run(&self.root, variables, steps);
+        *budget -= steps - rest;
+        result
     }
 }

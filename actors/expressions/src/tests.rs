@@ -19,8 +19,8 @@ fn evaluate(source: &str) -> Result<Json, EvaluationError> {
             _ => Json::Null,
         })))
     });
-    let mut room = 4096;
-    let json = expression.evaluate(&variables.unwrap(), MAX_STEPS)?.to_json(&mut room)?;
+    let (mut room, mut budget) = (4096, MAX_STEPS);
+    let json = expression.evaluate(&variables.unwrap(), &mut budget)?.to_json(&mut room)?;
     assert_eq!(json.to_string().len(), 4096 - room, "{source}");
     Ok(json)
 }

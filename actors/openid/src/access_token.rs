@@ -12,13 +12,15 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{
     Client, ClientId, Denial, EndRejectedFamily, Epochs, Family, FamilyKey, GroupLimits, Groups,
-    LiveFamily, RevokeFamily, Source, SpentId, Verdict, scopes,
+    LiveFamily, ResourceServer, RevokeFamily, Source, SpentId, Verdict, scopes,
 };
 use janua_services::fair::Party;
+use janua_state::identity::tenants::claims::ClaimTarget;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::claims::Claims;
+use crate::custom_claims::TokenParties;
 use crate::token::ACCESS_TOKEN;
 use crate::{DpopProof, ErrorCode, OAuthError, Provider, jwt};
 
@@ -154,7 +156,7 @@ impl Provider {
         }
         let mut claims = Claims::default();
         let is_in_token = |name: &String| token.scope.split(' ').any(|granted| granted == name);
-        let mut scopes = if let Some(key) = token.family() {
+        let scopes = if let Some(key) = token.family() {
             let Some((_, live)) = self.live_family(key).await? else { return Ok(None) };
             let mut scopes = live.scopes();
             scopes.retain(is_in_token);
@@ -168,12 +170,23 @@ impl Provider {
                 }
                 let client = Client::enabled(view, token.client(), self.now())?;
                 let (client, epochs) = client.zip(token.id_part(16)).ok_or(Denial::Ended)?;
-                client.own_kept_scopes(view, token.audience(), Epochs::from_bytes(epochs))
+                let scopes =
+                    client.own_kept_scopes(view, token.audience(), Epochs::from_bytes(epochs))?;
+                Ok((scopes, client, ResourceServer::find(view, token.audience())?))
             });
-            let Verdict::Accepted(scopes) = checked.await? else { return Ok(None) };
+            let Verdict::Accepted((mut scopes, client, server)) = checked.await? else {
+                return Ok(None);
+            };
+            scopes.retain(is_in_token);
+            let parties = TokenParties {
+                client: &client,
+                resource: server.as_ref(),
+                user: None,
+                scopes: &scopes,
+            };
+            claims.add_custom(&self.custom_claims(parties, None).await?, ClaimTarget::AccessToken);
             scopes
         };
-        scopes.retain(is_in_token);
         if scopes.is_empty() && !token.scope.is_empty() {
             return Ok(None);
         }
@@ -226,13 +239,17 @@ impl Provider {
             let user = live.claims(view, &granted, self.now())?;
             let mut claims = Claims::of_subject(view, &user)?;
             claims.add_profile(&user, &granted, live.client.settings.username);
-            Ok(claims)
+            Ok((claims, user))
         });
-        let mut claims = claims.await?.into_result().map_err(|_| ended())?;
+        let (mut claims, user) = claims.await?.into_result().map_err(|_| ended())?;
+        let mut kept = live.scopes();
+        kept.retain(|name| granted.contains(name));
+        let custom = self.custom_claims(TokenParties::of(&live, &user, &kept), None).await?;
         if granted.iter().any(|name| name == scopes::GROUPS) {
             let groups = Box::pin(self.all_groups(live)).await?;
             claims.add_groups(groups.into_result().map_err(|_| ended())?);
         }
+        claims.add_custom(&custom, ClaimTarget::Userinfo);
         Ok(claims.finish())
     }
 

@@ -52,13 +52,7 @@ impl Provider {
         scope: Option<&str>,
         resource: Option<&str>,
     ) -> Result<Access, OAuthError> {
-        let access = self.check(|view| {
-            let requested = match scope {
-                Some(scope) => scope.to_owned(),
-                None => client.access(view, None, resource)?.scopes.join(" "),
-            };
-            client.access(view, Some(&client.with_default_scopes(&requested)), resource)
-        });
+        let access = self.check(|view| client.access(view, scope, resource));
         Ok(access.await?.into_result()?)
     }
 

@@ -1,10 +1,12 @@
 //! Claims about a user, as JSON.
 
+use janua_actors::custom_claims::ClaimResults;
 use janua_actors::tokens::OrganizationClaims;
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
 use janua_openid_state::{Groups, UserClaims, Username, scopes};
 use janua_state::frame::view::View;
+use janua_state::identity::tenants::claims::ClaimTarget;
 use serde_json::{Map, Value};
 
 /// The `acr` of a login with one factor.
@@ -19,7 +21,7 @@ pub const CLAIMS: &str = "iss sub aud exp iat auth_time acr amr sid at_hash nonc
     phone_number_verified org roles permissions restricted groups groups_overage";
 
 /// Maximum length of the claims of a token, in bytes. The token then has at most 12 KiB, and fits into a request head.
-const MAX_TOKEN_CLAIMS_BYTES: usize = 8704;
+pub(crate) const MAX_TOKEN_CLAIMS_BYTES: usize = 8704;
 
 /// The claims that a longer token loses, in this order. `/userinfo` has them. The limits of the others ensure that they fit.
 const OPTIONAL_CLAIMS: [&str; 7] =
@@ -38,6 +40,11 @@ impl Claims {
             self.0.insert(name.into(), value);
         }
         self
+    }
+
+    /// Adds custom claims. They may replace others, so they follow those of the scopes.
+    pub fn add_custom(&mut self, custom: &ClaimResults, target: ClaimTarget) {
+        custom.add_to(&mut self.0, Some(target));
     }
 
     pub fn finish(self) -> Value {

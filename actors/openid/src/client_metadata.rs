@@ -36,7 +36,7 @@ pub struct ClientMetadata {
     pub(crate) client_id: Option<String>,
     client_name: Option<String>,
     token_endpoint_auth_method: Option<String>,
-    pub(crate) grant_types: Option<Vec<String>>,
+    grant_types: Option<Vec<String>>,
     response_types: Option<Vec<String>>,
     redirect_uris: Option<Vec<String>>,
     post_logout_redirect_uris: Option<Vec<String>>,
@@ -144,12 +144,13 @@ impl Provider {
     }
 }
 
+/// Drops the grant types that are not available (RFC 7591 §3.2.1). Clients send one list to all servers.
 fn grant_types(names: Option<Vec<String>>) -> Result<Vec<GrantType>, OAuthError> {
     let Some(names) = names else { return Ok(vec![GrantType::AuthorizationCode]) };
     let allowed = GrantType::ALL.into_iter().filter(|grant| *grant != GrantType::ClientCredentials);
-    if names.iter().any(|name| !allowed.clone().any(|grant| grant.name() == name)) {
+    if names.iter().all(|name| !allowed.clone().any(|grant| grant.name() == name)) {
         let allowed: Vec<_> = allowed.map(|grant| grant.name()).collect();
-        return Err(invalid(format!("grant_types may contain only {}", allowed.join(", "))));
+        return Err(invalid(format!("grant_types must contain one of {}", allowed.join(", "))));
     }
     Ok(allowed.filter(|grant| names.iter().any(|name| name == grant.name())).collect())
 }

@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 
 use janua_actors::context::Context;
+use janua_actors::custom_claims;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::{AcceptedCommand, PreparedCommand};
 use janua_base::codec;
@@ -64,13 +65,14 @@ impl ChosenCredentials {
     }
 }
 
-/// Removes the resources, scopes and ids that no longer exist.
+/// Removes the resources, scopes and ids that no longer exist, and adds the failures of claims.
 fn shown(view: &View<'_>, mut client: Client) -> Result<Client, StorageError> {
     client.settings.resources = client.existing_resources(view)?;
     let mut defaults = std::mem::take(&mut client.settings.default_scopes);
     defaults.retain(|name| knows_scope(&client.settings, name));
     client.settings.default_scopes = defaults;
     client.settings.access.remove_unknown(view)?;
+    view.add_claim_failures(*client.id.as_bytes(), &mut client.settings.claims)?;
     Ok(client)
 }
 
@@ -167,6 +169,7 @@ impl Provider {
     ) -> Result<(Client, Option<Secret>), RequestError> {
         settings.resources = self.resolve_resources(resources).await?;
         chosen.check(&settings)?;
+        custom_claims::validate(&mut settings.claims)?;
         self.require_known_ids(&mut settings.access).await?;
         self.create(context, settings, chosen, None).await
     }
@@ -223,6 +226,7 @@ impl Provider {
                     self.stored_client(id).await?;
                 let mut settings = before.clone();
                 change(&mut settings);
+                custom_claims::validate(&mut settings.claims)?;
                 if settings.access != before.access {
                     self.require_known_ids(&mut settings.access).await?;
                 }
@@ -240,7 +244,12 @@ impl Provider {
             });
             match updated.await {
                 Err(RequestError::Rejected(Rejection::Stale, _)) => {}
-                updated => return with_secret(updated.map_err(explain_organization)?),
+                updated => {
+                    let (mut client, secret) = with_secret(updated.map_err(explain_organization)?)?;
+                    let claims = &mut client.settings.claims;
+                    self.read(|view| view.add_claim_failures(*id.as_bytes(), claims)).await?;
+                    return Ok((client, secret));
+                }
             }
         }
         Err(RequestError::unavailable("the client changes faster than it can be read"))

@@ -10,7 +10,7 @@ use janua_base::caches;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
-use janua_openid_state::{AuthMethod, Client, ClientSettings, GrantType};
+use janua_openid_state::{AuthMethod, Client, ClientSettings};
 use janua_services::outbound::{OutboundError, Response};
 use quick_cache::sync::Cache;
 use url::Url;
@@ -98,15 +98,9 @@ impl Provider {
             OAuthError::Rejected(_, reason) => invalid(reason),
             error => error,
         };
-        let mut metadata = ClientMetadata::parse(body).map_err(of_document)?;
+        let metadata = ClientMetadata::parse(body).map_err(of_document)?;
         if metadata.client_id.as_deref() != Some(url) {
             return Err(invalid("Its client_id must equal its URL"));
-        }
-        // One document serves many authorization servers, so it may list grants of others.
-        if let Some(names) = &mut metadata.grant_types {
-            names.retain(|name| {
-                GrantType::parse(name).is_some_and(|it| it != GrantType::ClientCredentials)
-            });
         }
         let settings = self.settings_of(metadata, AuthMethod::None).map_err(of_document)?;
         match settings.auth_method {

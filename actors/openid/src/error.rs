@@ -140,6 +140,10 @@ impl From<Denial> for OAuthError {
                 ErrorCode::InvalidScope,
                 "Request fewer scopes; a token has at most 4096 bytes of them",
             ),
+            Denial::SeveralResources => (
+                ErrorCode::InvalidScope,
+                "The scopes belong to several resources; request those of one, or send resource",
+            ),
             Denial::Target => (
                 ErrorCode::InvalidTarget,
                 "Send one resource that the client may use in this grant",

@@ -9,10 +9,12 @@ use janua_openid_state::{
     Client, ClientId, Family, FamilyKey, LiveFamily, RevokeFamily, SpentId, Verdict,
     same_identifier, scopes,
 };
+use janua_state::identity::tenants::claims::ClaimTarget;
 use serde_json::Value;
 
 use crate::Provider;
 use crate::claims::Claims;
+use crate::custom_claims::TokenParties;
 
 /// The effect of a revocation.
 enum Revocation {
@@ -68,16 +70,20 @@ impl Provider {
             // A stranger's client receives no email address without the user's consent.
             let is_visible =
                 !live.client.is_self_registered() || has(scopes::PROFILE) || has(scopes::EMAIL);
-            claims
-                .set("username", if is_visible { source.of(&user.profile) } else { user.subject });
-            Ok(claims)
+            claims.set(
+                "username",
+                if is_visible { source.of(&user.profile) } else { user.subject.clone() },
+            );
+            Ok((claims, user))
         });
-        let Verdict::Accepted(mut claims) = claims.await? else { return Ok(None) };
+        let Verdict::Accepted((mut claims, user)) = claims.await? else { return Ok(None) };
+        let custom = self.custom_claims(TokenParties::of(&live, &user, granted), None).await?;
         if has(scopes::GROUPS) {
             claims.add_groups(
                 Box::pin(self.all_groups(live)).await?.into_result().unwrap_or_default(),
             );
         }
+        claims.add_custom(&custom, ClaimTarget::AccessToken);
         Ok(Some(claims))
     }
 

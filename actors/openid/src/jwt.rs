@@ -80,3 +80,12 @@ impl Provider {
         self.tenant.propose(&context.for_step(), spend).await
     }
 }
+
+/// The `response_mode` that an unverified request object names.
+pub fn claimed_response_mode(object: &str) -> Option<String> {
+    #[derive(Deserialize)]
+    struct Claimed {
+        response_mode: String,
+    }
+    Some(claims::<Claimed>(object)?.response_mode)
+}

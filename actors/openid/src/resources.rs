@@ -3,13 +3,18 @@
 use std::ops::ControlFlow;
 
 use janua_actors::context::Context;
+use janua_actors::custom_claims;
 use janua_actors::error::RequestError;
+use janua_base::error::StorageError;
 use janua_openid_state::{
     CreateResourceServer, DeleteResourceServer, ResourceServer, ResourceServerId, RightsHistory,
     Scope, UpdateResourceServer, same_identifier, scopes,
 };
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::frame::view::View;
+use janua_state::identity::tenants::Algorithm;
+use janua_state::identity::tenants::claims::ClaimDefinition;
 
 use crate::Provider;
 use crate::client_rules::absolute_uri;
@@ -22,7 +27,9 @@ pub struct NewResourceServer {
     pub name: String,
     pub identifier: String,
     pub scopes: Vec<Scope>,
+    pub claims: Vec<ClaimDefinition>,
     pub access_ttl: Option<u32>,
+    pub algorithm: Option<Algorithm>,
     pub allows_self_registered: bool,
 }
 
@@ -44,6 +51,12 @@ fn check_scopes(all: &[Scope]) -> Result<(), RequestError> {
     Ok(())
 }
 
+/// Adds the failures of claims.
+fn shown(view: &View<'_>, mut server: ResourceServer) -> Result<ResourceServer, StorageError> {
+    view.add_claim_failures(*server.id.as_bytes(), &mut server.claims)?;
+    Ok(server)
+}
+
 impl Provider {
     /// Creates a resource server. A taken identifier is `IdentifierTaken`.
     pub async fn create_resource_server(
@@ -51,8 +64,7 @@ impl Provider {
         context: &Context,
         new: NewResourceServer,
     ) -> Result<ResourceServer, RequestError> {
-        let NewResourceServer { name, identifier, scopes, access_ttl, allows_self_registered } =
-            new;
+        let NewResourceServer { name, identifier, scopes, mut claims, .. } = new;
         absolute_uri(&identifier).map_err(|rule| RequestError::field("identifier", rule))?;
         let settings = self.tenant.settings().await?;
         let reserved = [&self.issuer(), &self.tenant.node().issuer, &settings.tokens.audience];
@@ -61,13 +73,16 @@ impl Provider {
             return Err(RequestError::field("identifier", rule));
         }
         check_scopes(&scopes)?;
+        custom_claims::validate(&mut claims)?;
         let server = ResourceServer {
             id: self.new_id(ResourceServerId::new),
             name,
             identifier,
             scopes,
-            access_ttl,
-            allows_self_registered,
+            claims,
+            access_ttl: new.access_ttl,
+            algorithm: new.algorithm,
+            allows_self_registered: new.allows_self_registered,
             history: RightsHistory::default(),
             created: self.now(),
         };
@@ -78,10 +93,12 @@ impl Provider {
     pub async fn update_resource_server(
         &self,
         context: &Context,
-        update: UpdateResourceServer,
+        mut update: UpdateResourceServer,
     ) -> Result<ResourceServer, RequestError> {
         check_scopes(update.scopes.as_deref().unwrap_or_default())?;
-        self.tenant.propose(context, update).await
+        custom_claims::validate(update.claims.as_deref_mut().unwrap_or_default())?;
+        let server = self.tenant.propose(context, update).await?;
+        self.read(|view| shown(view, server)).await
     }
 
     /// Deletes a resource server, which ends its tokens.
@@ -98,7 +115,9 @@ impl Provider {
         &self,
         id: ResourceServerId,
     ) -> Result<ResourceServer, RequestError> {
-        Ok(self.read(|view| view.get::<ResourceServer>(id)).await?.ok_or(Rejection::NotFound)?)
+        let found =
+            self.read(|view| view.get::<ResourceServer>(id)?.map(|it| shown(view, it)).transpose());
+        Ok(found.await?.ok_or(Rejection::NotFound)?)
     }
 
     /// Lists the resource servers, oldest first.
@@ -106,6 +125,10 @@ impl Provider {
         &self,
         request: &PageRequest,
     ) -> Result<Page<ResourceServer>, RequestError> {
-        self.read(|view| view.page((), request, |_| ControlFlow::Continue(true))).await
+        self.read(|view| {
+            let page = view.page((), request, |_| ControlFlow::Continue(true))?;
+            page.try_filter_map(|server| shown(view, server).map(Some))
+        })
+        .await
     }
 }

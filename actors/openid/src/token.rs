@@ -15,13 +15,15 @@ use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{
     Client, Denial, Epochs, Family, FamilyKey, GrantType, GroupLimits, Groups, Issuance, Lifetimes,
-    NewFamily, RedeemCode, RedeemDevice, Refresh, Verdict, scopes,
+    NewFamily, RedeemCode, RedeemDevice, Refresh, ResourceServer, Verdict, scopes,
 };
 use janua_state::frame::command::Command;
 use janua_state::identity::tenants::Algorithm;
+use janua_state::identity::tenants::claims::ClaimTarget;
 use serde_json::json;
 
 use crate::claims::Claims;
+use crate::custom_claims::TokenParties;
 use crate::{ErrorCode, OAuthError, Provider, jwt};
 
 /// The `typ` of access tokens (RFC 9068 §2.1).
@@ -68,6 +70,7 @@ struct AccessTokenContent {
     scope: String,
     audience: Option<String>,
     resource_ttl: Option<u32>,
+    resource_algorithm: Option<Algorithm>,
     issued: Timestamp,
 }
 
@@ -188,18 +191,20 @@ impl Provider {
 
     async fn client_token(&self, request: &TokenRequest<'_>) -> Result<Tokens, OAuthError> {
         let TokenRequest { client, scope, resource, .. } = *request;
-        let scope = scope.map(|scope| client.with_default_scopes(scope));
-        let access = self.check(|view| client.own_access(view, scope.as_deref(), resource)).await?;
+        let access = self.check(|view| client.own_access(view, scope, resource)).await?;
         let (server, scopes) = access.into_result()?;
         let mut claims = Claims::default();
         claims.set("sub", client.client_id());
         claims.set("org", client.settings.organization.map(|id| id.to_string()));
+        let parties = TokenParties { client, resource: Some(&server), user: None, scopes: &scopes };
+        claims.add_custom(&self.custom_claims(parties, None).await?, ClaimTarget::AccessToken);
         let content = AccessTokenContent {
             claims,
             owner: Epochs::of(client, Some(&server)).to_bytes().into(),
             scope: scopes.join(" "),
             audience: Some(server.identifier),
             resource_ttl: server.access_ttl,
+            resource_algorithm: server.algorithm,
             issued: self.now(),
         };
         Ok(self.access_token(request, content).await?)
@@ -217,18 +222,28 @@ impl Provider {
             claims.add_groups(self.groups_of_token(key, user.issued).await?);
         }
         claims.add_login(&user);
-        let content = AccessTokenContent {
+        let server = match issuance.claims_of {
+            Some(id) => self.read(|view| view.get::<ResourceServer>(id)).await?,
+            None => None,
+        };
+        let (client, resource) = (request.client, server.as_ref());
+        let parties = TokenParties { client, resource, user: Some(&user), scopes: &scopes };
+        let custom = self.custom_claims(parties, nonce.as_deref()).await?;
+        let mut content = AccessTokenContent {
             claims: claims.clone(),
             owner: [*user.profile.id.as_bytes(), *family.as_bytes()].concat(),
             scope: scopes.join(" "),
             audience,
             resource_ttl,
+            resource_algorithm: issuance.resource_algorithm,
             issued: user.issued,
         };
+        content.claims.add_custom(&custom, ClaimTarget::AccessToken);
         let mut tokens = self.access_token(request, content).await?;
         if scopes.iter().any(|name| name == scopes::OPENID) {
             let (settings, issued) = (&request.client.settings, user.issued.unix_seconds());
             claims.add_profile(&user, &scopes, settings.username);
+            claims.add_custom(&custom, ClaimTarget::IdToken);
             claims
                 .set("iss", self.issuer())
                 .set("aud", request.client.client_id())
@@ -282,8 +297,9 @@ impl Provider {
             .set("exp", expires.unix_seconds())
             .set("jti", URL_SAFE_NO_PAD.encode(id))
             .set("cnf", request.dpop_key.as_ref().map(|key| json!({ "jkt": key })));
-        let access_token =
-            self.sign(Algorithm::RS256, ACCESS_TOKEN, &claims.finish_token()).await?;
+        let algorithm =
+            content.resource_algorithm.unwrap_or(client.settings.access_token_algorithm);
+        let access_token = self.sign(algorithm, ACCESS_TOKEN, &claims.finish_token()).await?;
         self.shared.verified_tokens.add(TokenDigest::of(&access_token), expires, issued);
         Ok(Tokens { access_token, expires_in, scope, id_token: None, refresh_token: None })
     }

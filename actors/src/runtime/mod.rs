@@ -32,6 +32,7 @@ use crate::admission::AdmissionOptions;
 use crate::api_keys::KeyUses;
 use crate::backup::{ActiveBackups, Schedule};
 use crate::cache_versions::CacheVersions;
+use crate::custom_claims::ClaimCache;
 use crate::error::RequestError;
 use crate::event_notifier::EventNotifier;
 use crate::extension::Extension;
@@ -60,6 +61,7 @@ pub struct LocalNode {
     pub(crate) cache_versions: Arc<CacheVersions>,
     pub(crate) key_uses: KeyUses,
     pub(crate) tokens: TokenCache,
+    pub(crate) compiled_claims: ClaimCache,
     pub(crate) signatures: SignaturePool,
     pub(crate) remote_tenants: RemoteTenants,
     pub(crate) read_batches: ReadBatches,
@@ -195,6 +197,7 @@ impl Runtime {
             cache_versions,
             key_uses: KeyUses::default(),
             tokens: TokenCache::new(options.token_cache_bytes),
+            compiled_claims: ClaimCache::default(),
             signatures: SignaturePool::default(),
             remote_tenants: RemoteTenants::default(),
             upstream,

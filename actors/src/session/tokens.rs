@@ -10,11 +10,13 @@ use janua_services::geoip::GeoLocation;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::device_tokens::DeviceTokenHashes;
 use janua_state::identity::sessions::{AccessGrant, Claims, NewSession, StartedSession};
+use janua_state::identity::tenants::claims::SESSION_TOKENS;
 use janua_state::identity::users::Profile;
 use sha2::{Digest, Sha256};
 
 use super::SessionCookie;
 use crate::context::{Context, DeviceInfo};
+use crate::custom_claims::{ClaimInputs, CustomClaims};
 use crate::error::RequestError;
 use crate::runtime::Runtime;
 use crate::tenant::TenantRef;
@@ -140,7 +142,22 @@ impl TenantRef {
         let records = self.0.shard.read().await?;
         let organization = OrganizationClaims::read(&self.0.view(&records), claims)?;
         let audience = &cached.settings.tokens.audience;
-        let token = cached.keys.sign(claims, audience, organization, repeatable)?;
+        let mut custom = serde_json::Map::new();
+        if !cached.settings.tokens.claims.is_empty() {
+            let inputs = ClaimInputs {
+                user: Some(claims.user),
+                has_groups: organization.as_ref().is_none_or(|it| !it.is_restricted),
+                organization: claims.organization,
+                grants: Some(&claims.grants),
+                login: Some((&claims.methods, claims.authenticated)),
+                ..ClaimInputs::default()
+            };
+            let lists = [(SESSION_TOKENS, cached.settings.tokens.claims.as_slice())];
+            Box::pin(CustomClaims::of(self).build(&lists, &inputs))
+                .await?
+                .add_to(&mut custom, None);
+        }
+        let token = cached.keys.sign(claims, audience, organization, custom, repeatable)?;
         self.0.node.tokens.add(TokenDigest::of(&token), claims.expires, claims.issued);
         Ok(token)
     }

@@ -14,6 +14,7 @@ pub use janua_state::identity::login_policy::{LoginSettings, Registration, Terms
 use janua_state::identity::organizations::quota::DEFAULT_QUOTA;
 use janua_state::identity::passwords::LockoutPolicy;
 use janua_state::identity::tenants::Algorithm;
+use janua_state::identity::tenants::claims::ClaimDefinition;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -134,6 +135,8 @@ pub struct Tokens {
     pub signing_algorithm: AlgorithmName,
     /// `aud` of access tokens; empty for the issuer.
     pub audience: String,
+    /// Custom claims of access tokens.
+    pub claims: Vec<ClaimDefinition>,
 }
 
 /// Name of a signature algorithm, as in the `alg` header.
@@ -242,6 +245,7 @@ impl Default for Settings {
                 sliding_session: false,
                 signing_algorithm: AlgorithmName::ES256,
                 audience: String::new(),
+                claims: Vec::new(),
             },
             passwords: Passwords { min_length: 8, min_score: 2, breach_check: false },
             lockout: Lockout { attempts: 5, window: 15 * 60, duration: 15 * 60 },

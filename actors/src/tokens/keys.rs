@@ -21,7 +21,7 @@ use jsonwebtoken::{DecodingKey, Header};
 use p256::ecdsa::signature::Signer as _;
 use p256::ecdsa::{Signature, SigningKey as RepeatableKey};
 use p256::pkcs8::DecodePrivateKey;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use zeroize::Zeroizing;
 
 use super::{KeyId, OrganizationClaims, ReadClaims, TokenClaims, VerifiedToken};
@@ -180,11 +180,12 @@ impl Keys {
         claims: &Claims,
         audience: &str,
         organization: Option<OrganizationClaims>,
+        custom: Map<String, Value>,
         repeatable: bool,
     ) -> Result<String, KeyError> {
         let audience = if audience.is_empty() { &self.issuer } else { audience };
         let parties = [&self.issuer, &self.tenant, audience];
-        let claims = TokenClaims::new(parties, claims, organization);
+        let claims = TokenClaims::new(parties, claims, organization, custom);
         let mut token = self.header.clone();
         token.push('.');
         URL_SAFE_NO_PAD
@@ -343,7 +344,9 @@ mod tests {
     fn every_algorithm_signs_tokens_that_its_key_verifies() {
         for algorithm in [Algorithm::ES256, Algorithm::EdDSA, Algorithm::RS256, Algorithm::HS256] {
             let (keys, kid) = keys(algorithm, "https://a.example", None);
-            let sign = |repeatable| keys.sign(&claims(), "", None, repeatable).expect("a token");
+            let sign = |repeatable| {
+                keys.sign(&claims(), "", None, Map::new(), repeatable).expect("a token")
+            };
             let token = sign(true);
             assert_eq!(token, sign(true));
             assert!(keys.verify(&sign(false), &kid, NOW).is_some());
@@ -365,7 +368,7 @@ mod tests {
     fn the_audience_is_the_issuer_unless_the_tenant_sets_one() {
         let (keys, kid) = keys(Algorithm::ES256, "https://a.example", None);
         for (setting, audience) in [("", "https://a.example"), ("api", "api")] {
-            let token = keys.sign(&claims(), setting, None, false).expect("a token");
+            let token = keys.sign(&claims(), setting, None, Map::new(), false).expect("a token");
             let payload: Value = Jwt::new(&token).claims().expect("claims");
             assert_eq!(payload["aud"], audience);
             assert!(keys.verify(&token, &kid, NOW).is_some());
@@ -375,7 +378,7 @@ mod tests {
     #[test]
     fn a_token_of_another_algorithm_issuer_or_retired_key_is_rejected() {
         let (keys, kid) = keys(Algorithm::ES256, "https://a.example", Some(Timestamp(NOW.0 + 1)));
-        let token = keys.sign(&claims(), "", None, false).expect("a token");
+        let token = keys.sign(&claims(), "", None, Map::new(), false).expect("a token");
         let verified = keys.verify(&token, &kid, NOW).expect("a good token");
         assert!(!keys.is_valid(verified.key, Timestamp(NOW.0 + 1)));
         assert_eq!(keys.verify(&token, &kid, Timestamp(NOW.0 + 1)), None);

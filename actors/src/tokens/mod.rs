@@ -17,7 +17,11 @@ use janua_state::identity::sessions::{Claims, Method};
 pub use keys::{KeyError, Keys, generate, name as algorithm_name};
 pub use organization::OrganizationClaims;
 use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
 pub(crate) use signatures::{SignatureJob, SignaturePool};
+
+/// Maximum length of the permissions together with the custom claims. A token must fit into a request head.
+const MAX_VARIABLE_BYTES: usize = 6144;
 
 /// The claims of an access token (RFC 7519 §4.1, OpenID Connect Core §2). The order of the first three
 /// matters to [`VerifiedToken::read`].
@@ -55,6 +59,9 @@ pub struct TokenClaims {
     pub iat: u64,
     /// Id of the token.
     pub jti: String,
+    /// The claims of the setting `tokens.claims`.
+    #[serde(flatten)]
+    pub custom: Map<String, Value>,
 }
 
 impl TokenClaims {
@@ -63,13 +70,19 @@ impl TokenClaims {
         [issuer, tenant, audience]: [&str; 3],
         claims: &Claims,
         organization: Option<OrganizationClaims>,
+        custom: Map<String, Value>,
     ) -> Self {
         let OrganizationClaims { org, roles, permissions, is_restricted } =
             organization.unwrap_or_default();
+        let is_too_long = !custom.is_empty()
+            && permissions.is_some()
+            && serde_json::to_vec(&(&permissions, &custom))
+                .is_ok_and(|json| json.len() > MAX_VARIABLE_BYTES);
         Self {
             org,
             roles,
-            permissions,
+            permissions: permissions.filter(|_| !is_too_long),
+            custom,
             restricted: is_restricted,
             iss: issuer.into(),
             aud: audience.into(),

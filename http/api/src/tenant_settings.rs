@@ -14,7 +14,7 @@ use janua_state::identity::login_policy::LoginMethod;
 use janua_state::identity::organizations::quota::MAX_QUOTA;
 use serde_json::{Map, Value, json};
 use utoipa::openapi::schema::{AdditionalProperties, SchemaType, Type};
-use utoipa::openapi::{ArrayBuilder, ObjectBuilder, RefOr, Schema};
+use utoipa::openapi::{ArrayBuilder, ObjectBuilder, Ref, RefOr, Schema};
 
 const SECRET_EXAMPLE: &str = "MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 
@@ -192,6 +192,10 @@ impl Shape {
                     .items(RefOr::T(entry))
                     .build()
                     .into()
+            }
+            Value::Array(_) if at == "tokens.claims" => {
+                let claims = ArrayBuilder::new().items(Ref::from_schema_name("CustomClaim"));
+                claims.schema_type(self.kind(Type::Array)).build().into()
             }
             // These values may be absent, as in a patch.
             Value::Object(_) if at == "registrationDomains" => {

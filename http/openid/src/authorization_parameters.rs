@@ -8,7 +8,7 @@ use janua_base::ids::UserId;
 use janua_base::pkce::Challenge;
 use janua_openid_actors::{
     ACR_MFA, ACR_SINGLE, AuthorizationRequest, Callback, CodeRequest, ErrorCode, LoginRequirements,
-    OAuthError, Prompt, Provider, Target,
+    OAuthError, Prompt, Provider, Target, claimed_response_mode,
 };
 use janua_openid_state::{Client, GrantType};
 use janua_pages::hosted_flow::parameter;
@@ -19,7 +19,7 @@ use crate::parameters::{Parameters, check_length};
 pub(crate) const PUSHED_PREFIX: &str = "urn:ietf:params:oauth:request_uri:";
 
 /// The parameters that have an effect, except `client_id` and `request_uri`.
-pub(crate) const NAMES: [&str; 18] = [
+pub(crate) const NAMES: [&str; 19] = [
     "response_type",
     "response_mode",
     "redirect_uri",
@@ -29,6 +29,7 @@ pub(crate) const NAMES: [&str; 18] = [
     "code_challenge_method",
     "scope",
     "resource",
+    "audience",
     "prompt",
     "max_age",
     "id_token_hint",
@@ -54,7 +55,11 @@ pub(crate) fn callback(
             "redirect_uri is not registered; add it to the redirect URIs of the client",
         ));
     }
-    let is_form_post = parameter(text, "response_mode").is_some_and(|mode| mode == "form_post");
+    // A request with an object always fails. The unverified object selects only the delivery of that error.
+    let object = parameter(text, "request").filter(|it| check_length("request", it).is_ok());
+    let modes =
+        [parameter(text, "response_mode"), object.as_deref().and_then(claimed_response_mode)];
+    let is_form_post = modes.iter().flatten().any(|mode| mode == "form_post");
     let state = parameter(text, "state").filter(|state| check_length("state", state).is_ok());
     Ok(Callback { redirect_uri, state, is_form_post })
 }
@@ -73,8 +78,7 @@ pub(crate) async fn parse(
     let challenge = challenge(client, &parameters)?;
     let (prompt, prompts_login) = prompt(&parameters)?;
     let max_age = max_age(&parameters)?;
-    let access =
-        provider.access(client, parameters.get("scope"), parameters.get("resource")).await?;
+    let access = provider.access(client, parameters.get("scope"), parameters.resource()?).await?;
     let login = LoginRequirements {
         max_age: if prompts_login { Some(Duration::ZERO) } else { max_age },
         user: hinted_user(provider, client, &parameters).await?,

@@ -4,6 +4,7 @@ use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::input::{FORM, Input, Schemas};
 use janua_openid_actors::{ErrorCode, OAuthError};
+use janua_openid_state::same_identifier;
 use utoipa::openapi::request_body::RequestBody;
 
 use crate::protocol::oauth_error;
@@ -18,7 +19,7 @@ pub(crate) fn check_length(name: &str, value: &str) -> Result<(), OAuthError> {
         "organization" => 128,
         "nonce" | "login_hint" | "ui_locales" | "prompt" => 512,
         "state" | "client_id" | "acr_values" => 2048,
-        "redirect_uri" | "post_logout_redirect_uri" | "resource" => 4096,
+        "redirect_uri" | "post_logout_redirect_uri" | "resource" | "audience" => 4096,
         "token" | "access_token" | "id_token_hint" | "client_assertion" | "request" => 32 * 1024,
         _ => 8192,
     };
@@ -45,7 +46,7 @@ impl Parameters {
         parameters.check_lengths().map(|()| parameters)
     }
 
-    pub(crate) fn check_lengths(&self) -> Result<(), OAuthError> {
+    fn check_lengths(&self) -> Result<(), OAuthError> {
         self.iter().try_for_each(|(name, value)| check_length(name, value))
     }
 
@@ -59,7 +60,7 @@ impl Parameters {
             }
             if parameters.get(&name).is_some() {
                 // RFC 8707 allows several resources, and this provider does not.
-                let is_resource = name == "resource";
+                let is_resource = name == "resource" || name == "audience";
                 let code =
                     if is_resource { ErrorCode::InvalidTarget } else { ErrorCode::InvalidRequest };
                 return Err(OAuthError::new(code, format!("Send {} only once", displayed(&name))));
@@ -78,6 +79,17 @@ impl Parameters {
     pub fn required(&self, name: &str) -> Result<&str, OAuthError> {
         let missing = || OAuthError::new(ErrorCode::InvalidRequest, format!("Send {name}"));
         self.get(name).ok_or_else(missing)
+    }
+
+    /// Returns `resource`, or its synonym `audience`.
+    pub fn resource(&self) -> Result<Option<&str>, OAuthError> {
+        match (self.get("resource"), self.get("audience")) {
+            (Some(one), Some(other)) if !same_identifier(one, other) => Err(OAuthError::new(
+                ErrorCode::InvalidTarget,
+                "Send only one of resource and audience",
+            )),
+            (resource, audience) => Ok(resource.or(audience)),
+        }
     }
 
     /// Iterates over the names and values.

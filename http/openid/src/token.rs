@@ -80,7 +80,7 @@ async fn token(call: Call, form: Parameters) -> Result<Raw, Error> {
         client: &client,
         grant: read_grant(&client, &form).map_err(oauth_error)?,
         scope: form.get("scope"),
-        resource: form.get("resource"),
+        resource: form.resource().map_err(oauth_error)?,
         dpop_key: dpop_key(&call, &provider, &client, "token").await?,
     };
     let tokens = provider.token(&call.context(), &request).await.map_err(oauth_error)?;
@@ -99,7 +99,8 @@ async fn start_device(call: Call, form: Parameters) -> Result<Raw, Error> {
     let provider = provider(&call)?;
     let client = authenticate(&call, &provider, &form, "device_authorization").await?;
     require_grant_type(&client, GrantType::DeviceCode).map_err(oauth_error)?;
-    let access = provider.access(&client, form.get("scope"), form.get("resource")).await;
+    let access =
+        provider.access(&client, form.get("scope"), form.resource().map_err(oauth_error)?).await;
     let (access, organization) = (access.map_err(oauth_error)?, form.get("organization"));
     let codes = provider.start_device(&call.context(), &client, access, organization).await?;
     let page = provider.endpoint("device");

@@ -18,6 +18,7 @@
 //!
 //! Invariant: the schema of a rule accepts every value that the rule accepts. It may accept more.
 
+mod claims;
 mod contact;
 mod data;
 mod field;
@@ -29,6 +30,7 @@ pub mod pkce;
 mod rule;
 mod secrets;
 
+pub use self::claims::{ClaimFailure, CustomClaim};
 pub use self::contact::{Email, Locale, Phone};
 pub use self::data::{Binary, Confirmation, Metadata, OptionalBinary, Time};
 pub(crate) use self::field::SCHEMA_PREFIX;

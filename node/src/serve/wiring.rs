@@ -78,6 +78,7 @@ pub fn actor_options(config: &Config, hooks: Handlers) -> Result<Actors, Error> 
             sliding_session: false,
             signing_algorithm: algorithm(tokens.signing_algorithm),
             audience: String::new(),
+            claims: Vec::new(),
         },
         webauthn: Webauthn {
             rp_id: config.relying_party_id(),

@@ -1,16 +1,23 @@
 //! The scopes and the resource that a client may obtain, and the reasons to deny a token request.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
+use janua_base::secret::SecretHash;
 use janua_state::frame::command::{ApplyError, Reply};
 use janua_state::frame::view::View;
 use janua_state::identity::organizations::Organization;
 use serde::{Deserialize, Serialize};
 
+use crate::resource::OpenScope;
 use crate::{Client, GrantType, ResourceServer, ResourceServerId, same_identifier};
 
 /// Maximum length of the claim `scope`, in bytes.
 const MAX_SCOPE_BYTES: usize = 4096;
+
+/// Maximum number of scopes of a request that can select its resource. Each may cost a read.
+const MAX_SELECTING_SCOPES: usize = 200;
 
 /// The scopes that belong to no resource server.
 pub mod scopes {
@@ -65,6 +72,8 @@ pub enum Denial {
     /// The user has denied the request of the device.
     Refused,
     DeviceCodeExpired,
+    /// The scopes select different resource servers.
+    SeveralResources,
 }
 
 /// The error of a rule of the OpenID provider.
@@ -143,8 +152,16 @@ fn require_size(scopes: Vec<String>) -> Result<Vec<String>, Denial> {
 
 /// Keeps the allowed scopes that a `scope` parameter names.
 pub(crate) fn select(allowed: Vec<String>, scope: &str) -> Vec<String> {
-    let requested: std::collections::BTreeSet<_> = scope.split(' ').collect();
+    let requested: BTreeSet<_> = scope.split(' ').collect();
     allowed.into_iter().filter(|name| requested.contains(name.as_str())).collect()
+}
+
+/// Adds the allowed scopes of a resource server to a `scope` parameter that names none of its scopes.
+fn complete(scope: Option<&str>, server: &ResourceServer, allowed: &[String]) -> String {
+    let scope = scope.unwrap_or_default();
+    let requested: BTreeSet<_> = scope.split(' ').collect();
+    let names_one = server.scopes.iter().any(|own| requested.contains(own.name.as_str()));
+    if names_one { scope.into() } else { format!("{scope} {}", allowed.join(" ")) }
 }
 
 /// Rejects a `resource` parameter that names another resource than the authorization.
@@ -185,14 +202,16 @@ impl Client {
         scope: Option<&str>,
         resource: Option<&str>,
     ) -> Result<Access, Failure> {
-        let target = resource.map(|identifier| self.target(view, identifier)).transpose()?;
-        let (server, of_server) = target.unzip();
-        let scopes = match (scope, of_server) {
-            (Some(scope), _) => select(self.allowed_scopes(server.as_ref()), scope),
-            (None, Some(all)) if !all.is_empty() => all,
-            (None, _) => vec![scopes::OPENID.into()],
+        let target = self.requested_target(view, scope, resource)?;
+        let requested = match &target {
+            Some((server, allowed)) if !allowed.is_empty() => complete(scope, server, allowed),
+            _ => scope.unwrap_or(scopes::OPENID).into(),
         };
-        let scopes = require_usable(scopes)?;
+        let (requested, mut server) = (self.with_default_scopes(&requested), target.map(|it| it.0));
+        if server.is_none() {
+            server = self.default_server(view)?;
+        }
+        let scopes = require_usable(select(self.allowed_scopes(server.as_ref()), &requested))?;
         Ok(Access { scopes, resource: server.map(|server| server.id) })
     }
 
@@ -206,16 +225,76 @@ impl Client {
         if let Some(organization) = self.settings.organization {
             view.get::<Organization>(organization)?.ok_or(Denial::Ended)?;
         }
-        let (server, allowed) = match (resource, &*self.existing_resources(view)?) {
-            (Some(identifier), _) => self.target(view, identifier)?,
-            (None, [only]) => self.target(view, &only.identifier)?,
-            (None, _) => return Err(Denial::Target.into()),
+        let (server, allowed) = match self.requested_target(view, scope, resource)? {
+            Some(target) => target,
+            None => match &*self.existing_resources(view)? {
+                [only] => self.target(view, &only.identifier)?,
+                _ => self.with_scopes(self.default_server(view)?)?,
+            },
         };
-        let scopes = match scope {
-            Some(scope) => require_usable(select(allowed, scope))?,
-            None => require_size(allowed)?,
+        let requested = match scope {
+            None => return Ok((server, require_size(allowed)?)),
+            Some(_) if resource.is_some() => complete(scope, &server, &allowed),
+            Some(scope) => scope.into(),
         };
-        Ok((server, scopes))
+        Ok((server, require_usable(select(allowed, &self.with_default_scopes(&requested)))?))
+    }
+
+    /// The resource server that a request names, or that its scopes select (RFC 9068 §3).
+    fn requested_target(
+        &self,
+        view: &View<'_>,
+        scope: Option<&str>,
+        resource: Option<&str>,
+    ) -> Result<Option<(ResourceServer, Vec<String>)>, Failure> {
+        if let Some(identifier) = resource {
+            return self.target(view, identifier).map(Some);
+        }
+        match self.selected_servers(view, scope.unwrap_or_default())?[..] {
+            [] => Ok(None),
+            [id] => self.with_scopes(view.get::<ResourceServer>(id)?).map(Some),
+            _ => Err(Denial::SeveralResources.into()),
+        }
+    }
+
+    /// The resource server that the default scopes select.
+    fn default_server(&self, view: &View<'_>) -> Result<Option<ResourceServer>, StorageError> {
+        match self.selected_servers(view, &self.settings.default_scopes.join(" "))?[..] {
+            [id] => view.get::<ResourceServer>(id),
+            _ => Ok(None),
+        }
+    }
+
+    /// The permitted resource servers that have one of these scopes alone.
+    fn selected_servers(
+        &self,
+        view: &View<'_>,
+        scope: &str,
+    ) -> Result<Vec<ResourceServerId>, StorageError> {
+        let names = scope.split(' ').filter(|it| !it.is_empty() && !scopes::STANDARD.contains(it));
+        let mut owners: BTreeMap<&str, BTreeSet<ResourceServerId>> =
+            names.take(MAX_SELECTING_SCOPES).map(|name| (name, BTreeSet::new())).collect();
+        if owners.is_empty() {
+            return Ok(Vec::new());
+        }
+        for resource in self.existing_resources(view)? {
+            for name in &resource.scopes {
+                if let Some(servers) = owners.get_mut(name.as_str()) {
+                    servers.insert(resource.server);
+                }
+            }
+        }
+        let mut selected = BTreeSet::new();
+        for (name, mut servers) in owners {
+            if self.is_self_registered() {
+                let open = view.next::<OpenScope>(SecretHash::of(name), None, 2)?;
+                servers.extend(open.into_iter().map(|(_, OpenScope(id))| id));
+            }
+            if servers.len() == 1 {
+                selected.extend(servers);
+            }
+        }
+        Ok(selected.into_iter().collect())
     }
 
     /// The client's resources, without the servers and scopes that were deleted since.
@@ -239,7 +318,14 @@ impl Client {
         view: &View<'_>,
         identifier: &str,
     ) -> Result<(ResourceServer, Vec<String>), Failure> {
-        let server = ResourceServer::find(view, identifier)?.ok_or(Denial::Target)?;
+        self.with_scopes(ResourceServer::find(view, identifier)?)
+    }
+
+    fn with_scopes(
+        &self,
+        server: Option<ResourceServer>,
+    ) -> Result<(ResourceServer, Vec<String>), Failure> {
+        let server = server.ok_or(Denial::Target)?;
         let scopes = self.scopes_at(&server).ok_or(Denial::Target)?;
         Ok((server, scopes))
     }

@@ -10,6 +10,7 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::Algorithm;
+use janua_state::identity::tenants::claims::ClaimDefinition;
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
@@ -73,6 +74,7 @@ pub struct ClientSettings {
     /// Scopes that are added to every request.
     pub default_scopes: Vec<String>,
     pub subject: SubjectSource,
+    pub claims: Vec<ClaimDefinition>,
     /// True if the `aud` of access tokens also names the client.
     pub audience_includes_client: bool,
     /// A public client rotates them in any case.
@@ -90,6 +92,7 @@ pub struct ClientSettings {
     pub requires_verified_email: bool,
     pub username: Username,
     pub id_token_algorithm: Algorithm,
+    pub access_token_algorithm: Algorithm,
     /// Lifetime of access tokens in seconds, instead of the tenant's.
     pub access_ttl: Option<u32>,
     pub is_enabled: bool,
@@ -111,6 +114,7 @@ impl Default for ClientSettings {
             access: AccessRule::OPEN,
             default_scopes: Vec::new(),
             subject: SubjectSource::Id,
+            claims: Vec::new(),
             audience_includes_client: false,
             rotates_refresh_tokens: true,
             is_first_party: false,
@@ -123,6 +127,7 @@ impl Default for ClientSettings {
             requires_verified_email: true,
             username: Username::Email,
             id_token_algorithm: Algorithm::RS256,
+            access_token_algorithm: Algorithm::RS256,
             access_ttl: None,
             is_enabled: true,
         }
@@ -255,7 +260,7 @@ impl Client {
     }
 
     /// Adds the default scopes to a parameter `scope`.
-    pub fn with_default_scopes(&self, scope: &str) -> String {
+    pub(crate) fn with_default_scopes(&self, scope: &str) -> String {
         self.settings
             .default_scopes
             .iter()

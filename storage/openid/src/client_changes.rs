@@ -301,6 +301,7 @@ impl Client {
             .with("access", settings.access.to_json())
             .with("defaultScopes", &settings.default_scopes)
             .with("subject", settings.subject.name())
+            .with("claims", &settings.claims)
             .with("audienceIncludesClient", settings.audience_includes_client)
             .with("rotatesRefreshTokens", settings.rotates_refresh_tokens)
             .with("firstParty", settings.is_first_party)
@@ -313,6 +314,7 @@ impl Client {
             .with("requireVerifiedEmail", settings.requires_verified_email)
             .with("username", settings.username.name())
             .with("idTokenAlgorithm", settings.id_token_algorithm)
+            .with("accessTokenAlgorithm", settings.access_token_algorithm)
             .with("accessTtl", settings.access_ttl)
             .with("enabled", settings.is_enabled)
             .with("createdAt", self.created.to_string());

@@ -13,6 +13,7 @@ impl ClientSettings {
             || self.backchannel_logout_uri != before.backchannel_logout_uri
             || self.access != before.access
             || self.subject != before.subject
+            || self.claims != before.claims
             || self.is_first_party != before.is_first_party
             || (self.has_devices() && !before.has_devices())
             || (has_users && self.is_enabled && !before.is_enabled)

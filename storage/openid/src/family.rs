@@ -16,6 +16,7 @@ use janua_state::frame::view::View;
 use janua_state::identity::organizations::access::SessionRequest;
 use janua_state::identity::organizations::{Member, Organization, Timeouts, access};
 use janua_state::identity::sessions::{EndReason, Session};
+use janua_state::identity::tenants::Algorithm;
 use serde::{Deserialize, Serialize};
 
 use crate::access::require_same_resource;
@@ -24,7 +25,8 @@ use crate::family_end::expire_session;
 use crate::logout::SessionClients;
 use crate::refresh::Rotation;
 use crate::{
-    Authorization, Client, ClientId, Denial, Failure, Grant, GrantType, ResourceServer, UserClaims,
+    Authorization, Client, ClientId, Denial, Failure, Grant, GrantType, ResourceServer,
+    ResourceServerId, UserClaims,
 };
 
 /// The user, the client and the id of a family. A family with a session of its own has the id of that session.
@@ -184,6 +186,8 @@ impl LiveFamily {
             scopes,
             audience: self.resource.as_ref().map(|server| server.identifier.clone()),
             resource_ttl: self.resource.as_ref().and_then(|server| server.access_ttl),
+            resource_algorithm: self.resource.as_ref().and_then(|server| server.algorithm),
+            claims_of: self.resource.as_ref().filter(|it| !it.claims.is_empty()).map(|it| it.id),
             nonce: None,
             salt: None,
         }))
@@ -200,6 +204,9 @@ pub struct Issuance {
     pub audience: Option<String>,
     /// Its lifetime of access tokens, in seconds.
     pub resource_ttl: Option<u32>,
+    pub resource_algorithm: Option<Algorithm>,
+    /// Its id, if it has custom claims.
+    pub claims_of: Option<ResourceServerId>,
     pub nonce: Option<String>,
     /// After a rotation, the salt from which the presented token derives its successor.
     pub salt: Option<[u8; 32]>,

@@ -9,19 +9,13 @@ use std::collections::HashSet;
 
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::view::View;
-use janua_state::identity::groups::Scope;
+use janua_state::identity::groups::{Scope, claim_value};
 use janua_state::identity::organizations::access::SessionRequest;
 use janua_state::identity::organizations::{Admission, Member, access};
 use janua_state::identity::roles::{Role, RoleId, SystemRole};
 use janua_state::identity::users::User;
 
 use crate::{Failure, LiveFamily};
-
-/// Maximum length of a name before its encoding, in bytes.
-const MAX_NAME_BYTES: usize = 256;
-
-/// The characters at which applications split or unquote values.
-const SEPARATORS: &str = ",;:|%\"\\";
 
 /// The limits of one list of groups.
 #[derive(Debug, Clone, Copy)]
@@ -53,25 +47,7 @@ pub struct Groups {
 
 /// Encodes a name that an organization has chosen. Returns `None` for a name that is left out.
 fn encode_name(name: &str) -> Option<String> {
-    encode(name).filter(|_| !SystemRole::reserves(name))
-}
-
-/// Encodes the name of a tenant's group, which may equal a system role.
-fn encode(name: &str) -> Option<String> {
-    if name.is_empty() || name.len() > MAX_NAME_BYTES {
-        return None;
-    }
-    let mut encoded = String::with_capacity(name.len());
-    for character in name.chars() {
-        if character.is_control() || SEPARATORS.contains(character) {
-            for byte in character.encode_utf8(&mut [0; 4]).bytes() {
-                encoded.push_str(&format!("%{byte:02X}"));
-            }
-        } else {
-            encoded.push(character);
-        }
-    }
-    Some(encoded)
+    claim_value(name).filter(|_| !SystemRole::reserves(name))
 }
 
 /// A list that is being read.
@@ -153,7 +129,8 @@ impl LiveFamily {
         if list.has_prefix
             && let Some(user) = view.get::<User>(self.authorization.user)?
         {
-            for name in view.tenant_groups_of(&user)?.iter().filter_map(|group| encode(&group.name))
+            for name in
+                view.tenant_groups_of(&user)?.iter().filter_map(|group| claim_value(&group.name))
             {
                 list.push(name);
             }

@@ -106,6 +106,7 @@ pub static CAPABILITY: Capability = Capability {
         RecordType::of::<client_removal::ClientRemoval>(),
         RecordType::of::<ResourceServer>(),
         RecordType::of::<resource::IdentifierOwner>(),
+        RecordType::of::<resource::OpenScope>(),
         RecordType::of::<IssuerKeys>(),
         RecordType::of::<Grant>(),
         RecordType::of::<grant::ClientUser>(),

@@ -2,6 +2,7 @@
 
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
+use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Command, Rejection, Reply};
 use janua_state::frame::context::ApplyContext;
@@ -9,6 +10,9 @@ use janua_state::frame::event::{EventType, PendingEvent};
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::snapshot::Snapshot;
 use janua_state::frame::view::View;
+use janua_state::identity::impact::Impact;
+use janua_state::identity::tenants::Algorithm;
+use janua_state::identity::tenants::claims::ClaimDefinition;
 use serde::{Deserialize, Serialize};
 
 use crate::events::{SERVER_CREATED, SERVER_DELETED, SERVER_UPDATED};
@@ -30,8 +34,11 @@ pub struct ResourceServer {
     /// The `aud` of its access tokens.
     pub identifier: String,
     pub scopes: Vec<Scope>,
+    pub claims: Vec<ClaimDefinition>,
     /// Lifetime of its access tokens in seconds, instead of the client's.
     pub access_ttl: Option<u32>,
+    /// Signature algorithm of its access tokens, instead of the client's.
+    pub algorithm: Option<Algorithm>,
     /// True if self-registered clients may use it, with all its scopes.
     pub allows_self_registered: bool,
     pub history: RightsHistory,
@@ -58,6 +65,16 @@ impl Record for IdentifierOwner {
     const KIND: u16 = 204;
     const BOUND: Bound = Bound::Per("ResourceServer");
     type Key<'a> = &'a str;
+}
+
+/// A resource server that offers a scope to self-registered clients. The key begins with the digest of the scope.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct OpenScope(pub ResourceServerId);
+
+impl Record for OpenScope {
+    const KIND: u16 = 252;
+    const BOUND: Bound = Bound::Per("ResourceServer");
+    type Key<'a> = (SecretHash, ResourceServerId);
 }
 
 fn without_final_slash(identifier: &str) -> &str {
@@ -89,11 +106,25 @@ impl ResourceServer {
         self.scopes.iter().any(|scope| scope.name == name)
     }
 
+    fn open_scopes(&self) -> impl Iterator<Item = (SecretHash, ResourceServerId)> {
+        let open = self.scopes.iter().filter(|_| self.allows_self_registered);
+        open.map(|scope| (SecretHash::of(&scope.name), self.id))
+    }
+
+    fn store(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        for key in self.open_scopes() {
+            context.put::<OpenScope>(key, &OpenScope(self.id))?;
+        }
+        context.put::<Self>(self.id, self)
+    }
+
     fn record(&self, context: &mut ApplyContext<'_, '_>, event_type: EventType) {
         let snapshot = Snapshot::default()
             .with("name", &self.name)
             .with("identifier", &self.identifier)
             .with("scopes", &self.scopes)
+            .with("claims", &self.claims)
+            .with("accessTokenAlgorithm", self.algorithm)
             .with("accessTtl", self.access_ttl)
             .with("allowsSelfRegistered", self.allows_self_registered)
             .with("createdAt", self.created.to_string());
@@ -112,7 +143,9 @@ pub struct UpdateResourceServer {
     pub id: ResourceServerId,
     pub name: Option<String>,
     pub scopes: Option<Vec<Scope>>,
+    pub claims: Option<Vec<ClaimDefinition>>,
     pub access_ttl: Option<Option<u32>>,
+    pub algorithm: Option<Option<Algorithm>>,
     pub allows_self_registered: Option<bool>,
 }
 
@@ -128,12 +161,15 @@ impl Command for CreateResourceServer {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ResourceServer, ApplyError> {
         let Self(server) = self;
+        if !server.claims.is_empty() {
+            context.require(Impact::RouteLogins)?;
+        }
         let key = without_final_slash(&server.identifier);
         if context.contains::<IdentifierOwner>(key)? {
             return Err(Rejection::IdentifierTaken.into());
         }
         context.put::<IdentifierOwner>(key, &IdentifierOwner(server.id))?;
-        context.put::<ResourceServer>(server.id, &server)?;
+        server.store(context)?;
         server.record(context, SERVER_CREATED);
         Ok(server)
     }
@@ -146,13 +182,19 @@ impl Command for UpdateResourceServer {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ResourceServer, ApplyError> {
         let mut server = context.get::<ResourceServer>(self.id)?.ok_or(Rejection::NotFound)?;
         let rights = server.rights();
+        if let Some(claims) = self.claims.filter(|claims| *claims != server.claims) {
+            context.require(Impact::RouteLogins)?;
+            server.claims = claims;
+        }
+        server.open_scopes().for_each(|key| context.delete::<OpenScope>(key));
         server.name = self.name.unwrap_or(server.name);
         server.scopes = self.scopes.unwrap_or(server.scopes);
+        server.algorithm = self.algorithm.unwrap_or(server.algorithm);
         server.access_ttl = self.access_ttl.unwrap_or(server.access_ttl);
         server.allows_self_registered =
             self.allows_self_registered.unwrap_or(server.allows_self_registered);
         server.history.record(&rights, &server.rights());
-        context.put::<ResourceServer>(server.id, &server)?;
+        server.store(context)?;
         server.record(context, SERVER_UPDATED);
         Ok(server)
     }
@@ -166,6 +208,7 @@ impl Command for DeleteResourceServer {
         let server = context.get::<ResourceServer>(self.id)?.ok_or(Rejection::NotFound)?;
         context.delete::<IdentifierOwner>(without_final_slash(&server.identifier));
         context.delete::<ResourceServer>(server.id);
+        server.open_scopes().for_each(|key| context.delete::<OpenScope>(key));
         server.record(context, SERVER_DELETED);
         Ok(())
     }

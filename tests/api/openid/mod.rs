@@ -1,6 +1,7 @@
 //! The OpenID provider as its clients and the tenant's servers use it.
 
 mod credentials;
+mod custom_claims;
 mod groups;
 mod management;
 mod metadata;

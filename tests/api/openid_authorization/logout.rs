@@ -79,11 +79,16 @@ async fn an_invalid_hint_or_address_causes_no_redirect() {
                 true,
             ),
             2 => (&[RETURN, hint, ("client_id", &other.id)], true),
-            3 => (&[hint, ("post_logout_redirect_uri", super::BACK)], false),
+            3 => (&[hint, ("post_logout_redirect_uri", super::BACK)], true),
             _ => (&[hint], false),
         };
         tab.open(&address(fields)).await;
         if asks {
+            tab.0.expect_text(if matches!(case, 1 | 2) {
+                "id_token_hint"
+            } else {
+                "return address"
+            });
             tab.submit("/ui/logout", &[("decision", "allow")]).await;
         }
         assert_eq!((tab.page().status, tab.page().header("refresh")), (200, ""), "{case}");

@@ -12,6 +12,7 @@ mod long_heads;
 mod organizations;
 mod pushed;
 mod requests;
+mod resources;
 mod self_registration;
 mod unverified_clients;
 

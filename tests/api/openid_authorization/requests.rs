@@ -178,3 +178,13 @@ async fn a_pending_request_is_valid_only_unchanged_and_in_its_tenant() {
     tab.sign_in(&alice).await;
     tab.expect_problem("no longer registered");
 }
+
+#[tokio::test]
+async fn a_request_object_selects_only_the_delivery_of_its_rejection() {
+    let (_node, notes, _, mut tab) = scene(json!({})).await;
+    // {"response_mode":"form_post","redirect_uri":"https://evil.example"}
+    let object = "eyJhbGciOiJub25lIn0.eyJyZXNwb25zZV9tb2RlIjoiZm9ybV9wb3N0IiwicmVkaXJlY3RfdXJpIjoiaHR0cHM6Ly9ldmlsLmV4YW1wbGUifQ.";
+    tab.open(&notes.address(&[("request", object)])).await;
+    tab.0.expect_text("name=\"error\" value=\"request_not_supported\"");
+    assert!(tab.has_form(BACK));
+}

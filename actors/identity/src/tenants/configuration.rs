@@ -13,6 +13,7 @@ use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::secret::Secret;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::growth::TenantStorage;
+use janua_state::identity::tenants::claims::SESSION_TOKENS;
 use janua_state::identity::tenants::{
     Algorithm, Configure, Rename, RevokeSigningKeys, Tenant, TenantRegistryEntry,
 };
@@ -84,7 +85,11 @@ impl<'a> TenantConfiguration<'a> {
         let records = self.tenant.shard().read().await?;
         let users = self.tenant.view(&records).totals()?.users;
         let storage = self.tenant.view(&records).get::<TenantStorage>(())?.unwrap_or_default();
-        let (tenant, settings) = (cached.tenant.clone(), cached.settings.clone());
+        let (tenant, mut settings) = (cached.tenant.clone(), cached.settings.clone());
+        if !settings.tokens.claims.is_empty() {
+            let claims = &mut Arc::make_mut(&mut settings).tokens.claims;
+            self.tenant.view(&records).add_claim_failures(SESSION_TOKENS, claims)?;
+        }
         Ok(TenantInfo { tenant, settings, users, storage, shard: self.tenant.shard().id() })
     }
 
@@ -163,6 +168,10 @@ impl<'a> TenantConfiguration<'a> {
         let (mut after, patch) = (before.clone(), Value::Object(changes.settings.clone()));
         merge(&mut after, &encrypt_settings(&cached.key, &*node.clock, &patch)?);
         let (old, new) = (&cached.settings, merge_settings(node, &after)?);
+        if patch["tokens"]["claims"].is_array() {
+            // One form for all spellings, so that sending back a response changes nothing.
+            after["tokens"]["claims"] = serde_json::json!(new.tokens.claims);
+        }
         super::mail::check(node, &patch, old, &new.mail).await?;
         // The tenant's own server decides about its sender. A return to the shared one needs the check again.
         let is_new_sender = new.mail.from != old.mail.from || old.mail.has_own_delivery();

@@ -7,6 +7,7 @@ mod reset;
 mod tenant_registry;
 mod texts;
 
+use janua_actors::custom_claims;
 use janua_actors::error::RequestError;
 use janua_actors::runtime::{LocalNode, Runtime};
 use janua_actors::settings::Settings;
@@ -34,7 +35,8 @@ impl<'a> Tenants<'a> {
 
 /// Merges a tenant's changes into the deployment's settings, and validates the result.
 fn merge_settings(node: &LocalNode, changes: &Value) -> Result<Settings, RequestError> {
-    let settings = node.defaults.merged(changes)?;
+    let mut settings = node.defaults.merged(changes)?;
+    custom_claims::validate_setting(&mut settings.tokens.claims)?;
     let url = &settings.sms.relay_url;
     if !url.is_empty() {
         let checked = node.outbound.check(url, UrlSource::Server);

@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 use super::departure::{Arrival, Departure};
 use super::views::{self, Subject};
 use super::{DecisionForm, FormText, first_page};
-use crate::parameters::Parameters;
+use crate::parameters::{Parameters, check_length};
 use crate::protocol;
 
 const ENDPOINT: &str = "/tenants/{tenantId}/oauth/logout";
@@ -62,9 +62,22 @@ enum Destination {
     /// The page that confirms the logout.
     Page,
     /// The same page, which also explains that the requested address was rejected.
-    Rejected,
+    RejectedAddress,
+    /// The same for the hint.
+    RejectedHint,
     /// A registered address of the client, with `state`.
     Client(Departure),
+}
+
+impl Destination {
+    /// The text that names the rejected parameter.
+    fn rejection<'a>(&self, t: &'a OpenidTexts) -> Option<&'a str> {
+        match self {
+            Self::RejectedAddress => Some(&t.logout_address_rejected),
+            Self::RejectedHint => Some(&t.logout_hint_rejected),
+            Self::Page | Self::Client(_) => None,
+        }
+    }
 }
 
 impl Pending for LogoutRequest {
@@ -77,6 +90,7 @@ struct Question<'a> {
     page: &'a Frame,
     t: &'a OpenidTexts,
     lead: String,
+    rejection: Option<&'a str>,
     departure: Option<&'a Departure>,
 }
 
@@ -114,15 +128,20 @@ fn limit_without_session(call: &Call) -> Result<(), Error> {
 
 async fn parse(call: &Call, provider: &Provider, sent: &str) -> Result<LogoutRequest, OAuthError> {
     let parameters = Parameters::parse_unbounded(sent.as_bytes())?;
-    if parameters.check_lengths().is_err() {
-        return Ok(LogoutRequest { session: None, destination: Destination::Rejected });
+    // Without a session in the request, a page asks before the logout.
+    let reject = |destination| Ok(LogoutRequest { session: None, destination });
+    match parameters.iter().find(|(name, value)| check_length(name, value).is_err()) {
+        Some(("id_token_hint", _)) => return reject(Destination::RejectedHint),
+        Some(_) => return reject(Destination::RejectedAddress),
+        None => {}
     }
     let named = parameters.get("client_id");
     let (session, client_id) = match parameters.get("id_token_hint") {
         Some(token) => {
             let hint = provider.id_token_hint(token).await?;
             let hint = hint.filter(|hint| named.is_none_or(|named| named == hint.client_id));
-            hint.map(|hint| (hint.session, hint.client_id)).unzip()
+            let Some(hint) = hint else { return reject(Destination::RejectedHint) };
+            (Some(hint.session), Some(hint.client_id))
         }
         None => (None, named.map(str::to_owned)),
     };
@@ -141,7 +160,7 @@ async fn parse(call: &Call, provider: &Provider, sent: &str) -> Result<LogoutReq
             let callback = Callback { redirect_uri: uri.into(), state, is_form_post: false };
             Destination::Client(Departure::new(&client, &callback))
         }
-        _ => Destination::Rejected,
+        _ => return reject(Destination::RejectedAddress),
     };
     Ok(LogoutRequest { session, destination })
 }
@@ -204,9 +223,10 @@ async fn advance(
     let lead = fill(&frame.branded(&t.logout_lead), "email", &other.active.user.profile.email);
     let departure = match &request.destination {
         Destination::Client(departure) => Some(departure),
-        Destination::Page | Destination::Rejected => None,
+        _ => None,
     };
-    views::show(&page, StatusCode::OK, &Question { page: frame, t, lead, departure })
+    let rejection = request.destination.rejection(t);
+    views::show(&page, StatusCode::OK, &Question { page: frame, t, lead, rejection, departure })
 }
 
 async fn log_out(
@@ -222,8 +242,7 @@ async fn log_out(
     page.frame.path = None;
     let Raw(mut response) = match request.destination {
         Destination::Client(departure) => departure.send(page, caller.as_ref(), arrival).await?,
-        Destination::Page => confirm(&mut page, false)?,
-        Destination::Rejected => confirm(&mut page, true)?,
+        destination => confirm(&mut page, &destination)?,
     };
     if let Some(caller) = &caller {
         Cookie::Session(caller.tenant.id()).clear(&call.app, &mut response);
@@ -232,11 +251,10 @@ async fn log_out(
 }
 
 /// Shows the page that confirms the logout.
-fn confirm(page: &mut Page, is_rejected: bool) -> Result<Raw, Error> {
+fn confirm(page: &mut Page, destination: &Destination) -> Result<Raw, Error> {
     page.frame.flow.pending = None;
     let (frame, t) = (&page.frame, &page.frame.t);
-    let own = &frame.t.openid;
-    let lead = if is_rejected { &own.logout_address_rejected } else { &t.signed_out_lead };
+    let lead = destination.rejection(&t.openid).unwrap_or(&t.signed_out_lead);
     let link = Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.clone() };
     views::show(
         page,

@@ -1,6 +1,7 @@
 //! The options of a client that have a fixed set of values.
 
 use janua_openid_state as records;
+use janua_state::identity::tenants::Algorithm;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -78,11 +79,26 @@ mirror! {
     }
 }
 
-/// Signature algorithm of ID tokens and logout tokens.
+/// Signature algorithm of tokens.
 #[derive(Clone, Copy, Serialize, Deserialize, ToSchema)]
-pub enum IdTokenAlgorithm {
+pub enum TokenAlgorithm {
     RS256,
     ES256,
+}
+
+impl From<TokenAlgorithm> for Algorithm {
+    fn from(algorithm: TokenAlgorithm) -> Self {
+        match algorithm {
+            TokenAlgorithm::RS256 => Self::RS256,
+            TokenAlgorithm::ES256 => Self::ES256,
+        }
+    }
+}
+
+impl From<Algorithm> for TokenAlgorithm {
+    fn from(algorithm: Algorithm) -> Self {
+        if algorithm == Algorithm::ES256 { Self::ES256 } else { Self::RS256 }
+    }
 }
 
 /// Origin of a client.

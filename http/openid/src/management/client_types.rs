@@ -3,18 +3,18 @@
 use garde::Validate;
 use janua_base::secret::Secret;
 use janua_http::error::{Detail, Error};
+use janua_http::fields::CustomClaim;
 use janua_http::json;
 use janua_openid_actors::{ChosenCredentials, RequestedResource};
 use janua_openid_state::{self as records, AccessRule, ClientSettings, Source};
-use janua_state::identity::tenants::Algorithm;
+use janua_state::identity::tenants::claims::ClaimDefinition;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use utoipa::ToSchema;
 
 use super::client_access::ClientAccess;
 use super::client_options::{
-    ClientAuthMethod, ClientGrantType, ClientSource, ClientSubject, ClientUsername,
-    IdTokenAlgorithm,
+    ClientAuthMethod, ClientGrantType, ClientSource, ClientSubject, ClientUsername, TokenAlgorithm,
 };
 
 /// A resource server that a client may use.
@@ -84,6 +84,10 @@ pub struct ClientRequest {
     #[schema(max_items = 20, example = json!(["groups"]))]
     default_scopes: Option<Vec<String>>,
     subject: Option<ClientSubject>,
+    #[serde(deserialize_with = "json::clearable")]
+    #[garde(skip)]
+    #[schema(value_type = Option<Vec<CustomClaim>>, max_items = 30)]
+    claims: Option<Vec<ClaimDefinition>>,
     /// True if the `aud` of access tokens also names the client.
     audience_includes_client: Option<bool>,
     /// True by default, and for every public client.
@@ -109,7 +113,9 @@ pub struct ClientRequest {
     /// `email` by default.
     username: Option<ClientUsername>,
     /// `RS256` by default.
-    id_token_algorithm: Option<IdTokenAlgorithm>,
+    id_token_algorithm: Option<TokenAlgorithm>,
+    /// `RS256` by default.
+    access_token_algorithm: Option<TokenAlgorithm>,
     /// Lifetime of access tokens in seconds; `null` for that of the tenant.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(inner(inner(range(min = 1, max = 86_400))))]
@@ -141,10 +147,6 @@ impl ClientRequest {
             records::GrantType::ALL.into_iter().filter(is_sent).collect::<Vec<_>>()
         });
         let jwks = self.jwks.clone().map(|set| set.map(|set| Value::Object(set).to_string()));
-        let algorithm = self.id_token_algorithm.map(|algorithm| match algorithm {
-            IdTokenAlgorithm::RS256 => Algorithm::RS256,
-            IdTokenAlgorithm::ES256 => Algorithm::ES256,
-        });
         let access =
             self.access.as_ref().and_then(Option::as_ref).map(ClientAccess::changes).transpose()?;
         Ok(move |client: &mut ClientSettings| {
@@ -163,6 +165,7 @@ impl ClientRequest {
             set(&mut client.jwks_uri, &self.jwks_uri);
             set(&mut client.logo_url, &self.logo_url);
             set(&mut client.home_url, &self.home_url);
+            set(&mut client.claims, &self.claims);
             set(&mut client.default_scopes, &self.default_scopes);
             set(&mut client.subject, &self.subject.map(Into::into));
             set(&mut client.audience_includes_client, &self.audience_includes_client);
@@ -175,7 +178,8 @@ impl ClientRequest {
             set(&mut client.requires_dpop, &self.require_dpop);
             set(&mut client.requires_verified_email, &self.require_verified_email);
             set(&mut client.username, &self.username.map(Into::into));
-            set(&mut client.id_token_algorithm, &algorithm);
+            set(&mut client.id_token_algorithm, &self.id_token_algorithm.map(Into::into));
+            set(&mut client.access_token_algorithm, &self.access_token_algorithm.map(Into::into));
             set(&mut client.access_ttl, &self.access_ttl);
             set(&mut client.is_enabled, &self.enabled);
         })
@@ -231,6 +235,8 @@ pub struct Client {
     #[schema(example = json!(["groups"]))]
     default_scopes: Vec<String>,
     subject: ClientSubject,
+    #[schema(value_type = Vec<CustomClaim>)]
+    claims: Vec<ClaimDefinition>,
     audience_includes_client: bool,
     rotates_refresh_tokens: bool,
     first_party: bool,
@@ -244,7 +250,8 @@ pub struct Client {
     require_dpop: bool,
     require_verified_email: bool,
     username: ClientUsername,
-    id_token_algorithm: IdTokenAlgorithm,
+    id_token_algorithm: TokenAlgorithm,
+    access_token_algorithm: TokenAlgorithm,
     /// Lifetime of access tokens in seconds; `null` for that of the tenant.
     #[schema(example = 900)]
     access_ttl: Option<u32>,
@@ -258,7 +265,6 @@ impl From<records::Client> for Client {
         records::Client { id, chosen_id, source, settings, created, .. }: records::Client,
     ) -> Self {
         let resources = settings.resources.into_iter();
-        let is_es256 = settings.id_token_algorithm == Algorithm::ES256;
         Self {
             id: id.to_string(),
             client_id: chosen_id.unwrap_or_else(|| id.to_string()),
@@ -280,6 +286,7 @@ impl From<records::Client> for Client {
             access: settings.access.to_json(),
             default_scopes: settings.default_scopes,
             subject: settings.subject.into(),
+            claims: settings.claims,
             audience_includes_client: settings.audience_includes_client,
             rotates_refresh_tokens: settings.rotates_refresh_tokens,
             first_party: settings.is_first_party,
@@ -293,11 +300,8 @@ impl From<records::Client> for Client {
             require_dpop: settings.requires_dpop,
             require_verified_email: settings.requires_verified_email,
             username: settings.username.into(),
-            id_token_algorithm: if is_es256 {
-                IdTokenAlgorithm::ES256
-            } else {
-                IdTokenAlgorithm::RS256
-            },
+            id_token_algorithm: settings.id_token_algorithm.into(),
+            access_token_algorithm: settings.access_token_algorithm.into(),
             access_ttl: settings.access_ttl,
             enabled: settings.is_enabled,
             created_at: created.to_string(),

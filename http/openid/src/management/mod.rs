@@ -1,5 +1,6 @@
 //! The management API: clients, resource servers and grants.
 
+mod claims;
 mod client_access;
 mod client_options;
 mod client_types;
@@ -19,11 +20,16 @@ const WRITE: Access = Access::Permission(&Permission::new("clients:write"));
 const TAG: Tag = Tag {
     name: "clients",
     description: "OAuth clients and resource servers of the OpenID provider",
-    segments: &["clients", "resource-servers"],
+    segments: &["clients", "resource-servers", "claims"],
 };
 
 pub(crate) fn capability() -> Capability {
-    let endpoints = [clients::endpoints(), resource_servers::endpoints(), grants::endpoints()];
+    let endpoints = [
+        clients::endpoints(),
+        resource_servers::endpoints(),
+        claims::endpoints(),
+        grants::endpoints(),
+    ];
     Capability::new(endpoints.into_iter().flatten().collect())
         .with_tag(TAG)
         .with_grant_export(grants::export)

@@ -4,7 +4,7 @@ use garde::Validate;
 use janua_http::call::Call;
 use janua_http::endpoint::{Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Detail, Error};
-use janua_http::fields::{FieldValue, RequiredName};
+use janua_http::fields::{CustomClaim, FieldValue, RequiredName};
 use janua_http::input::{Empty, StrictJson};
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageInfo, PageQuery};
@@ -12,9 +12,11 @@ use janua_http::query::Query;
 use janua_http::{json, validation};
 use janua_openid_actors::NewResourceServer;
 use janua_openid_state::{self as records, Scope, UpdateResourceServer};
+use janua_state::identity::tenants::claims::ClaimDefinition;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::client_options::TokenAlgorithm;
 use super::{READ, WRITE};
 use crate::protocol::provider;
 
@@ -73,10 +75,16 @@ struct CreateResourceServerRequest {
     #[garde(length(max = 200), dive)]
     #[schema(max_items = 200)]
     scopes: Option<Vec<ResourceScope>>,
+    #[serde(deserialize_with = "json::clearable")]
+    #[garde(skip)]
+    #[schema(value_type = Option<Vec<CustomClaim>>, max_items = 30)]
+    claims: Option<Vec<ClaimDefinition>>,
     /// Lifetime of its access tokens in seconds, instead of that of the client or the tenant.
     #[garde(inner(range(min = 1, max = 86_400)))]
     #[schema(minimum = 1, maximum = 86_400, example = 900)]
     access_ttl: Option<u32>,
+    #[garde(skip)]
+    access_token_algorithm: Option<TokenAlgorithm>,
     /// True if self-registered clients may use it, with all its scopes.
     #[garde(skip)]
     allows_self_registered: Option<bool>,
@@ -97,11 +105,19 @@ struct UpdateResourceServerRequest {
     #[garde(length(max = 200), dive)]
     #[schema(max_items = 200)]
     scopes: Option<Vec<ResourceScope>>,
+    #[serde(deserialize_with = "json::clearable")]
+    #[garde(skip)]
+    #[schema(value_type = Option<Vec<CustomClaim>>, max_items = 30)]
+    claims: Option<Vec<ClaimDefinition>>,
     /// Lifetime of its access tokens in seconds; `null` for that of the client or the tenant.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(inner(inner(range(min = 1, max = 86_400))))]
     #[schema(minimum = 1, maximum = 86_400, example = 900)]
     access_ttl: Option<Option<u32>>,
+    /// `null` for that of the client.
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(skip)]
+    access_token_algorithm: Option<Option<TokenAlgorithm>>,
     #[garde(skip)]
     allows_self_registered: Option<bool>,
 }
@@ -118,8 +134,11 @@ struct ResourceServer {
     #[schema(example = "https://api.example.com")]
     identifier: String,
     scopes: Vec<ResourceScope>,
+    #[schema(value_type = Vec<CustomClaim>)]
+    claims: Vec<ClaimDefinition>,
     #[schema(example = 900)]
     access_ttl: Option<u32>,
+    access_token_algorithm: Option<TokenAlgorithm>,
     allows_self_registered: bool,
     #[schema(format = DateTime)]
     created_at: String,
@@ -143,7 +162,9 @@ impl From<records::ResourceServer> for ResourceServer {
             name: server.name,
             identifier: server.identifier,
             scopes: scopes.collect(),
+            claims: server.claims,
             access_ttl: server.access_ttl,
+            access_token_algorithm: server.algorithm.map(Into::into),
             allows_self_registered: server.allows_self_registered,
             created_at: server.created.to_string(),
         }
@@ -170,7 +191,9 @@ async fn create(
         name: body.name.value()?,
         identifier: body.identifier,
         scopes: stored(body.scopes.unwrap_or_default()),
+        claims: body.claims.unwrap_or_default(),
         access_ttl: body.access_ttl,
+        algorithm: body.access_token_algorithm.map(Into::into),
         allows_self_registered: body.allows_self_registered.unwrap_or_default(),
     };
     Ok(Created(provider(&call)?.create_resource_server(&call.context(), new).await?.into()))
@@ -196,7 +219,9 @@ async fn update(
         id,
         name: body.name.value()?,
         scopes: body.scopes.map(stored),
+        claims: body.claims,
         access_ttl: body.access_ttl,
+        algorithm: body.access_token_algorithm.map(|sent| sent.map(Into::into)),
         allows_self_registered: body.allows_self_registered,
     };
     Ok(Data(provider.update_resource_server(&call.context(), update).await?.into()))

@@ -37,6 +37,7 @@ const COUNTERS: &[(&str, &str)] = &[
         "Calls to other nodes that were refused because too many were under way",
     ),
     ("janua_pool_rejected_total", "Jobs that a pool rejected because their party had too many"),
+    ("janua_claim_failures_total", "Custom claims that were omitted because of an error"),
     ("janua_hook_calls_total", "Calls of hooks"),
     ("janua_http_connections_refused_total", "Connections of clients that were refused"),
     ("janua_http_requests_total", "Requests that were answered; unmatched are those to no route"),

@@ -342,6 +342,8 @@ fn a_resource_server_limits_the_scopes_and_the_life_of_its_tokens() {
             name: "API".into(),
             identifier: identifier.into(),
             scopes: vec![scope("read"), scope("write"), scope("admin")],
+            claims: Vec::new(),
+            algorithm: None,
             access_ttl: None,
             allows_self_registered: false,
             history: RightsHistory::default(),
@@ -365,6 +367,8 @@ fn a_resource_server_limits_the_scopes_and_the_life_of_its_tokens() {
         id: API,
         name: None,
         scopes: Some(vec![scope("read")]),
+        claims: None,
+        algorithm: None,
         access_ttl: None,
         allows_self_registered: None,
     };

@@ -50,6 +50,7 @@ const SILENT: &[(&str, &str)] = &[
     ("single_sign_on.record_refresh", "the metadata may be unchanged"),
     ("single_sign_on.record_test_login", "result of a test"),
     ("tenants.erase", "the audit log is erased as well"),
+    ("tenants.record_claim_failures", "the last failure of a claim"),
     ("users.record_activity", "times of the last activity"),
 ];
 

@@ -1,11 +1,13 @@
 //! Groups and their members. Directories and servers write them; the rules of roles, clients and tokens read them.
 
+mod claim_value;
 mod counts;
 mod members;
 mod remapping;
 mod roles;
 mod tenant;
 
+pub use claim_value::claim_value;
 pub use counts::{Counter, MAX_GROUPS, MAX_GROUPS_OF_USER};
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::key_part::KeyPart;

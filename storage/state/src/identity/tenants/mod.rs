@@ -1,5 +1,6 @@
 //! Tenants, their settings and signing keys, and the tenant registry of the cluster.
 
+pub mod claims;
 mod configuration;
 mod reset;
 mod tenant_registry;
@@ -44,6 +45,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Create>(),
         CommandType::of::<CreateCluster>(),
         CommandType::of::<Configure>(),
+        CommandType::of::<claims::RecordClaimFailures>(),
         CommandType::of::<SetTexts>(),
         CommandType::of::<Rename>(),
         CommandType::of::<RotateSigningKey>(),
@@ -60,6 +62,7 @@ pub const CAPABILITY: Capability = Capability {
     ],
     records: &[
         RecordType::of::<Tenant>(),
+        RecordType::of::<claims::LastClaimFailure>(),
         RecordType::of::<LoginPolicy>(),
         RecordType::of::<DomainRule>(),
         RecordType::of::<OwnLanguages>(),

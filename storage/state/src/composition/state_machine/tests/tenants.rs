@@ -4,6 +4,7 @@ use janua_base::ids::TenantId;
 
 use super::*;
 use crate::identity::sessions::{EndAll, EndReason, Session};
+use crate::identity::tenants::claims::{ClaimDefinition, RecordClaimFailures, SESSION_TOKENS};
 use crate::identity::tenants::{
     BackupRecipient, Cluster, CreateCluster, Erase, IncompleteTenant, Publish, RemoveIncomplete,
     Rename, Reserve, ResetClusterId, ResetOperator, SetRecoveryKey, TenantRegistryEntry, Unpublish,
@@ -220,4 +221,15 @@ fn a_recovery_key_is_replaced_only_on_request() {
     };
     assert_eq!([set(1, false), set(1, false)], [Ok(()), Ok(())]);
     assert_eq!([set(2, false), set(2, true)], [Err(Rejection::AlreadyExists), Ok(())]);
+}
+
+#[test]
+fn a_failure_belongs_to_one_expression_of_a_claim() {
+    let mut world = World::new();
+    let claims = r#"[{"name": "a", "value": "1 / 0"}, {"name": "a", "value": "1"}]"#;
+    let mut claims: [ClaimDefinition; 2] = serde_json::from_str(claims).unwrap();
+    let failure = (claims[0].failure_key(SESSION_TOKENS), "zero".into());
+    world.propose(RecordClaimFailures(vec![failure])).unwrap();
+    world.view().add_claim_failures(SESSION_TOKENS, &mut claims).unwrap();
+    assert_eq!(claims.map(|claim| claim.last_failure.is_some()), [true, false]);
 }

@@ -1,0 +1,130 @@
+//! The custom claims of clients and resource servers, and their preview.
+
+use janua_actors::custom_claims::{ClaimInputs, ClaimResults, CustomClaims};
+use janua_actors::error::RequestError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_openid_state::{Client, LiveFamily, ResourceServer, UserClaims, scopes};
+use janua_state::frame::command::Rejection;
+use janua_state::identity::organizations::{Member, Organization};
+use janua_state::identity::sessions::Method;
+use janua_state::identity::tenants::claims::ClaimDefinition;
+use janua_state::identity::users::User;
+
+use crate::Provider;
+use crate::claims::MAX_TOKEN_CLAIMS_BYTES;
+
+/// The space for the required claims of a token, without scopes, audience, client and nonce.
+const REQUIRED_CLAIMS_BYTES: usize = 2048;
+
+/// The parties and scopes of some tokens.
+#[derive(Clone, Copy)]
+pub(crate) struct TokenParties<'a> {
+    pub client: &'a Client,
+    pub resource: Option<&'a ResourceServer>,
+    /// `None` for client credentials.
+    pub user: Option<&'a UserClaims>,
+    pub scopes: &'a [String],
+}
+
+impl<'a> TokenParties<'a> {
+    /// The parties of a family.
+    pub fn of(live: &'a LiveFamily, user: &'a UserClaims, scopes: &'a [String]) -> Self {
+        Self { client: &live.client, resource: live.resource.as_ref(), user: Some(user), scopes }
+    }
+
+    fn inputs(self, nonce: Option<&str>) -> ClaimInputs<'a> {
+        let Self { client, resource, user, scopes } = self;
+        let client_id = client.client_id();
+        let in_access_token = scopes.iter().map(|name| name.len() + 1).sum::<usize>()
+            + resource.map_or(0, |server| server.identifier.len());
+        let in_id_token = nonce.map_or(0, |text| serde_json::Value::from(text).to_string().len());
+        let used = REQUIRED_CLAIMS_BYTES + client_id.len() + in_access_token.max(in_id_token);
+        let membership = user.and_then(|user| user.organization.as_ref());
+        ClaimInputs {
+            user: user.map(|user| user.profile.id),
+            username: user.map(|user| client.settings.username.of(&user.profile)),
+            has_groups: client.settings.organization.is_none(),
+            organization: match user {
+                Some(_) => membership.map(|(id, _)| *id),
+                None => client.settings.organization,
+            },
+            grants: membership.map(|(_, grants)| grants),
+            login: user.map(|user| (user.methods.as_slice(), user.authenticated)),
+            client_id: Some(client_id),
+            scopes,
+            room: Some(MAX_TOKEN_CLAIMS_BYTES.saturating_sub(used)),
+        }
+    }
+}
+
+/// A request to evaluate claims without a token.
+pub struct ClaimPreview {
+    pub user: UserId,
+    /// `None` for a session token.
+    pub client: Option<Client>,
+    pub organization: Option<OrganizationId>,
+    /// `None` for the saved claims.
+    pub claims: Option<Vec<ClaimDefinition>>,
+}
+
+impl Provider {
+    /// Evaluates the claims of a client, and those of its resource server, which take precedence.
+    pub(crate) async fn custom_claims(
+        &self,
+        parties: TokenParties<'_>,
+        nonce: Option<&str>,
+    ) -> Result<ClaimResults, RequestError> {
+        let of_client = (*parties.client.id.as_bytes(), parties.client.settings.claims.as_slice());
+        let of_server = parties.resource.map(|it| (*it.id.as_bytes(), it.claims.as_slice()));
+        let lists = [of_client, of_server.unwrap_or_default()];
+        if lists.iter().all(|(_, list)| list.is_empty()) {
+            return Ok(ClaimResults::default());
+        }
+        Box::pin(CustomClaims::of(&self.tenant).build(&lists, &parties.inputs(nonce))).await
+    }
+
+    /// Evaluates claims as if the user had signed in with a password now, and had granted all scopes of the client.
+    pub async fn preview_claims(
+        &self,
+        preview: ClaimPreview,
+    ) -> Result<ClaimResults, RequestError> {
+        let settings = preview.client.as_ref().map(|client| &client.settings);
+        let claims = match (preview.claims, settings) {
+            (Some(claims), _) => claims,
+            (None, Some(settings)) => settings.claims.clone(),
+            (None, None) => self.tenant.settings().await?.tokens.claims.clone(),
+        };
+        let user = self.read(|view| view.get::<User>(preview.user)).await?;
+        let user = user.ok_or(Rejection::NotFound)?;
+        let only = settings.and_then(|settings| settings.organization);
+        let (organization, mut grants) = (preview.organization.or(only), None);
+        if let Some(id) = organization {
+            let records = self.tenant.shard().read().await?;
+            let view = self.tenant.view(&records);
+            view.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?;
+            if let Some(member) = view.get::<Member>((id, preview.user))?
+                && !member.is_suspended
+                && only.is_none_or(|only| only == id)
+            {
+                grants = Some(view.grants(&member)?);
+            }
+        }
+        let mut granted = Vec::new();
+        if let Some(settings) = settings {
+            granted.extend(scopes::STANDARD.map(String::from));
+            granted.extend(settings.resources.iter().flat_map(|it| it.scopes.clone()));
+        }
+        let inputs = ClaimInputs {
+            user: Some(preview.user),
+            username: settings.map(|settings| settings.username.of(&user.profile)),
+            has_groups: only.is_none(),
+            organization: organization.filter(|_| grants.is_some()),
+            grants: grants.as_ref(),
+            login: Some((&[Method::Password], self.now())),
+            client_id: preview.client.as_ref().map(Client::client_id),
+            scopes: &granted,
+            room: None,
+        };
+        CustomClaims::of(&self.tenant).preview(claims, &inputs).await
+    }
+}

@@ -1,0 +1,106 @@
+//! The variables of expressions. Only the fields that an expression names are read.
+
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
+use janua_expressions::{Field, FieldSet, Value, Variables};
+use janua_state::frame::view::View;
+use janua_state::identity::groups::claim_value;
+use janua_state::identity::organizations::Organization;
+use janua_state::identity::roles::{Grants, RoleId};
+use janua_state::identity::sessions::Method;
+use janua_state::identity::users::User;
+
+/// The content of a token from which the variables follow.
+#[derive(Default)]
+pub struct ClaimInputs<'a> {
+    /// `None` for client credentials.
+    pub user: Option<UserId>,
+    /// The client's name for the user, instead of the email address.
+    pub username: Option<String>,
+    /// False for a restricted login, and for the client of an organization.
+    pub has_groups: bool,
+    /// The claim `org`.
+    pub organization: Option<OrganizationId>,
+    /// The user's roles and permissions in it.
+    pub grants: Option<&'a Grants>,
+    /// The methods and the time of the login.
+    pub login: Option<(&'a [Method], Timestamp)>,
+    pub client_id: Option<String>,
+    pub scopes: &'a [String],
+    /// The bytes that the other claims leave in the token, if they may be fewer than the usual limit.
+    pub room: Option<usize>,
+}
+
+fn parse_metadata(text: &str) -> Value {
+    Value::from(&serde_json::Value::Object(serde_json::from_str(text).unwrap_or_default()))
+}
+
+impl ClaimInputs<'_> {
+    /// Returns `None` if the account was deleted meanwhile. Its token must not pass for one of client credentials.
+    pub(super) fn read(
+        &self,
+        view: &View<'_>,
+        fields: FieldSet,
+    ) -> Result<Option<Variables>, StorageError> {
+        let user = self.user.map_or(Ok(None), |id| view.get::<User>(id))?;
+        if user.is_none() && self.user.is_some() {
+            return Ok(None);
+        }
+        let organization = self.organization.map_or(Ok(None), |id| view.get::<Organization>(id))?;
+        let read = |field| self.field(view, field, user.as_ref(), organization.as_ref());
+        Variables::read(fields, read).map(Some)
+    }
+
+    fn field(
+        &self,
+        view: &View<'_>,
+        field: Field,
+        user: Option<&User>,
+        organization: Option<&Organization>,
+    ) -> Result<Option<Value>, StorageError> {
+        let profile = user.map(|user| &user.profile);
+        let grants = organization.and(self.grants);
+        Ok(match field {
+            Field::UserId => profile.map(|it| it.id.to_string().as_str().into()),
+            Field::Email => profile.map(|it| it.email.as_str().into()),
+            Field::EmailVerified => user.map(|it| Value::Bool(it.owner_verified)),
+            Field::Username => {
+                profile.map(|it| self.username.as_deref().unwrap_or(&it.email).into())
+            }
+            Field::FirstName => profile.map(|it| it.first_name.as_deref().into()),
+            Field::LastName => profile.map(|it| it.last_name.as_deref().into()),
+            Field::ExternalId => {
+                user.map(|it| it.external_subject(view)).transpose()?.map(|id| id.as_deref().into())
+            }
+            Field::Groups => {
+                let Some(user) = user else { return Ok(None) };
+                let groups =
+                    if self.has_groups { view.tenant_groups_of(user)? } else { Vec::new() };
+                Some(Value::texts(groups.iter().filter_map(|group| claim_value(&group.name))))
+            }
+            Field::AppMetadata => user.map(|it| parse_metadata(&it.app_metadata)),
+            Field::Metadata => profile.map(|it| parse_metadata(&it.metadata)),
+            Field::OrganizationId => organization.map(|it| it.id.to_string().as_str().into()),
+            Field::Slug => organization.map(|it| it.slug.as_str().into()),
+            Field::OrganizationExternalId => {
+                organization.map(|it| it.external_id.as_deref().into())
+            }
+            Field::Plan => organization.map(|it| it.plan.as_str().into()),
+            Field::Roles => grants.map(|it| Value::texts(it.roles().map(RoleId::name))),
+            Field::Permissions => {
+                let Some(grants) = grants else { return Ok(None) };
+                let permissions = grants.expand(&view.known_permissions()?);
+                Some(Value::texts(permissions.iter().map(|permission| permission.as_str())))
+            }
+            Field::Amr => self.login.map(|(methods, _)| {
+                let mut names: Vec<_> = methods.iter().map(|method| method.amr()).collect();
+                names.dedup();
+                Value::texts(names)
+            }),
+            Field::AuthTime => self.login.map(|(_, time)| Value::Int(time.unix_seconds() as i64)),
+            Field::ClientId => self.client_id.as_deref().map(Value::from),
+            Field::Scopes => Some(Value::texts(self.scopes)),
+        })
+    }
+}

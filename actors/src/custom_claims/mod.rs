@@ -1,0 +1,161 @@
+//! The builder of custom claims, for session tokens, the OpenID provider and the preview.
+
+mod cache;
+mod inputs;
+mod rules;
+
+use std::sync::Arc;
+
+use janua_expressions::{EvaluationError, FieldSet, MAX_STEPS, Value, Variables};
+use janua_state::identity::tenants::claims::{
+    ClaimDefinition, ClaimOwner, ClaimTarget, RecordClaimFailures,
+};
+use serde_json::{Map, Value as Json};
+
+pub(crate) use self::cache::ClaimCache;
+use self::cache::CompiledClaim;
+pub use self::inputs::ClaimInputs;
+pub use self::rules::{validate, validate_setting};
+use crate::context::Context;
+use crate::error::RequestError;
+use crate::tenant::TenantRef;
+
+/// Maximum length of all custom claims of a response, as a JSON object.
+const MAX_OUTPUT_BYTES: usize = 4096;
+
+/// Maximum cost of all of them. They run on a thread that other tenants share.
+const MAX_TOTAL_STEPS: u64 = 4 * MAX_STEPS;
+
+/// Evaluated claims, each with its value or the message of its error.
+#[derive(Default)]
+pub struct ClaimResults(Vec<(Arc<CompiledClaim>, Result<Json, String>)>);
+
+impl ClaimResults {
+    /// Adds the claims of one target, or all of them.
+    ///
+    /// Invariant: an omitted claim also removes the one that it replaces. A failed filter must not reveal all groups.
+    pub fn add_to(&self, claims: &mut Map<String, Json>, target: Option<ClaimTarget>) {
+        for (claim, result) in &self.0 {
+            let ClaimDefinition { name, targets, .. } = &claim.definition;
+            if target.is_some_and(|target| !targets.contains(&target)) {
+                continue;
+            }
+            if name == "groups" {
+                claims.remove("groups_overage");
+            }
+            match result {
+                Ok(Json::Null) | Err(_) => claims.remove(name),
+                Ok(value) => claims.insert(name.clone(), value.clone()),
+            };
+        }
+    }
+
+    /// The names of the claims that have failed, with their messages.
+    pub fn errors(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.0.iter().filter_map(|(claim, result)| {
+            Some((claim.definition.name.as_str(), result.as_ref().err()?.as_str()))
+        })
+    }
+}
+
+/// The custom claims of one tenant.
+#[derive(Clone, Copy)]
+pub struct CustomClaims<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> CustomClaims<'a> {
+    /// Creates the handle.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
+    /// Evaluates saved claims, and records their failures. A later list replaces the names of an earlier one.
+    pub async fn build(
+        self,
+        lists: &[(ClaimOwner, &[ClaimDefinition])],
+        inputs: &ClaimInputs<'_>,
+    ) -> Result<ClaimResults, RequestError> {
+        let (node, mut claims) = (self.tenant.node(), Vec::new());
+        for (owner, list) in lists.iter().filter(|(_, list)| !list.is_empty()) {
+            claims
+                .extend_from_slice(&node.compiled_claims.get((self.tenant.number(), *owner), list));
+        }
+        claims.retain(|claim| claim.definition.scope.iter().all(|it| inputs.scopes.contains(it)));
+        let results = self.evaluate(claims, inputs).await?;
+        let mut failures = Vec::new();
+        for (claim, result) in &results.0 {
+            let Err(message) = result else { continue };
+            metrics::counter!("janua_claim_failures_total").increment(1);
+            if claim.admit_report(node.clock.now()) {
+                failures.push((claim.definition.failure_key(claim.owner), message.clone()));
+            }
+        }
+        if !failures.is_empty() {
+            // The token does not depend on this record.
+            let _ = self.tenant.propose(&Context::system(), RecordClaimFailures(failures)).await;
+        }
+        Ok(results)
+    }
+
+    /// Validates and evaluates claims, whatever their scopes. It records nothing.
+    pub async fn preview(
+        self,
+        mut list: Vec<ClaimDefinition>,
+        inputs: &ClaimInputs<'_>,
+    ) -> Result<ClaimResults, RequestError> {
+        validate(&mut list)?;
+        let claims =
+            list.iter().map(|one| CompiledClaim::new(ClaimOwner::default(), one)).collect();
+        self.evaluate(claims, inputs).await
+    }
+
+    async fn evaluate(
+        self,
+        claims: Vec<Arc<CompiledClaim>>,
+        inputs: &ClaimInputs<'_>,
+    ) -> Result<ClaimResults, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let expressions = claims.iter().flat_map(|claim| &claim.expression);
+        let fields = expressions.fold(FieldSet::default(), |all, one| all | one.fields());
+        let mut results: Vec<_> = claims.into_iter().map(|claim| (claim, Ok(Json::Null))).collect();
+        if let Some(variables) = inputs.read(&self.tenant.view(&records), fields)? {
+            let bytes = inputs.room.unwrap_or(usize::MAX).min(MAX_OUTPUT_BYTES - "{".len());
+            let mut budget = ClaimBudget { bytes, steps: MAX_TOTAL_STEPS };
+            // Invariant: the metadata of a user cannot displace the other claims.
+            for has_user_input in [false, true] {
+                for (claim, result) in &mut results {
+                    if claim.definition.has_user_input == has_user_input {
+                        *result = budget.evaluate(claim, &variables);
+                    }
+                }
+            }
+        }
+        Ok(ClaimResults(results))
+    }
+}
+
+/// The remaining output and work of one response.
+struct ClaimBudget {
+    bytes: usize,
+    steps: u64,
+}
+
+impl ClaimBudget {
+    fn evaluate(&mut self, claim: &CompiledClaim, variables: &Variables) -> Result<Json, String> {
+        let expression = claim.expression.as_ref().map_err(ToString::to_string)?;
+        let value = expression.evaluate(variables, &mut self.steps);
+        let json = value.and_then(|value| self.convert(&claim.definition.name, &value));
+        json.map_err(|error| error.to_string())
+    }
+
+    fn convert(&mut self, name: &str, value: &Value) -> Result<Json, EvaluationError> {
+        if matches!(value, Value::Null) {
+            return Ok(Json::Null);
+        }
+        let mut rest = self.bytes.saturating_sub(name.len() + r#""":,"#.len());
+        let json = value.to_json(&mut rest)?;
+        self.bytes = rest;
+        Ok(json)
+    }
+}

@@ -1,0 +1,86 @@
+//! The preview of custom claims.
+
+use garde::Validate;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, post};
+use janua_http::error::{Code, Detail, Error};
+use janua_http::fields::{CustomClaim, FieldValue, UserId};
+use janua_http::input::StrictJson;
+use janua_http::output::Data;
+use janua_openid_actors::ClaimPreview;
+use janua_state::frame::permission::Permission;
+use janua_state::identity::tenants::claims::ClaimDefinition;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+use utoipa::ToSchema;
+
+use crate::protocol::provider;
+
+const READ_USERS: Access = Access::Permission(&Permission::new("users:read"));
+
+pub(super) fn endpoints() -> Vec<Endpoint> {
+    vec![
+        post("/claims/preview", READ_USERS, Limit::Api, preview)
+            .describes("Evaluate custom claims for a user, without saving them")
+            .idempotent()
+            .errors(&[Code::ResourceNotFound, Code::OrganizationNotFound]),
+    ]
+}
+
+/// The claims to evaluate, and their inputs.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", default)]
+#[garde(allow_unvalidated)]
+struct PreviewClaimsRequest {
+    #[garde(dive)]
+    #[schema(required = true)]
+    user_id: UserId,
+    /// Absent for a session token.
+    #[garde(length(max = 64))]
+    #[schema(max_length = 64, example = "grafana")]
+    client_id: Option<String>,
+    #[schema(example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    organization_id: Option<String>,
+    /// The saved claims by default.
+    #[schema(value_type = Option<Vec<CustomClaim>>, max_items = 30)]
+    claims: Option<Vec<ClaimDefinition>>,
+}
+
+/// The values of custom claims.
+#[derive(Serialize, ToSchema)]
+struct ClaimsPreview {
+    #[schema(value_type = Object, example = json!({ "role": "Admin" }))]
+    claims: Map<String, Value>,
+    errors: Vec<ClaimError>,
+}
+
+/// An error that omits a claim.
+#[derive(Serialize, ToSchema)]
+struct ClaimError {
+    #[schema(example = "plan")]
+    name: String,
+    #[schema(example = "No such key: plan")]
+    message: String,
+}
+
+async fn preview(
+    call: Call,
+    StrictJson(body, _): StrictJson<PreviewClaimsRequest, ClaimsPreview>,
+) -> Result<Data<ClaimsPreview>, Error> {
+    let provider = provider(&call)?;
+    let organization = body.organization_id.map(|id| id.parse()).transpose();
+    let organization = organization
+        .map_err(|_| Error::invalid(vec![Detail::new("organizationId", "is not a valid id")]))?;
+    let client = match &body.client_id {
+        Some(id) => Some(provider.stored_client(provider.find_client_id(id).await?).await?),
+        None => None,
+    };
+    let preview =
+        ClaimPreview { user: body.user_id.value()?, client, organization, claims: body.claims };
+    let (results, mut claims) = (provider.preview_claims(preview).await?, Map::new());
+    results.add_to(&mut claims, None);
+    let errors = results
+        .errors()
+        .map(|(name, message)| ClaimError { name: name.into(), message: message.into() });
+    Ok(Data(ClaimsPreview { claims, errors: errors.collect() }))
+}

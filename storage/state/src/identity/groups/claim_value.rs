@@ -1,0 +1,25 @@
+//! Names of groups and roles in claims.
+
+/// Maximum length of a name before its encoding, in bytes.
+const MAX_NAME_BYTES: usize = 256;
+
+/// The characters at which applications split or unquote values.
+const SEPARATORS: &str = ",;:|%\"\\";
+
+/// Encodes a name. Returns `None` for a name that is left out.
+pub fn claim_value(name: &str) -> Option<String> {
+    if name.is_empty() || name.len() > MAX_NAME_BYTES {
+        return None;
+    }
+    let mut encoded = String::with_capacity(name.len());
+    for character in name.chars() {
+        if character.is_control() || SEPARATORS.contains(character) {
+            for byte in character.encode_utf8(&mut [0; 4]).bytes() {
+                encoded.push_str(&format!("%{byte:02X}"));
+            }
+        } else {
+            encoded.push(character);
+        }
+    }
+    Some(encoded)
+}
