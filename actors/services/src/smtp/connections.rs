@@ -47,7 +47,7 @@ impl Relay {
     ) -> Result<String, SmtpError> {
         let message = compose(mail).map_err(SmtpError::Permanent)?;
         let connected = self.connect(addresses).await;
-        let mut connection = connected.map_err(|error| SmtpError::Temporary(error.to_string()))?;
+        let mut connection = connected.map_err(|error| SmtpError::Temporary(shortened(&error)))?;
         let reply = result(connection.send(message.envelope(), &message.formatted()).await)?;
         let _ = timeout(CONNECT, connection.quit()).await;
         Ok(reply)
@@ -130,7 +130,7 @@ impl Connections {
 /// Returns the reply of the server, or the meaning of its error.
 fn result(sent: Result<Response, Error>) -> Result<String, SmtpError> {
     let reply = sent.map_err(|error| {
-        let (text, code) = (error.to_string(), error.status().map(u16::from).unwrap_or_default());
+        let (text, code) = (shortened(&error), error.status().map(u16::from).unwrap_or_default());
         if !error.is_permanent() {
             SmtpError::Temporary(text)
         } else if replies::concern_sender(code, &text) {
@@ -140,4 +140,9 @@ fn result(sent: Result<Response, Error>) -> Result<String, SmtpError> {
         }
     })?;
     Ok(format!("{} {}", reply.code(), reply.message().collect::<Vec<_>>().join(" ")))
+}
+
+/// Limits the text of an error, because the server of a tenant chooses it and the log repeats it.
+fn shortened(error: &Error) -> String {
+    error.to_string().chars().take(1000).collect()
 }

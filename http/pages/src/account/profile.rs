@@ -6,7 +6,7 @@ use http::StatusCode;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
-use janua_http::fields::{self, Email, FieldValue, HttpsUrl, Name, OneTimeCode, Phone};
+use janua_http::fields::{self, Email, FieldValue, HttpsUrl, Locale, Name, OneTimeCode, Phone};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
 use janua_identity::email_verification::EmailVerification;
@@ -69,6 +69,8 @@ pub struct ProfileForm {
     phone_number: String,
     /// URL of a picture.
     avatar: String,
+    /// Language of mails; empty for the default.
+    locale: String,
     email: Email,
     /// Code that was sent to the phone.
     code: String,
@@ -189,8 +191,15 @@ impl ProfileForm {
             last_name: Some(optional(&self.last_name.value()?)),
             phone_number: Some(number.value()?.map(String::from)),
             avatar: Some(avatar.value()?),
+            locale: Some(optional(&self.locale).map(Locale::new).checked("locale")?),
             ..Changes::default()
         })
+    }
+
+    /// True if the tenant's languages lack the user's, such as `es-MX`. The form then keeps it.
+    fn has_other_locale(&self, frame: &Frame) -> bool {
+        let mut languages = frame.catalogue.languages().iter();
+        !self.locale.is_empty() && languages.all(|texts| texts.tag != self.locale)
     }
 
     /// Fills the fields of the other forms with the present values.
@@ -202,6 +211,7 @@ impl ProfileForm {
             form.last_name = Name::new(present(&profile.last_name));
             form.phone_number = present(&profile.phone_number);
             form.avatar = present(&profile.avatar);
+            form.locale = present(&profile.locale);
         }
         form
     }
