@@ -10,7 +10,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::decision::{Decider, Decision, Occasion, Question};
 use crate::frame::event::{Origin, PendingEvent};
 use crate::frame::merge_patch::merge;
-use crate::identity::tenants::LoginMethod;
+use crate::identity::login_policy::LoginMethod;
 use crate::identity::users::{AccountSource, MAX_METADATA_BYTES, NewUser, UPDATED, User};
 
 /// Demands the decisions about a new account, and applies their `appMetadata`.
