@@ -59,7 +59,7 @@ impl User {
         let mut methods = vec![Some(LoginMethod::Passkey); context.list::<Passkey>(id)?.len()];
         methods.extend(self.password.is_some().then_some(Some(LoginMethod::Password)));
         for identity in context.view().identities_of(id)? {
-            methods.push(LoginMethod::of_provider(&identity.provider));
+            methods.push(LoginMethod::of_provider(&identity.account.provider));
         }
         Ok(methods)
     }
