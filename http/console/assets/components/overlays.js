@@ -135,6 +135,14 @@ export function useOrganizationMatches(text) {
 }
 
 /** @type {typeof useUserMatches} */
+export function useGroupMatches(text) {
+  const search = { search: text, limit: LIMIT };
+  const query = useQuery(text === undefined ? undefined : request('GET /groups', { query: search }));
+  const matches = query.data?.groups.map(({ id, name }) => ({ id, name, href: link(`groups/${id}`) }));
+  return { label: t('Groups'), icon: 'users', query, matches };
+}
+
+/** @type {typeof useUserMatches} */
 export function useApplicationMatches(text) {
   const search = { search: text, limit: LIMIT };
   const query = useQuery(text === undefined ? undefined : request('GET /clients', { query: search }));

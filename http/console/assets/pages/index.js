@@ -43,7 +43,15 @@ export const NAVIGATION = [
   {
     pages: [
       { name: 'overview', label: t('Overview'), icon: 'home', role: 'viewer', component: Overview },
-      { name: 'users', label: t('Users'), icon: 'users', role: 'viewer', component: Users, detail: User },
+      {
+        name: 'users',
+        label: t('Users'),
+        icon: 'users',
+        role: 'viewer',
+        component: Users,
+        detail: User,
+        places: () => [{ label: t('Awaiting approval'), params: { status: 'pending' } }],
+      },
       { name: 'groups', label: t('Groups'), icon: 'layers', role: 'viewer', component: Groups, detail: Group },
       {
         name: 'organizations',
@@ -91,7 +99,7 @@ export const NAVIGATION = [
         icon: 'mail',
         role: 'viewer',
         component: Delivery,
-        places: () => [{ label: t('Set up SMTP') }],
+        places: () => [{ label: t('Set up SMTP'), keywords: 'webhook mail.smtpUrl' }],
       },
       { name: 'permissions', label: t('Permissions'), icon: 'lock', role: 'viewer', component: Permissions },
       {
@@ -103,7 +111,14 @@ export const NAVIGATION = [
         places: () => [{ label: t('Rate limit') }],
       },
       { name: 'webhooks', label: t('Webhooks'), icon: 'send', role: 'viewer', component: Webhooks, detail: Webhook },
-      { name: 'hooks', label: t('Hooks'), icon: 'code', role: 'admin', component: Hooks },
+      {
+        name: 'hooks',
+        label: t('Hooks'),
+        icon: 'code',
+        role: 'admin',
+        component: Hooks,
+        places: () => [{ label: t('Hook'), keywords: 'registration login password migration' }],
+      },
       { name: 'administrators', label: t('Administrators'), icon: 'shield', role: 'viewer', component: Administrators },
     ],
   },

@@ -157,7 +157,7 @@ export JANUA_COOKIE_SECRET=${btoa(String.fromCharCode(...crypto.getRandomValues(
  * @param {Tenant} tenant
  * @param {import('./frameworks.js').Product} product
  */
-function connectProduct(tenant, { name, callback, files }) {
+function connectProduct(tenant, { name, callback, settings, files }) {
   const baseOf = (/** @type {Values} */ values) => urlOf(values).href.replace(/\/?([?#].*)?$/, '');
   return action({
     operation: 'POST /clients',
@@ -168,7 +168,7 @@ function connectProduct(tenant, { name, callback, files }) {
     icon: 'apps',
     description: t('Every user can sign in to it until you restrict its access.'),
     fields: [ADDRESS],
-    body: (values) => ({ name, firstParty: true, redirectUris: [baseOf(values) + callback] }),
+    body: (values) => ({ ...settings, name, firstParty: true, redirectUris: [baseOf(values) + callback] }),
     result: ({ id, secret }, values) => [
       shownOnce(),
       instructions(files({ issuer: issuerOf(tenant), id, secret: String(secret), url: baseOf(values) })),
@@ -208,11 +208,20 @@ function createClient(tenant, preset) {
         type: 'checkbox',
         isShown: hasUsers,
       },
+      { name: 'clientId', label: t('Client ID'), placeholder: t('Automatic'), isHalf: true },
+      {
+        name: 'secret',
+        label: t('Client secret'),
+        type: 'password',
+        placeholder: t('Automatic'),
+        isHalf: true,
+        isShown: () => preset.settings.authMethod !== 'none',
+      },
     ],
     body: (client) => ({ ...client, ...preset.settings }),
-    result: ({ id, secret }) => html`
+    result: ({ clientId, secret }) => html`
       <${CopyField} label=${t('Issuer')} value=${issuerOf(tenant)} />
-      <${CopyField} label=${t('Client ID')} value=${id} />
+      <${CopyField} label=${t('Client ID')} value=${clientId} />
       ${secret && html`<${Secret} label=${t('Client secret')} value=${secret} />`}`,
     next: ({ id }) => link(`applications/${id}`),
   });

@@ -1,4 +1,4 @@
-/** Frameworks and products, with the instructions that connect them. The guides have the same code. */
+/** Frameworks and products, with the instructions that connect them. The guides have longer examples. */
 
 /**
  * A framework with an SDK. A `callback` is a path on its server, which also needs a secret key.
@@ -125,6 +125,7 @@ urlpatterns = [path("", home)]`,
  * @typedef {object} Product
  * @property {string} name
  * @property {string} callback
+ * @property {BodyOf<'POST /clients'>} [settings]
  * @property {(values: { issuer: string, id: string, secret: string, url: string }) => Record<string, string>} files
  */
 
@@ -152,9 +153,11 @@ use_refresh_token = true`,
   {
     name: 'Gitea',
     callback: '/user/oauth2/janua/callback',
+    settings: { username: 'id', defaultScopes: ['profile', 'email', 'groups'] },
     files: ({ issuer, id, secret }) => ({
+      'app.ini': '[oauth2_client]\nENABLE_AUTO_REGISTRATION = true\nUSERNAME = preferred_username',
       Terminal: `gitea admin auth add-oauth --name janua --provider openidConnect \\
-  --key ${id} --secret ${secret} --scopes 'email profile groups' \\
+  --key ${id} --secret ${secret} \\
   --auto-discover-url ${issuer}/.well-known/openid-configuration`,
     }),
   },

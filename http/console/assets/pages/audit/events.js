@@ -171,8 +171,9 @@ function sentence({ eventType, userId, organizationId, details }, names) {
  * @param {Record<string, string>} names
  */
 function objectOf({ details }, names) {
-  const { apiKeyId, clientId, groupId, resourceServerId, roleId, webhookId, domain, permission } = details;
-  const id = apiKeyId ?? clientId ?? groupId ?? resourceServerId ?? roleId ?? webhookId ?? domain ?? permission;
+  const { apiKeyId, clientId, groupId, resourceServerId, roleId, webhookId, domain, permission, point } = details;
+  const id =
+    apiKeyId ?? clientId ?? groupId ?? resourceServerId ?? roleId ?? webhookId ?? domain ?? permission ?? point;
   return typeof id === 'string' && [': ', named(id, names) ?? html`<code>${id}</code>`];
 }
 
