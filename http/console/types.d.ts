@@ -126,6 +126,8 @@ declare global {
     fields?: FieldOf<O>[];
     /** Suggested values of a new resource. */
     initial?: Values;
+    /** Path of the item of a list that the fields describe, such as `claims[0].`. Errors begin with it. */
+    item?: string;
     /** Values of an existing resource. The form then submits only the changed ones. */
     current?: Values;
     body?: (values: Values) => BodyOf<O>;

@@ -59,6 +59,8 @@ enum Row {
     Regression,
     /// Introspection and userinfo, against oidc-provider; new tokens, against bare signatures
     Openid,
+    /// CPU time of token requests with ten custom claims, and without.
+    Claims,
     /// Start on an empty directory until ready
     Start,
     /// Resident memory when idle
@@ -160,6 +162,7 @@ async fn measure(row: Row, effort: Effort, baseline: Option<&'static Path>, tabl
         Row::Me => rows::me::measure(effort, table).await,
         Row::Refresh => rows::refresh::measure(effort, table).await,
         Row::Regression => rows::regression::measure(effort, baseline, table).await,
+        Row::Claims => rows::claims::measure(effort, table).await,
         Row::Openid => rows::openid::measure(effort, table).await,
         Row::Start => rows::start::measure(effort, table).await,
         Row::Memory => rows::memory::measure(effort, table).await,

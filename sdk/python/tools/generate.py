@@ -82,7 +82,7 @@ def without_constraints(schema: dict[str, Any]) -> dict[str, Any]:
 def snake_case(name: str) -> str:
     """Returns the Python name of a JSON field."""
     name = re.sub(r"(?<=[a-z0-9])([A-Z]+)", r"_\1", name).lower()
-    return "from_" if name == "from" else name
+    return f"{name}_" if name in ("from", "in") else name
 
 
 def with_python_names(schema: Any) -> Any:

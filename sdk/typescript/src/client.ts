@@ -6,7 +6,7 @@ import { type Jwk, KeyCache } from './keys.js';
 import { type CompletedRedirect, type RedirectOptions, Redirects } from './redirect.js';
 import { Admin } from './resources/admin.js';
 import { ApiKeys } from './resources/api-keys.js';
-import { Clients, ResourceServers } from './resources/clients.js';
+import { Claims, Clients, ResourceServers } from './resources/clients.js';
 import { Auth } from './resources/auth.js';
 import { Audit, Events } from './resources/events.js';
 import { Groups } from './resources/groups.js';
@@ -22,7 +22,7 @@ import { Users } from './resources/users.js';
 import { Webhooks } from './resources/webhooks.js';
 import { CurrentSession, MAX_REFRESHES } from './session.js';
 import { defaultStorage, isToken, memoryStorage, type SessionStorage, type StoredSession } from './storage.js';
-import { type AccessTokenClaims, type ExpectedClaims, verifyToken } from './tokens.js';
+import { type AccessTokenClaims, type ExpectedClaims, type OAuthTokenClaims, verifyToken } from './tokens.js';
 import { type CallOptions, Transport, type TransportOptions } from './transport.js';
 import { keepWatching } from './watch.js';
 import { createCredential, getCredential, type PasskeyDialog } from './webauthn.js';
@@ -58,6 +58,7 @@ export class JanuaClient {
   readonly apiKeys = new ApiKeys(this);
   readonly clients = new Clients(this);
   readonly resourceServers = new ResourceServers(this);
+  readonly claims = new Claims(this);
   readonly groups = new Groups(this);
   readonly webhooks = new Webhooks(this);
   readonly hooks = new Hooks(this);
@@ -72,7 +73,8 @@ export class JanuaClient {
   readonly session: CurrentSession;
 
   readonly #transport: Transport;
-  readonly #keys: KeyCache;
+  /** Public keys by their path. */
+  readonly #keys: Map<string, KeyCache>;
   readonly #redirects = new Redirects(this);
   /** True if the token comes from `withToken`, and therefore from anybody. */
   readonly #hasForeignToken: boolean;
@@ -90,7 +92,7 @@ export class JanuaClient {
       watch: options.watchSession ? watch : undefined,
     });
     this.#transport = parent ? parent.#transport : new Transport(options);
-    this.#keys = parent ? parent.#keys : new KeyCache(() => this.#loadKeys());
+    this.#keys = parent ? parent.#keys : new Map();
     this.#hasForeignToken = Boolean(parent);
   }
 
@@ -186,7 +188,22 @@ export class JanuaClient {
    * once.
    */
   verifyAccessToken(token: string, expected?: ExpectedClaims): Promise<AccessTokenClaims> {
-    return verifyToken(this.#keys, token, expected);
+    return verifyToken(this.#keysAt('/.well-known/jwks.json'), 'JWT', token, expected);
+  }
+
+  /**
+   * Verifies a bearer token that the OpenID provider has issued for a resource server. `issuer` has the form
+   * `https://id.example.com/tenants/default`, and `audience` is the identifier of the resource server.
+   *
+   * Check `scope` afterwards. A revoked token stays valid here until it expires; introspection rejects it at once.
+   */
+  async verifyOAuthToken(
+    token: string,
+    expected: ExpectedClaims & { issuer: string; audience: string },
+  ): Promise<OAuthTokenClaims> {
+    const path = /\/tenants\/[\w-]+$/.exec(expected.issuer)?.[0];
+    if (!path || !expected.audience) throw new TypeError('Pass the audience, and an issuer that ends with /tenants/ID');
+    return verifyToken(this.#keysAt(`${path}/oauth/jwks`), 'at+jwt', token, expected);
   }
 
   /** Sends a request to any operation of the API, such as `GET /users/{userId}`. */
@@ -212,8 +229,13 @@ export class JanuaClient {
     return this.#transport.baseUrl + pathOf(operation, path, Object.fromEntries(parameters));
   }
 
+  #keysAt(path: string): KeyCache {
+    if (!this.#keys.has(path)) this.#keys.set(path, new KeyCache(() => this.#loadKeys(path)));
+    return this.#keys.get(path)!;
+  }
+
   /** Loads the keys without the session. All users share them, and a token would select the keys of its own tenant. */
-  #loadKeys(): Promise<Jwk[]> {
+  #loadKeys(path: string): Promise<Jwk[]> {
     const read = async (response: Response) => {
       const { keys } = Object(await response.json().catch(() => ({})));
       if (!Array.isArray(keys)) throw unexpectedResponse(response);
@@ -226,7 +248,7 @@ export class JanuaClient {
       // With this header, the request does not count for a secret key.
       headers: { 'Cache-Control': 'no-cache' },
     };
-    return this.#transport.send({ method: 'GET', path: '/.well-known/jwks.json' }, read, options);
+    return this.#transport.send({ method: 'GET', path }, read, options);
   }
 
   async #send<T>(

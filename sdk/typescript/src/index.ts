@@ -10,6 +10,6 @@ export type { SessionEnd } from './resources/sessions.js';
 export { type HookPoint, type HookRequest, verifyHook } from './hooks.js';
 export type { SessionListener } from './session.js';
 export { browserStorage, memoryStorage, type SessionStorage, type StoredSession } from './storage.js';
-export type { AccessTokenClaims } from './tokens.js';
+export type { AccessTokenClaims, OAuthTokenClaims } from './tokens.js';
 export type { CallOptions } from './transport.js';
 export { type BodyLike, type HeadersLike, verifyWebhook } from './webhooks.js';

@@ -27,6 +27,24 @@ export interface AccessTokenClaims {
   iat: number;
   exp: number;
   jti: string;
+  /** Custom claims. */
+  [name: string]: unknown;
+}
+
+type SharedClaims = Pick<AccessTokenClaims, 'iss' | 'org' | 'roles' | 'permissions' | 'restricted' | 'iat' | 'exp'>;
+
+/** Claims of an access token of the OpenID provider (RFC 9068). */
+export interface OAuthTokenClaims extends SharedClaims {
+  aud: string | string[];
+  /** The user or, with client credentials, the client. */
+  sub: string;
+  client_id: string;
+  /** The granted scopes, separated by spaces. */
+  scope?: string;
+  /** The session of the user. It is absent with client credentials. */
+  sid?: string;
+  /** Further claims, such as `groups` and custom ones. */
+  [name: string]: unknown;
 }
 
 /** Claims that a token must have. */
@@ -47,16 +65,19 @@ const ALGORITHMS: Record<string, (EcKeyImportParams & EcdsaParams) | Algorithm |
 /** Accepted difference between the clocks of server and client in seconds. */
 const CLOCK_TOLERANCE = 5;
 
-/** Verifies an access token with the public keys of the tenant. */
-export async function verifyToken(
+/** Verifies an access token of a session (`JWT`) or of the OpenID provider (`at+jwt`). */
+export async function verifyToken<Claims extends AccessTokenClaims | OAuthTokenClaims>(
   keys: KeyCache,
+  type: 'JWT' | 'at+jwt',
   token: string,
   { audience, issuer, allowRestricted }: ExpectedClaims = {},
-): Promise<AccessTokenClaims> {
+): Promise<Claims> {
   const [header = '', payload = '', signature = '', ...rest] = String(token).split('.');
-  const { kid, crit } = parse<{ kid?: unknown; crit?: unknown } | null>(header) ?? {};
+  const { kid, crit, typ } = parse<Record<string, unknown> | null>(header) ?? {};
   if (rest.length > 0 || typeof kid !== 'string') throw invalid('The access token is malformed');
   if (crit !== undefined) throw invalid('The access token has a critical extension');
+  if (type === 'at+jwt' && typ !== type) throw invalid('The token is no access token of the OpenID provider');
+  if (type === 'JWT' && typ === 'at+jwt') throw invalid('A token of the OpenID provider needs verifyOAuthToken');
   const jwk = await keys.find(kid);
   const algorithm = ALGORITHMS[jwk?.alg ?? ''];
   if (!jwk || !algorithm) throw invalid('The key of the access token is unknown');
@@ -66,13 +87,14 @@ export async function verifyToken(
   if (!(await crypto.subtle.verify(algorithm, key, decode(signature), content))) {
     throw invalid('The signature of the access token does not match');
   }
-  const claims = parse<AccessTokenClaims>(payload);
+  const claims = parse<Claims>(payload);
   if (claims.exp + CLOCK_TOLERANCE <= Date.now() / 1000) {
     throw new JanuaError('The access token has expired', { code: 'session_expired', status: 401 });
   }
-  if ((audience ?? claims.aud) !== claims.aud || (issuer ?? claims.iss) !== claims.iss) {
+  if ((audience != null && ![claims.aud].flat().includes(audience)) || (issuer ?? claims.iss) !== claims.iss) {
     throw invalid('The access token is for another audience or from another issuer');
   }
+  if (claims.cnf) throw invalid('The access token is bound to a DPoP key, and is no bearer token');
   if (claims.restricted && !allowRestricted) throw restrictedSession();
   return claims;
 }

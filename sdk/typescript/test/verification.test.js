@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { generateKeyPairSync, sign } from 'node:crypto';
 import { once } from 'node:events';
 import http from 'node:http';
 import test from 'node:test';
@@ -116,4 +117,44 @@ test('a received webhook is verified', async () => {
     await server.webhooks.delete(webhook.id);
   }
   receiver.close();
+});
+
+test('a token of the OpenID provider is verified for its resource server', async () => {
+  const { id, secretKey } = await createTenant();
+  const janua = new JanuaClient({ baseUrl, apiKey: secretKey });
+  const [audience, claims] = ['https://api.example', [{ name: 'tier', value: '1 + 1' }]];
+  await janua.resourceServers.create({ name: 'API', identifier: audience, claims });
+  const { clientId, secret } = await janua.clients.create({
+    name: 'Job',
+    grantTypes: ['client_credentials'],
+    resources: [{ identifier: audience }],
+    audienceIncludesClient: true,
+  });
+  const provider = `${baseUrl}/tenants/${id}`;
+  const { issuer } = await (await fetch(`${provider}/.well-known/openid-configuration`)).json();
+  const body = new URLSearchParams({ grant_type: 'client_credentials', client_id: clientId, client_secret: secret });
+  const issue = async (headers) =>
+    (await (await fetch(`${provider}/oauth/token`, { method: 'POST', body, headers })).json()).access_token;
+  const token = await issue();
+  const verified = await janua.verifyOAuthToken(token, { issuer, audience });
+  assert.deepEqual([verified.client_id, verified.tier], [clientId, 2]);
+
+  const { user, session } = await janua.auth.register({ email: newEmail(), password });
+  assert.deepEqual(await janua.claims.preview({ userId: user.id, claims }), { claims: { tier: 2 }, errors: [] });
+  const { publicKey, privateKey } = generateKeyPairSync('ed25519');
+  const proof = [
+    { typ: 'dpop+jwt', alg: 'EdDSA', jwk: publicKey.export({ format: 'jwk' }) },
+    { jti: id, htm: 'POST', htu: `${issuer}/oauth/token`, iat: verified.iat },
+  ].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'));
+  proof.push(sign(null, Buffer.from(proof.join('.')), privateKey).toString('base64url'));
+  for (const [invalid, changes, message] of [
+    [token, { audience: 'https://api' }, /audience/],
+    [token, { issuer: `https://other.example/tenants/${id}` }, /issuer/],
+    [session.accessToken, {}, /no access token/],
+    [await issue({ DPoP: proof.join('.') }), {}, /DPoP/],
+  ]) {
+    await assert.rejects(janua.verifyOAuthToken(invalid, { issuer, audience, ...changes }), { status: 401, message });
+  }
+  await assert.rejects(janua.verifyOAuthToken(token, { issuer }), TypeError);
+  await assert.rejects(janua.verifyAccessToken(token), /verifyOAuthToken/);
 });

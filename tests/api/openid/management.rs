@@ -20,6 +20,7 @@ async fn a_client_has_defaults_and_its_secret_is_shown_once() {
         "logoUrl": null, "firstParty": false, "organizationId": null, "resources": [],
         "introspects": [], "requirePkce": false, "requirePar": false, "requireDpop": false,
         "requireVerifiedEmail": true, "username": "email", "idTokenAlgorithm": "RS256",
+        "claims": [], "accessTokenAlgorithm": "RS256",
         "accessTtl": null, "enabled": true, "createdAt": created.data()["createdAt"],
     });
     assert_eq!(shown.data(), &expected);

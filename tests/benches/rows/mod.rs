@@ -2,6 +2,7 @@
 
 pub mod audit;
 pub mod audit_query;
+pub mod claims;
 pub mod cluster;
 pub mod console;
 pub mod isolation;

@@ -43,9 +43,9 @@ impl Client for Repeat {
 }
 
 /// Refreshes one family, always with the latest token.
-struct Rotate {
-    credentials: String,
-    token: String,
+pub(super) struct Rotate {
+    pub credentials: String,
+    pub token: String,
 }
 
 impl Client for Rotate {

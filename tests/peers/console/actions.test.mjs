@@ -184,6 +184,17 @@ test('access to an application', async () => {
   await page.getByText('Admitted like every user').waitFor();
 });
 
+test('custom claims', async () => {
+  for (const path of [`applications/${client.id}/claims`, 'sign-in/tokens']) {
+    await open(path);
+    await act('Add claim', { Name: 'answer', 'CEL expression': '6 * 7' });
+    await page.getByRole('searchbox', { name: 'Check a user' }).fill(user.email);
+    await page.getByText('"answer": 42').waitFor();
+  }
+  await act('Remove');
+  assert.deepEqual((await api('GET /tenant')).settings.tokens.claims, []);
+});
+
 test('application', async () => {
   await open(`applications/${client.id}`);
   assert.match(await act('Rotate secret'), /jcs_/);

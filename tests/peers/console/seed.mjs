@@ -45,6 +45,7 @@ export async function seed(node, slug, mark = (text) => text) {
     scopes: [{ name: 'orders:read', description: mark('Read your orders') }],
   });
   const client = await api('POST /clients', {
+    claims: [{ name: 'role', value: "'admins' in user.groups ? 'Admin' : 'Viewer'" }],
     name: mark('Wiki'),
     redirectUris: ['https://wiki.acme.example/callback'],
   });
@@ -170,7 +171,7 @@ export function tenantPages({ user, group, organization, connection, client, web
       'directory',
       'settings',
     ),
-    ...tabs(`applications/${client.id}`, 'credentials', 'access', 'settings', 'grants'),
+    ...tabs(`applications/${client.id}`, 'credentials', 'access', 'claims', 'settings', 'grants'),
     ...tabs(`webhooks/${webhook.id}`, `deliveries?row=${delivery.id}`, 'settings'),
     ...tabs('sign-in', 'methods', 'providers', 'registration', 'security', 'addresses', 'tokens'),
     ...tabs('administrators', 'team', 'account'),

@@ -128,7 +128,7 @@ export function Form({ action, onDone, onCancel, onChange, children }) {
     if (!isBlocked) submit();
   }
 
-  const details = error?.details ?? [];
+  const details = error?.details.map((one) => ({ ...one, field: one.field?.replace(action.item ?? '', '') })) ?? [];
   const unplaced = details.filter((detail) => !shown.some(({ field }) => isAbout(detail, field)));
   const fields = shown.map(({ field, input }) => {
     const fault = details.find((detail) => isAbout(detail, field))?.message;

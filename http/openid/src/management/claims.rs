@@ -49,7 +49,7 @@ struct PreviewClaimsRequest {
 /// The values of custom claims.
 #[derive(Serialize, ToSchema)]
 struct ClaimsPreview {
-    #[schema(value_type = Object, example = json!({ "role": "Admin" }))]
+    #[schema(value_type = HashMap<String, Value>, example = json!({ "role": "Admin" }))]
     claims: Map<String, Value>,
     errors: Vec<ClaimError>,
 }

@@ -5,7 +5,7 @@
 
 from ._async.client import AsyncJanuaClient
 from ._sync.client import JanuaClient
-from .access_tokens import AccessToken
+from .access_tokens import AccessToken, OAuthToken
 from .errors import (
     APIConnectionError,
     APIError,
@@ -42,6 +42,7 @@ __all__ = [
     "JanuaError",
     "JanuaEvent",
     "NotFoundError",
+    "OAuthToken",
     "PermissionDeniedError",
     "RateLimitError",
     "ServerError",

@@ -10,7 +10,7 @@ from typing_extensions import is_typeddict
 
 from . import params
 
-IRREGULAR_NAMES = {"client_data_json": "clientDataJSON", "from_": "from"}
+IRREGULAR_NAMES = {"client_data_json": "clientDataJSON", "from_": "from", "in_": "in"}
 
 
 def json_name(name: str) -> str:

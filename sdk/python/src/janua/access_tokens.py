@@ -4,9 +4,10 @@ import base64
 import json
 import re
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from pydantic import AwareDatetime, Field, ValidationError
+from typing_extensions import Self
 
 from ._model import Model
 from .errors import InvalidTokenError
@@ -19,12 +20,9 @@ CLOCK_TOLERANCE = 5
 """Accepted difference between the clocks of server and client in seconds."""
 
 
-class AccessToken(Model):
-    """Claims of a verified access token."""
+class VerifiedToken(Model):
+    """Claims of every verified token."""
 
-    user_id: str = Field(alias="sub")
-    session_id: str = Field(alias="sid")
-    tenant_id: str = Field(alias="tid")
     organization_id: str | None = Field(None, alias="org")
     """Organization in which the session acts."""
     roles: list[str] = Field([])
@@ -34,8 +32,41 @@ class AccessToken(Model):
     restricted: bool = False
     """True if the organization's identity provider has signed in a guest. The token proves nothing outside it."""
     authentication_methods: list[str] = Field([], alias="amr")
-    authenticated_at: AwareDatetime = Field(alias="auth_time")
     expires_at: AwareDatetime = Field(alias="exp")
+    claims: dict[str, Any] = Field({}, repr=False)
+    """All claims by their names in the token, including the custom ones."""
+
+    @classmethod
+    def of(cls, claims: dict[str, Any]) -> Self:
+        """Reads the claims of a token. A custom claim such as `organization_id` sets no field."""
+        return cls.model_validate({**claims, "claims": claims}, by_alias=True, by_name=False)
+
+
+class AccessToken(VerifiedToken):
+    """Claims of the access token of a session."""
+
+    user_id: str = Field(alias="sub")
+    session_id: str = Field(alias="sid")
+    tenant_id: str = Field(alias="tid")
+    authenticated_at: AwareDatetime = Field(alias="auth_time")
+
+
+class OAuthToken(VerifiedToken):
+    """Claims of an access token of the OpenID provider (RFC 9068)."""
+
+    subject: str = Field(alias="sub")
+    """The user or, with client credentials, the client."""
+    client_id: str
+    session_id: str | None = Field(None, alias="sid")
+    """The session of the user. `None` with client credentials."""
+
+    @property
+    def scopes(self) -> list[str]:
+        """The granted scopes."""
+        return str(self.claims.get("scope", "")).split()
+
+
+Token = TypeVar("Token", bound=VerifiedToken)
 
 
 def claims_of(token: str) -> dict[str, Any]:
@@ -72,8 +103,8 @@ def read_keys(key_set: dict[str, Any]) -> "dict[str, PyJWK]":
     return {key["kid"]: PyJWK(key) for key in key_set["keys"]}
 
 
-def key_id(token: str) -> str:
-    """Returns the id of the key that has signed a token."""
+def key_id(token: str, kind: type[VerifiedToken]) -> str:
+    """Returns the id of the key that has signed a token of this kind."""
     try:
         import jwt
     except ImportError as error:
@@ -84,6 +115,10 @@ def key_id(token: str) -> str:
         raise InvalidTokenError(str(error)) from error
     if "crit" in header:
         raise InvalidTokenError("The token has a critical extension")
+    if kind is OAuthToken and header.get("typ") != "at+jwt":
+        raise InvalidTokenError("The token is no access token of the OpenID provider")
+    if kind is AccessToken and header.get("typ") == "at+jwt":
+        raise InvalidTokenError("A token of the OpenID provider needs verify_oauth_token")
     if "kid" not in header:
         raise InvalidTokenError("The token names no key")
     return str(header["kid"])
@@ -95,8 +130,8 @@ def is_successor(key_id: str, known: Iterable[str]) -> bool:
     return bool(parts) and key_id.startswith(f"{parts[0][1]}.{max(int(part[2]) for part in parts) + 1}.")
 
 
-def verify(token: str, key: "PyJWK | None", audience: str | None) -> AccessToken:
-    """Verifies signature, expiry and audience of a token. The key determines the algorithm."""
+def verify(token: str, kind: type[Token], key: "PyJWK | None", audience: str | None, issuer: str | None) -> Token:
+    """Verifies signature, expiry, audience and issuer of a token. The key determines the algorithm."""
     import jwt
 
     if key is None:
@@ -104,8 +139,10 @@ def verify(token: str, key: "PyJWK | None", audience: str | None) -> AccessToken
     options: Any = {"require": ["exp", "sub"], "verify_aud": audience is not None}
     try:
         claims = jwt.decode(
-            token, key, [key.algorithm_name], audience=audience, options=options, leeway=CLOCK_TOLERANCE
+            token, key, [key.algorithm_name], audience=audience, issuer=issuer, options=options, leeway=CLOCK_TOLERANCE
         )
-        return AccessToken.model_validate(claims)
+        if "cnf" in claims:
+            raise InvalidTokenError("The token is bound to a DPoP key, and is no bearer token")
+        return kind.of(claims)
     except (jwt.InvalidTokenError, ValidationError) as error:
         raise InvalidTokenError(str(error)) from error

@@ -65,6 +65,14 @@ export class ResourceServers extends Resource {
   }
 }
 
+/** Custom claims. Clients, resource servers and the setting `tokens.claims` define them. Requires a secret key. */
+export class Claims extends Resource {
+  /** Evaluates claims for a user, without saving them. */
+  preview(request: Body<'POST /claims/preview'>, options?: CallOptions) {
+    return this.request('POST /claims/preview', { body: request }, options);
+  }
+}
+
 /** The clients that a user has authorized. Requires a secret key. */
 export class Grants extends Resource {
   list(userId: string, options?: CallOptions) {

@@ -20,6 +20,7 @@ import {
 } from '../../components/index.js';
 import { action, html, link, request, setPreference, t, useQuery } from '../../lib/index.js';
 import { Access } from './access.js';
+import { Claims } from './claims.js';
 import { issuerOf, presetOf } from './connect.js';
 import { clientStatus } from './list.js';
 
@@ -28,6 +29,7 @@ import { clientStatus } from './list.js';
 const TABS = [
   { name: 'credentials', label: t('Credentials'), component: Credentials },
   { name: 'access', label: t('Access'), component: Access },
+  { name: 'claims', label: 'Claims', component: ClientClaims },
   { name: 'settings', label: t('Settings'), component: Settings },
   { name: 'grants', label: t('Grants'), component: Grants },
 ];
@@ -81,6 +83,12 @@ function Credentials({ client, tenant }) {
         <${CopyField} label=${t('Public keys')} value="${issuer}/oauth/jwks" />
       </div>
     <//>`;
+}
+
+/** @param {TabProps} props */
+function ClientClaims({ client: { id: clientId, claims } }) {
+  const owner = { operation: 'PATCH /clients/{clientId}', path: { clientId } };
+  return html`<${Claims} claims=${claims} owner=${owner} clientId=${clientId} />`;
 }
 
 const SCOPES = new Map([
@@ -194,7 +202,14 @@ const PROTOCOL = [
   },
   {
     name: 'idTokenAlgorithm',
-    label: t('Signing algorithm'),
+    label: t('Algorithm of ID tokens'),
+    type: 'select',
+    choices: choices('RS256', 'ES256'),
+    isHalf: true,
+  },
+  {
+    name: 'accessTokenAlgorithm',
+    label: t('Algorithm of access tokens'),
     type: 'select',
     choices: choices('RS256', 'ES256'),
     isHalf: true,

@@ -20,6 +20,7 @@ import {
 } from '../../components/index.js';
 import { action, containsWords, html, link, request, setPreference, t, useQuery } from '../../lib/index.js';
 import { placesOf, saveSection } from '../settings/section.js';
+import { Claims } from './claims.js';
 import { connectApplication, presetOf } from './connect.js';
 
 /** @typedef {Output<'GET /clients/{clientId}'>} Client */
@@ -163,7 +164,7 @@ export function clientStatus({ enabled }) {
 /** @type {Field<'name'>} */
 const NAME = { name: 'name', label: t('Name'), isRequired: true };
 
-/** @type {Field<'local.scopes' | 'accessTtl' | 'allowsSelfRegistered'>[]} */
+/** @type {Field<'local.scopes' | 'accessTtl' | 'accessTokenAlgorithm' | 'allowsSelfRegistered'>[]} */
 const SETTINGS = [
   {
     name: 'local.scopes',
@@ -173,6 +174,12 @@ const SETTINGS = [
     hint: t('One per line: its name, then the text for the consent page.'),
   },
   { name: 'accessTtl', label: t('Lifetime of access tokens'), type: 'seconds', placeholder: t('Tenant default') },
+  {
+    name: 'accessTokenAlgorithm',
+    label: t('Algorithm of access tokens'),
+    type: 'select',
+    choices: ['', 'RS256', 'ES256'].map((value) => ({ value, label: value || t('That of the application') })),
+  },
   { name: 'allowsSelfRegistered', label: t('Allow self-registered clients, such as MCP clients'), type: 'checkbox' },
 ];
 
@@ -214,6 +221,7 @@ function ResourceServers({ params: { cursor } }) {
         query,
         rows: query.data?.resourceServers,
         columns: SERVER_COLUMNS,
+        details: { id: ({ id }) => id, content: serverClaims },
         empty: { icon: 'server', text: t('No API is registered yet.'), action: createResourceServer, example },
       })}
     <//>`;
@@ -229,6 +237,12 @@ function withScopes({ local, ...others }) {
     return { name, description: words.join(' ') || name };
   });
   return { ...others, scopes };
+}
+
+/** @param {Server} server */
+function serverClaims({ id: resourceServerId, claims }) {
+  const owner = { operation: 'PATCH /resource-servers/{resourceServerId}', path: { resourceServerId } };
+  return html`<div class="stack"><${Claims} claims=${claims} owner=${owner} /></div>`;
 }
 
 /** @param {Server} server */

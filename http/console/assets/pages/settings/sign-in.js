@@ -17,6 +17,7 @@ import {
   tabs,
 } from '../../components/index.js';
 import { action, fill, html, link, providerName, t } from '../../lib/index.js';
+import { Claims } from '../applications/claims.js';
 import { FEATURES } from '../organizations/organizations.js';
 import { signInUrl } from '../overview/overview.js';
 import { BOTS, DEVICES, DOMAINS, METHODS, MFA, REGISTRATION, TERMS, TRUST_MFA } from './policy.js';
@@ -132,13 +133,20 @@ const rotateKey = action({
   result: ({ kid }) => html`<${CopyField} label=${t('ID of the new key')} value=${kid} />`,
 });
 
+/** @param {{ tenant: Tenant }} props */
+function ClaimsAndKey({ tenant }) {
+  return html`
+    <${Claims} claims=${tenant.settings.tokens.claims} owner=${{ operation: 'PATCH /tenant' }} />
+    ${actionCard(t('Signing key'), [rotateKey])}`;
+}
+
 const TABS = [
   { name: 'methods', label: t('Methods'), sections: [METHODS, PASSWORDS, PASSKEYS] },
   { name: 'providers', label: t('Providers'), sections: [], Rest: Providers },
   { name: 'registration', label: t('Registration'), sections: [REGISTRATION, DOMAINS, TERMS, SELF_SERVICE] },
   { name: 'security', label: t('MFA and protection'), sections: [MFA, DEVICES, LOCKOUT, BOTS] },
   { name: 'addresses', label: t('Addresses'), sections: [ADDRESSES] },
-  { name: 'tokens', label: t('Tokens'), sections: [TOKENS], Rest: () => actionCard(t('Signing key'), [rotateKey]) },
+  { name: 'tokens', label: t('Tokens'), sections: [TOKENS], Rest: ClaimsAndKey },
 ].map(({ Rest, ...tab }) => ({
   ...tab,
   /** @param {{ tenant: Tenant }} props */
@@ -154,6 +162,7 @@ export function signInPlaces({ providers }) {
     ...TABS.flatMap(({ name, sections }) => sections.flatMap((section) => placesOf(section, { tab: name }))),
     ...providers.map(({ name }) => ({ label: name, section: t('Providers'), tab: 'providers' })),
     { label: TRUST_MFA.label, section: t('Providers'), tab: 'providers' },
+    { label: t('Custom claims'), tab: 'tokens' },
     { label: rotateKey.label, tab: 'tokens' },
   ];
 }

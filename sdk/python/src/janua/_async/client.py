@@ -1,5 +1,6 @@
 """The client."""
 
+import re
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from copy import copy
@@ -11,7 +12,7 @@ from typing_extensions import Self, TypedDict, Unpack
 
 from .._async_runtime import Connections, RefreshCallback
 from .._requests import Nodes, Options
-from ..access_tokens import AccessToken, claims_of, covers, refresh_time, reject_restricted
+from ..access_tokens import AccessToken, OAuthToken, claims_of, covers, refresh_time, reject_restricted
 from ..errors import APIError, JanuaError, is_session_end
 from ..models import SessionTokens
 from .admin import AsyncAdmin
@@ -23,7 +24,7 @@ from .groups import AsyncGroups
 from .hooks import AsyncHooks
 from .keys import AsyncKeys
 from .me import AsyncPasskeys, AsyncSessions
-from .oauth_clients import AsyncClients, AsyncResourceServers
+from .oauth_clients import AsyncClaims, AsyncClients, AsyncResourceServers
 from .organizations import AsyncOrganizations
 from .roles import AsyncPermissions, AsyncRoles
 from .scim import AsyncScim
@@ -74,6 +75,7 @@ class AsyncJanuaClient:
         """
         self._use(AsyncTransport(Connections(http_client), Nodes(base_url), Options(**options)))
         self._keys = AsyncKeys(self._transport)
+        self._issuer_keys: dict[str, AsyncKeys] = {}
         self._owns_connections = True
 
     def _use(self, transport: AsyncTransport) -> None:
@@ -88,6 +90,7 @@ class AsyncJanuaClient:
         self.api_keys = AsyncApiKeys(transport)
         self.clients = AsyncClients(transport)
         self.resource_servers = AsyncResourceServers(transport)
+        self.claims = AsyncClaims(transport)
         self.groups = AsyncGroups(transport)
         self.webhooks = AsyncWebhooks(transport)
         self.hooks = AsyncHooks(transport)
@@ -145,7 +148,24 @@ class AsyncJanuaClient:
         """
         if not allow_restricted:
             reject_restricted(token)
-        return await self._keys.verify(token, audience)
+        return await self._keys.verify(token, AccessToken, audience)
+
+    async def verify_oauth_token(
+        self, token: str, *, issuer: str, audience: str, allow_restricted: bool = False
+    ) -> OAuthToken:
+        """Verifies a bearer token that the OpenID provider has issued for a resource server.
+
+        `issuer` has the form `https://id.example.com/tenants/default`, and `audience` is the identifier of the server.
+        Check `scopes` afterwards. A revoked token stays valid until it expires; introspection rejects it at once.
+        """
+        path = re.search(r"/tenants/[\w-]+$", issuer)
+        if not path or not audience:
+            raise ValueError("pass the audience, and an issuer that ends with /tenants/ID")
+        if not allow_restricted:
+            reject_restricted(token)
+        if issuer not in self._issuer_keys:
+            self._issuer_keys[issuer] = AsyncKeys(self._transport, f"{path[0]}/oauth/jwks")
+        return await self._issuer_keys[issuer].verify(token, OAuthToken, audience, issuer)
 
     async def access_token(self) -> str | None:
         """Returns a valid access token of the session for requests to other servers, whatever the local clock shows."""

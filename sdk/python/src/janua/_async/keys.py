@@ -9,7 +9,7 @@ from .. import access_tokens
 from .._async_runtime import run_in_background, sleep
 from .._processes import PerProcess
 from .._requests import Request
-from ..access_tokens import AccessToken
+from ..access_tokens import Token
 from ..errors import APIConnectionError, JanuaError
 from .transport import AsyncTransport
 
@@ -48,7 +48,8 @@ class AsyncKeys:
     its load is running.
     """
 
-    def __init__(self, transport: AsyncTransport) -> None:
+    def __init__(self, transport: AsyncTransport, path: str = "/.well-known/jwks.json") -> None:
+        self._path = path
         nodes = len(transport.nodes)
         timeout = min(TIMEOUT, transport.options.timeout)
         # A token would select the keys of its own tenant.
@@ -64,9 +65,9 @@ class AsyncKeys:
         self._for_successor = Throttle(interval=2, max_wait=1.5)
         self._for_others = Throttle(interval=10, max_wait=0.5)
 
-    async def verify(self, token: str, audience: str | None) -> AccessToken:
+    async def verify(self, token: str, kind: type[Token], audience: str | None, issuer: str | None = None) -> Token:
         """Verifies an access token."""
-        key_id = access_tokens.key_id(token)
+        key_id = access_tokens.key_id(token, kind)
         if self._keys is None:
             await self._load_or_join(self._for_first)
         elif key_id not in self._keys:
@@ -79,7 +80,7 @@ class AsyncKeys:
             await self._load_if_permitted(self._for_others)
         if self._keys is None:
             raise self._failure.with_traceback(None)
-        return access_tokens.verify(token, self._keys.get(key_id), audience)
+        return access_tokens.verify(token, kind, self._keys.get(key_id), audience, issuer)
 
     async def _load_or_join(self, throttle: Throttle) -> None:
         started = await self._load_if_permitted(throttle)
@@ -98,7 +99,7 @@ class AsyncKeys:
 
     async def _load(self, throttle: Throttle, started: float) -> None:
         # With this header, the request does not count for a secret key.
-        request = Request("GET", "/.well-known/jwks.json", headers={"Cache-Control": "no-cache"}, member="keys")
+        request = Request("GET", self._path, headers={"Cache-Control": "no-cache"}, member="keys")
         try:
             keys = access_tokens.read_keys((await self._transport.send(request)).json())
             with self._lock.get():

@@ -78,6 +78,15 @@ class AsyncResourceServers(AsyncResource):
         await self._run("DELETE", f"/resource-servers/{segment(resource_server_id)}")
 
 
+class AsyncClaims(AsyncResource):
+    """Custom claims. Clients, resource servers and the setting `tokens.claims` define them."""
+
+    async def preview(self, **fields: Unpack[params.PreviewClaimsRequest]) -> models.ClaimsPreview:
+        """Evaluate claims for a user, without saving them."""
+        body = encode(params.PreviewClaimsRequest, fields)
+        return await self._call(models.ClaimsPreview, "POST", "/claims/preview", body)
+
+
 class AsyncGrants(AsyncResource):
     """The clients that a user has authorized, for servers with a secret key."""
 

@@ -53,7 +53,7 @@ class AsyncVisitor:
         self.access_token = session.access_token if session else None
         """Token for requests to your other servers."""
         # The cookie is authenticated, and its token came from Janua.
-        self.claims = AccessToken.model_validate(claims_of(session.access_token)) if session else None
+        self.claims = AccessToken.of(claims_of(session.access_token)) if session else None
         """Claims of the access token, such as `organization_id` and `roles`."""
         self.error = error
         """Failure of a necessary refresh or check. The visitor then has no `user`, but keeps the cookie."""

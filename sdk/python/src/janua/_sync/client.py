@@ -1,5 +1,6 @@
 """The client."""
 
+import re
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from copy import copy
@@ -11,7 +12,7 @@ from typing_extensions import Self, TypedDict, Unpack
 
 from .._requests import Nodes, Options
 from .._sync_runtime import Connections, RefreshCallback
-from ..access_tokens import AccessToken, claims_of, covers, refresh_time, reject_restricted
+from ..access_tokens import AccessToken, OAuthToken, claims_of, covers, refresh_time, reject_restricted
 from ..errors import APIError, JanuaError, is_session_end
 from ..models import SessionTokens
 from .admin import Admin
@@ -21,7 +22,7 @@ from .auth import Auth
 from .events import Events, Webhooks
 from .keys import Keys
 from .me import Passkeys, Sessions
-from .oauth_clients import Clients, ResourceServers
+from .oauth_clients import Claims, Clients, ResourceServers
 from .organizations import Organizations
 from .roles import Permissions, Roles
 from .scim import Scim
@@ -72,6 +73,7 @@ class JanuaClient:
         """
         self._use(Transport(Connections(http_client), Nodes(base_url), Options(**options)))
         self._keys = Keys(self._transport)
+        self._issuer_keys: dict[str, Keys] = {}
         self._owns_connections = True
 
     def _use(self, transport: Transport) -> None:
@@ -86,6 +88,7 @@ class JanuaClient:
         self.api_keys = ApiKeys(transport)
         self.clients = Clients(transport)
         self.resource_servers = ResourceServers(transport)
+        self.claims = Claims(transport)
         self.webhooks = Webhooks(transport)
         self.events = Events(transport)
         self.audit = Audit(transport)
@@ -141,7 +144,24 @@ class JanuaClient:
         """
         if not allow_restricted:
             reject_restricted(token)
-        return self._keys.verify(token, audience)
+        return self._keys.verify(token, AccessToken, audience)
+
+    def verify_oauth_token(
+        self, token: str, *, issuer: str, audience: str, allow_restricted: bool = False
+    ) -> OAuthToken:
+        """Verifies a bearer token that the OpenID provider has issued for a resource server.
+
+        `issuer` has the form `https://id.example.com/tenants/default`, and `audience` is the identifier of the server.
+        Check `scopes` afterwards. A revoked token stays valid until it expires; introspection rejects it at once.
+        """
+        path = re.search(r"/tenants/[\w-]+$", issuer)
+        if not path or not audience:
+            raise ValueError("pass the audience, and an issuer that ends with /tenants/ID")
+        if not allow_restricted:
+            reject_restricted(token)
+        if issuer not in self._issuer_keys:
+            self._issuer_keys[issuer] = Keys(self._transport, f"{path[0]}/oauth/jwks")
+        return self._issuer_keys[issuer].verify(token, OAuthToken, audience, issuer)
 
     def access_token(self) -> str | None:
         """Returns a valid access token of the session for requests to other servers, whatever the local clock shows."""

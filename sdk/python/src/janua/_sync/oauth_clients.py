@@ -76,6 +76,15 @@ class ResourceServers(Resource):
         self._run("DELETE", f"/resource-servers/{segment(resource_server_id)}")
 
 
+class Claims(Resource):
+    """Custom claims. Clients, resource servers and the setting `tokens.claims` define them."""
+
+    def preview(self, **fields: Unpack[params.PreviewClaimsRequest]) -> models.ClaimsPreview:
+        """Evaluate claims for a user, without saving them."""
+        body = encode(params.PreviewClaimsRequest, fields)
+        return self._call(models.ClaimsPreview, "POST", "/claims/preview", body)
+
+
 class Grants(Resource):
     """The clients that a user has authorized, for servers with a secret key."""
 

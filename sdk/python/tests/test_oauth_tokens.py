@@ -1,0 +1,39 @@
+"""Access tokens of the OpenID provider, and custom claims."""
+
+from uuid import uuid4
+
+import httpx
+import pytest
+from conftest import PASSWORD, URLS, new_address
+
+from janua import InvalidTokenError, JanuaClient, params
+
+
+def test_a_token_of_the_provider_is_verified_for_its_resource_server(janua: JanuaClient) -> None:
+    audience, provider = f"https://api.example/{uuid4()}", f"{URLS[0]}/tenants/default"
+    claims: list[params.CustomClaim] = [{"name": "organization_id", "value": "'own'", "in_": ["accessToken"]}]
+    janua.resource_servers.create(name="API", identifier=audience, scopes=[{"name": "read"}], claims=claims)
+    client = janua.clients.create(
+        name="Job", grant_types=["client_credentials"], resources=[{"identifier": audience, "scopes": ["read"]}]
+    )
+    issuer = httpx.get(f"{provider}/.well-known/openid-configuration").json()["issuer"]
+    form = {"grant_type": "client_credentials", "client_id": client.id, "client_secret": client.secret}
+    token = httpx.post(f"{provider}/oauth/token", data=form).json()["access_token"]
+
+    verified = janua.verify_oauth_token(token, issuer=issuer, audience=audience)
+    assert (verified.client_id, verified.scopes) == (client.id, ["read"])
+    assert (verified.claims["organization_id"], verified.organization_id) == ("own", None)
+
+    login = janua.auth.register(email=new_address(), password=PASSWORD)
+    assert login.user
+    assert login.session
+    assert janua.claims.preview(user_id=login.user.id, claims=claims).claims == {"organization_id": "own"}
+    for invalid, its_issuer, its_audience in [
+        (token, issuer, "https://api.example"),
+        (token, "https://other.example/tenants/default", audience),
+        (login.session.access_token, issuer, audience),
+    ]:
+        with pytest.raises(InvalidTokenError):
+            janua.verify_oauth_token(invalid, issuer=its_issuer, audience=its_audience)
+    with pytest.raises(InvalidTokenError, match="verify_oauth_token"):
+        janua.verify_access_token(token)
