@@ -99,27 +99,29 @@ impl Bundle {
 
 /// Reads the files of the console, and those that it shares with the hosted pages.
 fn read_files() -> BTreeMap<String, Bytes> {
-    let own = Directory::iter().filter_map(|path| {
-        let content = Directory::get(&path)?.data.into_owned();
-        let is_compacted = media_type(&path).starts_with("text/javascript") && path != EXAMPLES;
-        let content = if is_compacted { compact(&content) } else { content };
-        Some((path.into_owned(), content.into()))
-    });
+    let own = Directory::iter()
+        .filter_map(|path| Some((path.to_string(), Directory::get(&path)?.data.into_owned())));
     let shared = [
         ("pages.css", janua_pages::assets::SHARED_STYLE_SHEET),
         ("pages.js", janua_pages::assets::SCRIPT_MODULE),
     ];
-    own.chain(shared.map(|(path, text)| (path.to_owned(), Bytes::from(text)))).collect()
+    let all = own.chain(shared.map(|(path, text)| (path.to_owned(), text.as_bytes().to_vec())));
+    all.map(|(path, content)| {
+        let is_code = [".js", ".mjs", ".css"].iter().any(|end| path.ends_with(end));
+        let content = if is_code && path != EXAMPLES { compact(&content) } else { content };
+        (path, content.into())
+    })
+    .collect()
 }
 
-/// Removes indentation, and empties the lines that contain only a comment. Line numbers stay the same.
+/// Removes indentation, empty lines, and lines that contain only a comment.
 fn compact(script: &[u8]) -> Vec<u8> {
     let mut is_in_comment = false;
     let lines = script.split(|byte| *byte == b'\n').map(|line| {
         let text = line.trim_ascii();
         let end = text.windows(2).position(|pair| pair == b"*/");
         let has_code = end.is_some_and(|end| end + 2 < text.len());
-        let is_comment = is_in_comment || (text.starts_with(b"/**") && !has_code);
+        let is_comment = is_in_comment || (text.starts_with(b"/*") && !has_code);
         is_in_comment = is_comment && end.is_none();
         if is_comment {
             end.map_or(&[][..], |end| &text[end + 2..])
@@ -129,7 +131,7 @@ fn compact(script: &[u8]) -> Vec<u8> {
             text
         }
     });
-    lines.collect::<Vec<_>>().join(&b'\n')
+    lines.filter(|line| !line.is_empty()).collect::<Vec<_>>().join(&b'\n')
 }
 
 fn hash(files: &BTreeMap<String, Bytes>) -> String {
@@ -209,9 +211,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_lines_of_comments_are_emptied() {
+    fn only_lines_of_comments_are_removed() {
         let script = "/** a */\n  /**\n * b\n */\n/** @type {C} */ (c);\n * d; // e\n\t// f\n";
-        assert_eq!(compact(script.as_bytes()), b"\n\n\n\n/** @type {C} */ (c);\n* d; // e\n\n");
+        assert_eq!(compact(script.as_bytes()), b"/** @type {C} */ (c);\n* d; // e");
     }
 
     /// The largest download has both languages. No browser loads the licences.

@@ -19,6 +19,7 @@ export function diagnosis(blockers, { user, organizations, codesLockedUntil, las
     account_suspended: actions.reactivate,
     approval_required: approveUser(user),
     account_locked: actions.unlock,
+    invalid_credentials: actions.sendMail,
     email_not_verified: actions.sendMail,
   };
   const findings = blockers.map(({ code, message, organizationId }) => {
