@@ -15,7 +15,7 @@ use janua_actors::party::Sender;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{OrganizationId, TenantId};
-use janua_base::secret::{Purpose, Secret};
+use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::command::Rejection;
 use parking_lot::Mutex;
@@ -98,6 +98,11 @@ impl Call {
             device_token: None,
             exceeds_rate_limit: self.limited_for.is_some(),
         }
+    }
+
+    /// Returns the context of a login with the `deviceToken` of its request.
+    pub fn login_context(&self, device_token: Option<&str>) -> Context {
+        Context { device_token: device_token.map(SecretHash::of), ..self.context() }
     }
 
     /// Returns the sender, who pays for the work of the request.

@@ -78,7 +78,7 @@ impl<'a> EmailCodes<'a> {
                 Err(RequestError::Rejected(..)) => return Err(Rejection::InvalidCode.into()),
                 found => found?,
             };
-            let (new, secrets) = mfa.new_login(context, &DeviceInfo::default()).await?;
+            let (new, secrets) = self.tenant.new_session(context, &DeviceInfo::default()).await?;
             let links = MagicLinks::of(self.tenant);
             let verify = Verify {
                 challenge: challenge.hash(),

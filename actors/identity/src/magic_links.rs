@@ -154,8 +154,7 @@ impl<'a> MagicLinks<'a> {
         context: &Context,
         token: &Secret,
     ) -> Result<PreparedCommand<FlowOutcome>, RequestError> {
-        let (new, secrets) =
-            Mfa::of(self.tenant).new_login(context, &DeviceInfo::default()).await?;
+        let (new, secrets) = self.tenant.new_session(context, &DeviceInfo::default()).await?;
         let redeem = self.redeem(token, NextStep::LogIn(new)).await?;
         Ok(PreparedCommand::new(&redeem)?.with_secrets(secrets))
     }

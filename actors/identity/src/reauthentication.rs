@@ -7,6 +7,7 @@ use janua_actors::tenant::{Permit, TenantRef};
 use janua_services::hashing::Plaintext;
 use janua_state::features::mfa::{Factors, VERIFICATION_TTL};
 use janua_state::frame::command::Rejection;
+use janua_state::identity::sessions::Method;
 
 use crate::passwords::Passwords;
 
@@ -89,7 +90,7 @@ impl<'a> Reauthentication<'a> {
         self,
         caller: &SessionCaller,
     ) -> Result<(), RequestError> {
-        if !caller.active.user.profile.mfa_enabled {
+        if !needs_second_factor(caller) {
             return Ok(());
         }
         let session = &caller.active.session;
@@ -110,4 +111,10 @@ impl<'a> Reauthentication<'a> {
         self.tenant.node().clock.now().distance(caller.active.session.authenticated)
             < VERIFICATION_TTL
     }
+}
+
+/// True if sensitive changes need a second factor. A remembered device may have replaced a passkey, too.
+pub(crate) fn needs_second_factor(caller: &SessionCaller) -> bool {
+    caller.active.user.profile.mfa_enabled
+        || caller.active.session.methods.contains(&Method::RememberedDevice)
 }

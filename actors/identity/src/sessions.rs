@@ -8,11 +8,13 @@ use janua_actors::proposal::PreparedCommand;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::session::SessionCookie;
 use janua_actors::tenant::TenantRef;
-use janua_base::ids::{SessionId, UserId};
+use janua_base::ids::{DeviceId, SessionId, UserId};
 use janua_base::pkce::Challenge;
 use janua_base::secret::{Purpose, Secret};
+use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::identity::device_tokens::{DeviceTokens, RemoveDevice};
 use janua_state::identity::sessions::{
     LogOut, OrganizationChoice, Revoke, RevokeOthers, Session, Transfer,
 };
@@ -23,6 +25,18 @@ pub struct RevokedSessions {
     pub count: u32,
     /// The new cookie, if the request has come with the former one.
     pub cookie: Option<SessionCookie>,
+}
+
+/// A device with a token.
+#[derive(Debug, Clone)]
+pub struct KnownDevice {
+    pub id: DeviceId,
+    pub user_agent: Option<String>,
+    pub last_login: Timestamp,
+    /// The time until which it replaces the second factor.
+    pub remembered_until: Option<Timestamp>,
+    /// True if the caller's login has issued its token.
+    pub is_current: bool,
 }
 
 /// The sessions of a tenant's users.
@@ -71,6 +85,32 @@ impl<'a> Sessions<'a> {
         let now = self.tenant.node().clock.now();
         let is_active = |session: &Session| ControlFlow::Continue(session.expires > now);
         Ok(self.tenant.view(&records).page(user, request, is_active)?)
+    }
+
+    /// Lists the caller's devices, the most recent one first.
+    pub async fn devices(self, caller: &SessionCaller) -> Result<Vec<KnownDevice>, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
+        let (policy, now) = (view.login_policy()?, self.tenant.node().clock.now());
+        let DeviceTokens(tokens) = view.get(caller.user())?.unwrap_or_default();
+        let devices = tokens.into_iter().rev().map(|token| KnownDevice {
+            id: token.device,
+            remembered_until: token.remembered_until(&policy, now),
+            is_current: token.issued == caller.active.session.authenticated,
+            last_login: token.issued,
+            user_agent: token.user_agent,
+        });
+        Ok(devices.collect())
+    }
+
+    /// Ends the token of one of the caller's devices.
+    pub async fn remove_device(
+        self,
+        context: &Context,
+        caller: &SessionCaller,
+        device: DeviceId,
+    ) -> Result<(), RequestError> {
+        self.tenant.propose(&context.by(caller), RemoveDevice { device }).await
     }
 
     /// Ends one of the caller's sessions.

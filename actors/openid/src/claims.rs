@@ -6,6 +6,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
 use janua_openid_state::{Groups, UserClaims, Username, scopes};
 use janua_state::frame::view::View;
+use janua_state::identity::sessions::Method;
 use janua_state::identity::tenants::claims::ClaimTarget;
 use serde_json::{Map, Value};
 
@@ -112,12 +113,10 @@ impl Claims {
     /// Adds the claims about the login.
     pub fn add_login(&mut self, user: &UserClaims) {
         let is_mfa = user.methods.iter().any(|method| method.is_second_factor());
-        let mut methods: Vec<_> = user.methods.iter().map(|method| method.amr()).collect();
-        methods.dedup();
         self.set("sid", user.browser.to_string())
             .set("auth_time", user.authenticated.unix_seconds())
             .set("acr", if is_mfa { ACR_MFA } else { ACR_SINGLE })
-            .set("amr", methods);
+            .set("amr", Method::amr(&user.methods));
     }
 
     /// Adds the claims of the scopes `profile`, `email` and `phone`.

@@ -93,11 +93,7 @@ impl ClaimInputs<'_> {
                 let permissions = grants.expand(&view.known_permissions()?);
                 Some(Value::texts(permissions.iter().map(|permission| permission.as_str())))
             }
-            Field::Amr => self.login.map(|(methods, _)| {
-                let mut names: Vec<_> = methods.iter().map(|method| method.amr()).collect();
-                names.dedup();
-                Value::texts(names)
-            }),
+            Field::Amr => self.login.map(|(methods, _)| Value::texts(Method::amr(methods))),
             Field::AuthTime => self.login.map(|(_, time)| Value::Int(time.unix_seconds() as i64)),
             Field::ClientId => self.client_id.as_deref().map(Value::from),
             Field::Scopes => Some(Value::texts(self.scopes)),

@@ -44,6 +44,8 @@ pub enum MailKind {
     AuthorLeft,
     /// Notice that a server has removed the second factor.
     MfaReset,
+    /// Notice of a login on a new device.
+    NewDevice,
     /// Notice that the password was changed or reset.
     PasswordChanged,
     /// Notice that an authenticator app was added.

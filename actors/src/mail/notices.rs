@@ -16,6 +16,7 @@ impl TenantRef {
             NoticeKind::AuthorLeft => (MailKind::AuthorLeft, "/ui/organizations"),
             NoticeKind::CertificateExpiring => (MailKind::CertificateExpiring, "/ui/organizations"),
             NoticeKind::AccountApproved => (MailKind::AccountApproved, "/ui/sign-in"),
+            NoticeKind::NewDevice => (MailKind::NewDevice, "/ui/account"),
             NoticeKind::MfaReset => (MailKind::MfaReset, "/ui/account"),
             NoticeKind::PasswordChanged => (MailKind::PasswordChanged, "/ui/account"),
             NoticeKind::MfaAdded => (MailKind::MfaAdded, "/ui/account"),

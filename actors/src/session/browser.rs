@@ -53,8 +53,8 @@ impl TenantRef {
         let found = found.filter(|found| found.cookie() == Some(hash));
         let found = found.ok_or(Rejection::InvalidToken)?;
         let is_due = match visit.is_due(&view, &found, self.0.node.clock.now()) {
-            // The visitor must sign in again, with the connection.
-            Err(ApplyError::Rejected(Rejection::SsoRequired)) => {
+            // The visitor must sign in again, with the connection or a second factor.
+            Err(ApplyError::Rejected(Rejection::SsoRequired | Rejection::MfaRequired)) => {
                 return Err(Rejection::InvalidToken.into());
             }
             is_due => is_due?,

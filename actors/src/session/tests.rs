@@ -45,7 +45,13 @@ async fn register(runtime: &Runtime, name: &str) -> (SessionCaller, Tokens) {
         limit: runtime.node().mail_limits.registration,
     };
     let started = tenant.propose(&context, register).await.expect("a user").session;
-    let login = tenant.login_response(&context, started.expect("a session"), seed).await;
+    let login = tenant
+        .login_response(
+            &context,
+            started.expect("a login").into_session().expect("a session"),
+            seed,
+        )
+        .await;
     let tokens = login.expect("tokens").tokens;
     (runtime.authenticate(&tokens.access_token).await.expect("a caller"), tokens)
 }

@@ -73,8 +73,8 @@ impl TenantRef {
             },
             origin,
             token: TokenSecrets::first(&seed).hashes(),
-            connection: None,
-            auth_time: None,
+            temp_token: self.temp_token(&seed).hash(),
+            remembers_device: false,
             browser: context.hosted_login.as_ref().map(|login| self.browser_login(login, &seed)),
             access: self.access_grant(settings.tokens.access_ttl),
             ttl_ms: settings.tokens.session_ttl * 1000,
@@ -123,6 +123,12 @@ impl TenantRef {
     fn device_token(&self, seed: &Secret) -> Secret {
         let random = encryption::mac(seed.expose().as_bytes(), b"janua device token");
         Secret::new(Purpose::DeviceToken, self.number(), &random)
+    }
+
+    /// Derives the temporary token of a login in the same way.
+    pub fn temp_token(&self, seed: &Secret) -> Secret {
+        let random = encryption::mac(seed.expose().as_bytes(), b"janua temporary token");
+        Secret::new(Purpose::TempToken, self.number(), &random)
     }
 
     /// Parses a refresh token of this tenant.

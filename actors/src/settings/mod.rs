@@ -188,6 +188,8 @@ pub struct UpstreamProvider {
     pub trusted_audiences: Vec<String>,
     /// True if an address without a verification status counts as verified.
     pub trust_email: bool,
+    /// True if its logins meet the tenant's rule for second factors.
+    pub trust_mfa: bool,
     /// True if ID tokens must contain `nonce`.
     pub require_nonce: bool,
     /// The claim with the user's groups; empty for `groups` and `roles`.
@@ -205,6 +207,7 @@ impl Default for UpstreamProvider {
             enabled: false,
             trusted_audiences: Vec::new(),
             trust_email: false,
+            trust_mfa: false,
             require_nonce: true,
             groups_claim: String::new(),
             group_mapping: Vec::new(),

@@ -1,6 +1,7 @@
 //! The settings for logins and registrations, and their validation.
 
-use janua_state::identity::groups::GroupId;
+use janua_state::frame::view::View;
+use janua_state::identity::groups::{GroupId, ScimGroup, Scope};
 use janua_state::identity::login_policy::normalize_domain;
 use serde::{Deserialize, Serialize};
 
@@ -39,6 +40,21 @@ pub enum BotProtection {
 }
 
 impl Settings {
+    /// Rejects a new entry of `login.mfaGroupIds` that names no group. Its rule would apply to nobody.
+    pub fn check_mfa_groups(&self, old: &Self, view: &View<'_>) -> Result<(), RequestError> {
+        let added =
+            self.login.mfa_group_ids.iter().filter(|id| !old.login.mfa_group_ids.contains(id));
+        for id in added.filter_map(|id| id.parse::<GroupId>().ok()) {
+            if !view.contains::<ScimGroup>((Scope::Tenant, id))? {
+                return Err(RequestError::field(
+                    "settings.login.mfaGroupIds",
+                    format!("{id} is no group of the tenant"),
+                ));
+            }
+        }
+        Ok(())
+    }
+
     pub(super) fn check_policy(&self) -> Result<(), RequestError> {
         let invalid =
             |name, rule: &str| Err(RequestError::field(&format!("settings.{name}"), rule));

@@ -89,7 +89,7 @@ impl TokenClaims {
             sub: claims.user.to_string(),
             tid: tenant.into(),
             sid: claims.session.to_string(),
-            amr: claims.methods.iter().map(|method: &Method| method.amr().into()).collect(),
+            amr: Method::amr(&claims.methods).into_iter().map(Into::into).collect(),
             auth_time: claims.authenticated.unix_seconds(),
             iat: claims.issued.unix_seconds(),
             exp: claims.expires.unix_seconds(),

@@ -1,8 +1,7 @@
 //! Login by a mailed code.
 
 use garde::Validate;
-use janua_actors::context::Context;
-use janua_base::secret::{Purpose, Secret, SecretHash};
+use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
@@ -99,7 +98,6 @@ async fn verify(
         Err(error) if error.code() == Code::InvalidToken => return Err(Code::InvalidCode.into()),
         found => found?,
     };
-    let device_token = body.device_token.as_deref().map(SecretHash::of);
-    let context = Context { device_token, ..call.context() };
+    let context = call.login_context(body.device_token.as_deref());
     Ok(Data(EmailCodes::of(&tenant).log_in(&context, &challenge, code.expose()).await?.into()))
 }

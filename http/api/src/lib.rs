@@ -4,6 +4,7 @@ mod api_keys;
 mod audit;
 mod backups;
 mod cluster;
+mod devices;
 mod email_codes;
 mod email_verification;
 pub mod events;
@@ -36,6 +37,7 @@ pub fn identity_capabilities() -> Vec<Capability> {
         magic_links::capability(),
         sessions::capability(),
         users::capability(),
+        devices::capability(),
         phones::capability(),
         email_verification::capability(),
         mfa::capability(),

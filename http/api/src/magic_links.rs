@@ -11,7 +11,7 @@ use http::StatusCode;
 use janua_actors::mail::PostLoginRedirect;
 use janua_actors::pkce;
 use janua_base::ids::{MagicLinkId, UserId};
-use janua_base::secret::{Purpose, Secret};
+use janua_base::secret::Purpose;
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
@@ -32,6 +32,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::sessions::SessionTokens;
+use crate::mfa::LoginProgress;
 
 /// The endpoints for magic links.
 pub fn capability() -> Capability {
@@ -100,6 +101,10 @@ pub struct VerifyLinkRequest {
     #[garde(skip)]
     #[schema(schema_with = fields::pkce::challenge_method)]
     code_challenge_method: Option<String>,
+    /// The `deviceToken` of an earlier login.
+    #[garde(skip)]
+    #[schema(example = "dvt_1_…")]
+    device_token: Option<String>,
 }
 
 /// Query that redeems the token of a magic link.
@@ -175,7 +180,8 @@ async fn open(call: Call, Json(body): Json<VerifyLinkRequest>) -> Result<Data<Li
     let token = body.token.value()?;
     let tenant = call.tenant_of(&token, Purpose::MagicLink).await?;
     let url = body.redirect_uri.as_deref();
-    Ok(Data(match MagicLinks::of(&tenant).open(&call.context(), &token, url, challenge).await? {
+    let context = call.login_context(body.device_token.as_deref());
+    Ok(Data(match MagicLinks::of(&tenant).open(&context, &token, url, challenge).await? {
         MagicLinkResult::LoggedIn(login_result) => (*login_result).into(),
         MagicLinkResult::Redirect(url) => {
             LinkLogIn { redirect_to: Some(url), ..LinkLogIn::default() }
@@ -198,7 +204,7 @@ pub struct SentLink {
 /// Result of a magic link. It contains one of these:
 ///
 /// - a session
-/// - a token for the second factor, if one is required
+/// - the open steps
 /// - only `redirectTo`, if the login continues at a page of the tenant
 #[derive(Default, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
@@ -209,38 +215,13 @@ pub struct LinkLogIn {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     session: Option<SessionTokens>,
-    /// Token for the next login of this device, which then has its own lockout counter.
-    #[serde(
-        skip_serializing_if = "Option::is_none",
-        serialize_with = "serialize::optional_secret"
-    )]
-    #[schema(value_type = Option<String>, nullable = false, example = "dvt_1_…")]
-    device_token: Option<Secret>,
-    /// Present and true if a second factor is required. Continue with `POST /auth/login/mfa`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    requires_mfa: Option<bool>,
-    /// Single-use token that represents the redeemed link for five minutes.
-    #[serde(
-        skip_serializing_if = "Option::is_none",
-        serialize_with = "serialize::optional_secret"
-    )]
-    #[schema(value_type = Option<String>, nullable = false, example = "tmp_1_…")]
-    temp_token: Option<Secret>,
-    /// Accepted second factors: `totp`, `backup_code`, `passkey`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, example = json!(["totp", "backup_code"]))]
-    mfa_methods: Option<Vec<&'static str>>,
     /// URL where the login continues. The page exchanges the `code` in it for a session, by `POST
     /// /auth/oauth/exchange`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "https://app.example.com/auth/callback?code=code_1_…")]
     redirect_to: Option<String>,
-    /// Present and true if the password was removed because it was set before the address was
-    /// verified. `POST /users/me/change-password` sets a new one.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    password_removed: Option<bool>,
+    #[serde(flatten)]
+    progress: LoginProgress,
 }
 
 /// User of a magic link.
@@ -261,25 +242,8 @@ impl From<Profile> for LinkUser {
 
 impl From<LoginResult> for LinkLogIn {
     fn from(login_result: LoginResult) -> Self {
-        match login_result {
-            LoginResult::LoggedIn(signed_in) => Self {
-                password_removed: signed_in.password_removed.then_some(true),
-                user: Some(signed_in.profile.into()),
-                session: Some(signed_in.tokens.into()),
-                device_token: signed_in.device_token,
-                ..Self::default()
-            },
-            LoginResult::MfaRequired(required) => {
-                let methods = required.methods.into_iter().map(|method| method.name());
-                Self {
-                    user: Some(required.profile.into()),
-                    requires_mfa: Some(true),
-                    temp_token: Some(required.temp_token),
-                    mfa_methods: Some(methods.collect()),
-                    ..Self::default()
-                }
-            }
-        }
+        let (profile, session, progress) = LoginProgress::split(login_result);
+        Self { user: Some(profile.into()), session, progress, redirect_to: None }
     }
 }
 

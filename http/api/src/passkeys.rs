@@ -2,7 +2,7 @@
 
 use garde::Validate;
 use janua_base::ids::{CredentialId, UserId};
-use janua_base::secret::{Purpose, Secret};
+use janua_base::secret::Purpose;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
@@ -15,12 +15,12 @@ use janua_http::webauthn::{
     AttestedCredential, CreationOptions, RequestOptions, Selection, SignedCredential,
 };
 use janua_http::{json, serialize};
-use janua_identity::mfa::LoginResult;
 use janua_identity::passkeys::{PasskeyOwner, Passkeys};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::sessions::SessionTokens;
+use crate::mfa::LoginProgress;
 
 /// The endpoints for passkeys.
 pub fn capability() -> Capability {
@@ -164,17 +164,16 @@ async fn log_in(
     call: Call,
     Json(body): Json<SignedCredential>,
 ) -> Result<Data<PasskeyLogIn>, Error> {
+    let context = call.login_context(body.device_token.as_deref());
     let signed = body.read()?;
     let device = janua_actors::context::DeviceInfo::default();
-    match Passkeys::of(call.tenant()?).log_in(&call.context(), &signed, &device).await? {
-        LoginResult::LoggedIn(signed_in) => Ok(Data(PasskeyLogIn {
-            user: PasskeyUser { id: signed_in.profile.id, email: signed_in.profile.email },
-            session: signed_in.tokens.into(),
-            device_token: signed_in.device_token,
-        })),
-        // A passkey with user verification counts as both factors.
-        LoginResult::MfaRequired(_) => Err(Error::internal()),
-    }
+    let result = Passkeys::of(call.tenant()?).log_in(&context, &signed, &device).await?;
+    let (profile, session, progress) = LoginProgress::split(result);
+    Ok(Data(PasskeyLogIn {
+        user: PasskeyUser { id: profile.id, email: profile.email },
+        session,
+        progress,
+    }))
 }
 
 async fn list(call: Call, _: Empty) -> Result<Data<PasskeyList>, Error> {
@@ -217,14 +216,11 @@ pub struct Registered {
 #[serde(rename_all = "camelCase")]
 pub struct PasskeyLogIn {
     user: PasskeyUser,
-    session: SessionTokens,
-    /// Token for the next login of this device, which then has its own lockout counter.
-    #[serde(
-        skip_serializing_if = "Option::is_none",
-        serialize_with = "serialize::optional_secret"
-    )]
-    #[schema(value_type = Option<String>, nullable = false, example = "dvt_1_…")]
-    device_token: Option<Secret>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    session: Option<SessionTokens>,
+    #[serde(flatten)]
+    progress: LoginProgress,
 }
 
 /// User of a login with a passkey.

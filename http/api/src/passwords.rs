@@ -1,10 +1,9 @@
 //! Registration and login with a password.
 
 use garde::Validate;
-use janua_actors::context::{self, Context};
+use janua_actors::context;
 use janua_actors::mail::PostLoginRedirect;
 use janua_base::ids::UserId;
-use janua_base::secret::{Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
@@ -24,6 +23,7 @@ use utoipa::ToSchema;
 
 use super::mfa::LogIn;
 use super::sessions::SessionTokens;
+use crate::mfa::LoginProgress;
 
 /// Message after a registration without a session. It is the same if the address already has an
 /// account.
@@ -99,6 +99,10 @@ pub struct RegisterRequest {
     locale: Option<Locale>,
     #[garde(dive)]
     metadata: Option<Metadata>,
+    /// The `terms.version` that the person has accepted.
+    #[garde(length(chars, max = 256))]
+    #[schema(max_length = 256, example = "2027-01")]
+    accepted_terms: Option<String>,
 }
 
 /// Request to log in with a password.
@@ -149,6 +153,7 @@ async fn register(
         first_name: body.first_name.value()?,
         last_name: body.last_name.value()?,
         locale: body.locale.value()?,
+        accepted_terms: body.accepted_terms,
         metadata: body.metadata.unwrap_or_default().value()?,
         post_login_redirect: PostLoginRedirect::default(),
     };
@@ -158,7 +163,7 @@ async fn register(
     })?;
     let message = match registered.status {
         Status::Pending => Some(Code::ApprovalRequired.message()),
-        _ => registered.tokens.is_none().then_some(CONFIRM_FIRST),
+        _ => registered.login.is_none().then_some(CONFIRM_FIRST),
     };
     Ok(CreatedWith(message, registered.into()))
 }
@@ -169,8 +174,7 @@ async fn log_in(call: Call, Json(body): Json<LogInRequest>) -> Result<Data<LogIn
         password: body.password.value()?,
         device: body.device_info.unwrap_or_default().into(),
     };
-    let device_token = body.device_token.as_deref().map(SecretHash::of);
-    let context = Context { device_token, ..call.context() };
+    let context = call.login_context(body.device_token.as_deref());
     let signed_in = Passwords::of(call.tenant()?).log_in(&context, credentials).await;
     let signed_in = signed_in.map_err(|error| {
         Error::from(error).with_message_for(Code::InvalidCredentials, LOGIN_FAILED)
@@ -186,13 +190,8 @@ pub struct Registration {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     session: Option<SessionTokens>,
-    /// Token for the next login of this device, which then has its own lockout counter.
-    #[serde(
-        skip_serializing_if = "Option::is_none",
-        serialize_with = "serialize::optional_secret"
-    )]
-    #[schema(value_type = Option<String>, nullable = false, example = "dvt_1_…")]
-    device_token: Option<Secret>,
+    #[serde(flatten)]
+    progress: LoginProgress,
 }
 
 /// A newly registered user.
@@ -230,12 +229,8 @@ impl From<DeviceInfo> for context::DeviceInfo {
 
 impl From<Registered> for Registration {
     fn from(registered: Registered) -> Self {
-        let session = registered.tokens.map(SessionTokens::from);
-        Self {
-            user: NewUser::new(registered.profile, registered.status),
-            session,
-            device_token: registered.device_token,
-        }
+        let (session, progress) = LoginProgress::of_new_account(registered.login);
+        Self { user: NewUser::new(registered.profile, registered.status), session, progress }
     }
 }
 

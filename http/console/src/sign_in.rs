@@ -95,7 +95,7 @@ async fn check_password(call: &Call, form: &SignInForm) -> Result<Secret, Error>
     let credentials = Credentials { email, password, device: DeviceInfo::default() };
     let console = Console::of(call.app.runtime()?).await?;
     match Passwords::of(console.tenant()).log_in(&login_context(call), credentials).await? {
-        LoginResult::MfaRequired(challenge) => Ok(challenge.temp_token),
+        LoginResult::Unfinished(challenge) => Ok(challenge.temp_token),
         // An administrator with a password always has an authenticator app.
         LoginResult::LoggedIn(_) => Err(Error::internal()),
     }
@@ -121,7 +121,9 @@ async fn check_code(call: &Call, form: &SignInForm) -> Result<LoggedIn, Error> {
     let factor = Factor::Totp(OneTimeCode::new(form.code.trim()).checked("code")?);
     let (context, token) = (login_context(call), Secret::given(&form.first_factor));
     let (console, device) = (Console::of(call.app.runtime()?).await?, DeviceInfo::default());
-    Ok(Mfa::of(console.tenant()).log_in(&context, &token, factor, &device).await?)
+    session_of(
+        Mfa::of(console.tenant()).log_in(&context, &token, factor, &device, false).await?.login,
+    )
 }
 
 async fn challenge(
@@ -149,10 +151,16 @@ async fn with_passkey(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, E
 async fn check_passkey(call: &Call, form: &SignInForm) -> Result<LoggedIn, Error> {
     let (context, signed) = (login_context(call), signed(call, &form.credential)?);
     let console = Console::of(call.app.runtime()?).await?;
-    match Passkeys::of(console.tenant()).log_in(&context, &signed, &DeviceInfo::default()).await? {
+    session_of(
+        Passkeys::of(console.tenant()).log_in(&context, &signed, &DeviceInfo::default()).await?,
+    )
+}
+
+fn session_of(result: LoginResult) -> Result<LoggedIn, Error> {
+    match result {
         LoginResult::LoggedIn(logged_in) => Ok(logged_in),
-        // A passkey is two factors in one.
-        LoginResult::MfaRequired(_) => Err(Error::internal()),
+        // The console has no step after a second factor or a passkey.
+        LoginResult::Unfinished(_) => Err(Error::internal()),
     }
 }
 

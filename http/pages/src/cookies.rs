@@ -17,7 +17,7 @@ pub enum Cookie<'a> {
     Session(&'a TenantId),
     /// Device token from the last login in a tenant. It outlasts the session.
     Device(&'a TenantId),
-    /// Pending second factor of a login: the temporary token and the accepted methods.
+    /// Temporary token of a login with open steps.
     SecondFactor,
     /// Challenge of the code that was mailed last.
     EmailCode,

@@ -8,6 +8,7 @@ use garde::Validate;
 use http::StatusCode;
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
+use janua_actors::session::LoggedIn;
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -15,6 +16,7 @@ use janua_http::error::{Code, Error, NEW_PASSWORD};
 use janua_http::fields::{FieldValue, Name, Password};
 use janua_http::input::{self, Empty, Form};
 use janua_http::output::Raw;
+use janua_identity::mfa::LoginResult;
 use janua_identity::organizations::{Invitations, NewMember, ReceivedInvitation};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::roles::{RoleId, SystemRole};
@@ -194,6 +196,7 @@ async fn register(
 ) -> Result<Raw, Error> {
     input::validate(form)?;
     let new = NewMember {
+        accepted_terms: None,
         password: form.password.value()?,
         first_name: optional(&form.first_name.value()?),
         last_name: optional(&form.last_name.value()?),
@@ -204,10 +207,13 @@ async fn register(
         return page.go_to("/ui/done/pending").map(Raw);
     }
     let response = page.go_to_with("/ui/account", "done=joined")?;
-    Ok(match accepted.session.and_then(|session| session.cookie) {
-        Some(cookie) => page.keep_session(call, response, &cookie),
-        None => Raw(response),
-    })
+    match accepted.login {
+        Some(LoginResult::LoggedIn(LoggedIn { cookie: Some(cookie), .. })) => {
+            Ok(page.keep_session(call, response, &cookie))
+        }
+        Some(unfinished) => page.continue_login(call, unfinished).await,
+        None => Ok(Raw(response)),
+    }
 }
 
 /// Redirects to the login page, which returns to the invitation.

@@ -43,6 +43,7 @@ mod protocol;
 pub mod requirement;
 pub mod sign_in;
 mod sign_up;
+mod steps;
 pub mod time;
 pub mod upstream;
 mod verify;
@@ -69,6 +70,7 @@ pub fn capability() -> Capability {
         password_reset::endpoints(),
         verify::endpoints(),
         mfa::endpoints(),
+        steps::endpoints(),
         passkeys::endpoints(),
         upstream::endpoints(),
         invitation::endpoints(),

@@ -5,10 +5,9 @@ use garde::Validate;
 use http::StatusCode;
 use janua_actors::context::DeviceInfo;
 use janua_actors::error::RequestError;
-use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::{Code, Error, LOGIN_STEP};
 use janua_http::fields::{FieldValue, OneTimeCode};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Data, Raw};
@@ -20,17 +19,16 @@ use janua_state::frame::command::Rejection;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::cookies::Cookie;
 use super::form_errors::{FormErrors, minutes};
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::notice::Anchor;
-use super::outcome::second_factor;
-use super::page::{Page, see_other};
+use super::page::Page;
 use super::passkeys::{self, signed};
+use super::steps::{Pending, go_on, remember_label};
 use super::texts::fill;
 
-const PATH: &str = "/ui/mfa";
+pub(super) const PATH: &str = "/ui/mfa";
 const DISOWN: &str = "/ui/mfa/disown";
 
 /// The endpoints of the page.
@@ -39,7 +37,8 @@ pub fn endpoints() -> Vec<Endpoint> {
         get(PATH, Access::Public, Limit::Free, show)
             .describes("Hosted page: show the second factor"),
         post(PATH, Access::Public, Limit::Authentication, answer)
-            .describes("Hosted page: complete a login by the second factor")
+            .describes("Hosted page: continue a login by the second factor")
+            .errors(LOGIN_STEP)
             .errors(&[
                 Code::InsufficientPermissions,
                 Code::InvalidMfaCode,
@@ -50,6 +49,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             ]),
         post(DISOWN, Access::Public, Limit::Authentication, disown)
             .describes("Hosted page: complete a login by removing the app of a stranger")
+            .errors(LOGIN_STEP)
             .errors(&[Code::InsufficientPermissions, Code::AccountSuspended]),
         post("/ui/mfa/passkey", Access::Public, Limit::Authentication, begin)
             .describes("Start to show a passkey as second factor on the hosted page")
@@ -64,6 +64,7 @@ struct MfaPage<'a> {
     method: SecondFactor,
     others: Vec<Anchor>,
     can_disown: bool,
+    remember: Option<String>,
 }
 
 /// Fields of the second-factor form.
@@ -75,50 +76,38 @@ pub struct SecondFactorForm {
     /// Method: `totp`, `backup_code` or `passkey`.
     method: String,
     code: String,
+    remember_device: String,
     /// Signed assertion of a passkey, as JSON.
     credential: String,
 }
 
-/// A login in this browser that waits for its second factor.
-struct Pending {
-    token: Secret,
-    methods: Vec<SecondFactor>,
-}
-
-impl Pending {
-    fn of(call: &Call) -> Option<Self> {
-        let value = Cookie::SecondFactor.of(&call.app, &call.headers)?;
-        let mut parts = value.split('.');
-        let token = Secret::given(parts.next()?);
-        let methods: Vec<_> = parts.filter_map(second_factor).collect();
-        (!methods.is_empty()).then_some(Self { token, methods })
-    }
-
-    /// Returns the chosen method, else the most convenient one.
-    fn method(&self, chosen: Option<&str>) -> SecondFactor {
-        let usual = [SecondFactor::Passkey, SecondFactor::Totp, SecondFactor::BackupCode];
-        let chosen = chosen.and_then(second_factor);
-        let mut wanted = chosen.into_iter().chain(usual);
-        wanted.find(|method| self.methods.contains(method)).unwrap_or(SecondFactor::Totp)
-    }
+/// Returns the chosen method, else the most convenient one.
+fn select(methods: &[SecondFactor], chosen: Option<&str>) -> SecondFactor {
+    let usual = [SecondFactor::Passkey, SecondFactor::Totp, SecondFactor::BackupCode];
+    let chosen = usual.into_iter().filter(|method| Some(method.name()) == chosen);
+    chosen.chain(usual).find(|method| methods.contains(method)).unwrap_or(SecondFactor::Totp)
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
-    let Some(pending) = Pending::of(&call) else { return expired(&page, &call).await };
+    let Some(pending) = Pending::at(&page, &call, PATH).await? else {
+        return go_on(&page, &call).await;
+    };
     let chosen = parameter(&call.query, "method");
-    render(&page, StatusCode::OK, &pending, pending.method(chosen.as_deref())).await
+    render(&page, StatusCode::OK, &pending, select(&pending.methods, chosen.as_deref())).await
 }
 
 async fn answer(call: Call, Form(form): Form<SecondFactorForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
-    let Some(pending) = Pending::of(&call) else { return expired(&page, &call).await };
-    let method = pending.method(Some(&form.method));
+    let Some(pending) = Pending::at(&page, &call, PATH).await? else {
+        return go_on(&page, &call).await;
+    };
+    let method = select(&pending.methods, Some(&form.method));
     match complete(&page, &call, &pending, method, &form).await {
         Ok(login_result) => page.continue_login(&call, login_result).await,
         // The login has expired or had too many wrong codes.
         Err(error) if matches!(error.code(), Code::InvalidToken | Code::TokenUsed) => {
-            expired(&page, &call).await
+            go_on(&page, &call).await
         }
         Err(error) => {
             let status = match method {
@@ -138,14 +127,16 @@ async fn answer(call: Call, Form(form): Form<SecondFactorForm>) -> Result<Raw, E
 
 async fn disown(call: Call, Form(form): Form<SecondFactorForm>) -> Result<Raw, Error> {
     let page = Page::posted(&call, PATH, &form.form_token).await?;
-    let Some(pending) = Pending::of(&call) else { return expired(&page, &call).await };
+    let Some(pending) = Pending::at(&page, &call, PATH).await? else {
+        return go_on(&page, &call).await;
+    };
     match Mfa::of(&page.owner).disown(&page.login_context(&call), &pending.token).await {
-        Ok(signed_in) => page.continue_login(&call, LoginResult::LoggedIn(signed_in)).await,
+        Ok(step) => page.continue_login(&call, step.login).await,
         // A code was accepted in the meantime, or the login has expired.
         Err(RequestError::Rejected(
             Rejection::NotFound | Rejection::InvalidToken | Rejection::TokenUsed,
             _,
-        )) => expired(&page, &call).await,
+        )) => go_on(&page, &call).await,
         Err(error) => Err(error.into()),
     }
 }
@@ -166,8 +157,14 @@ async fn complete(
         }
     };
     let (context, device) = (page.login_context(call), DeviceInfo::default());
-    let completing = Mfa::of(&page.owner).log_in(&context, &pending.token, factor, &device);
-    Ok(LoginResult::LoggedIn(completing.await?))
+    let completing = Mfa::of(&page.owner).log_in(
+        &context,
+        &pending.token,
+        factor,
+        &device,
+        !form.remember_device.is_empty(),
+    );
+    Ok(completing.await?.login)
 }
 
 async fn begin(
@@ -175,7 +172,7 @@ async fn begin(
     Form(form): Form<SecondFactorForm>,
 ) -> Result<Data<RequestOptions>, Error> {
     let page = Page::posted(&call, PATH, &form.form_token).await?;
-    let pending = Pending::of(&call).ok_or_else(Error::invalid_token)?;
+    let pending = Pending::at(&page, &call, PATH).await?.ok_or_else(Error::invalid_token)?;
     let owner = PasskeyOwner::SecondFactor(pending.token);
     Ok(Data(Passkeys::of(&page.owner).begin_login(&call.context(), owner).await?.into()))
 }
@@ -197,16 +194,7 @@ async fn render(
         Anchor { address, label: label.into() }
     });
     let others = others.collect();
+    let remember = remember_label(page).await?;
     let can_disown = Mfa::of(&page.owner).can_disown(&pending.token).await?;
-    page.show(status, &MfaPage { page: &page.frame, method, others, can_disown })
-}
-
-async fn expired(page: &Page, call: &Call) -> Result<Raw, Error> {
-    // Another tab may have completed the login.
-    if page.frame.flow.pending.is_some() && page.session(call).await?.is_some() {
-        return see_other(&page.frame.flow.next_page()).map(Raw);
-    }
-    let mut response = page.go_to("/ui/done/expired")?;
-    Cookie::SecondFactor.clear(&call.app, &mut response);
-    Ok(Raw(response))
+    page.show(status, &MfaPage { page: &page.frame, method, others, can_disown, remember })
 }

@@ -1,4 +1,4 @@
-//! Redirect after a login: to the application, the account page or the second factor.
+//! Redirect after a login: to the application, the account page or the next step.
 
 use http::header::REFRESH;
 use http::{HeaderValue, StatusCode};
@@ -9,9 +9,8 @@ use janua_base::ids::{SessionId, UserId};
 use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::output::{Raw, Response};
-use janua_identity::mfa::{LoginResult, MfaChallenge};
+use janua_identity::mfa::LoginResult;
 use janua_identity::sessions::RevokedSessions;
-use janua_state::features::mfa::SecondFactor;
 use url::Url;
 
 use super::cookies::Cookie;
@@ -21,7 +20,7 @@ use super::page::{Page, see_other};
 use super::texts::fill;
 
 impl Page {
-    /// Continues after the first or the second factor.
+    /// Continues after the first factor or a step.
     pub async fn continue_login(
         &self,
         call: &Call,
@@ -36,7 +35,17 @@ impl Page {
                 }
                 self.signed_in(call, &cookie).await
             }
-            LoginResult::MfaRequired(challenge) => self.second_factor_required(call, &challenge),
+            LoginResult::Unfinished(login) => {
+                let mut response = self.go_to(super::steps::next_page(&login.steps))?;
+                let seconds = login.expires.since(call.app.services.clock.now()).as_secs();
+                Cookie::SecondFactor.set(
+                    &call.app,
+                    &mut response,
+                    login.temp_token.expose(),
+                    seconds,
+                );
+                Ok(Raw(response))
+            }
         }
     }
 
@@ -135,19 +144,4 @@ impl Page {
         response.headers_mut().insert(REFRESH, refresh.map_err(|_| Error::internal())?);
         Ok(Raw(response))
     }
-
-    fn second_factor_required(&self, call: &Call, challenge: &MfaChallenge) -> Result<Raw, Error> {
-        let mut response = self.go_to("/ui/mfa")?;
-        let names: Vec<_> = challenge.methods.iter().map(|method| method.name()).collect();
-        let value = format!("{}.{}", challenge.temp_token.expose(), names.join("."));
-        let seconds = challenge.expires.since(call.app.services.clock.now()).as_secs();
-        Cookie::SecondFactor.set(&call.app, &mut response, &value, seconds);
-        Ok(Raw(response))
-    }
-}
-
-/// Returns the second factor with this API name.
-pub fn second_factor(name: &str) -> Option<SecondFactor> {
-    let known = [SecondFactor::Totp, SecondFactor::BackupCode, SecondFactor::Passkey];
-    known.into_iter().find(|factor| factor.name() == name)
 }

@@ -81,7 +81,7 @@ async fn sign_up(call: Call, Form(form): Form<SignUpForm>) -> Result<Raw, Error>
     }
     match register(&page, &call, &form).await {
         Ok(Registered { status: Status::Pending, .. }) => page.go_to("/ui/done/pending").map(Raw),
-        Ok(Registered { cookie: Some(cookie), .. }) => page.signed_in(&call, &cookie).await,
+        Ok(Registered { login: Some(login), .. }) => page.continue_login(&call, login).await,
         Ok(_) => page.go_to("/ui/done/check-mail").map(Raw),
         Err(error) => {
             let status = page.add_error(error)?;
@@ -98,6 +98,7 @@ async fn register(page: &Page, call: &Call, form: &SignUpForm) -> Result<Registe
         first_name: optional(&form.first_name.value()?),
         last_name: optional(&form.last_name.value()?),
         locale: None,
+        accepted_terms: None,
         metadata: "{}".into(),
         post_login_redirect: page.redirect_after_registration(),
     };

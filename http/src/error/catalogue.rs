@@ -329,6 +329,18 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
     Some(message.into())
 }
 
+/// Codes of the steps of a login. Each one applies all rules again.
+pub const LOGIN_STEP: &[Code] = &[
+    Code::TokenUsed,
+    Code::MfaRequired,
+    Code::LoginMethodDisabled,
+    Code::AccountSuspended,
+    Code::EmailNotVerified,
+    Code::SsoRequired,
+    Code::DeniedByHook,
+    Code::HookFailed,
+];
+
 /// Codes of endpoints that may create an account and log in to it.
 pub const SIGN_UP: &[Code] =
     &[Code::LoginMethodDisabled, Code::RegistrationDomainNotAllowed, Code::ApprovalRequired];
@@ -354,6 +366,7 @@ pub const IN_ORGANIZATION: &[Code] = &[
 
 /// Codes of endpoints that issue tokens, and therefore apply the rules of an organization to a restricted session.
 pub const RESTRICTED_SESSION: &[Code] = &[
+    Code::MfaRequired,
     Code::InsufficientPermissions,
     Code::AccountSuspended,
     Code::IpNotAllowed,

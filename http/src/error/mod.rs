@@ -17,7 +17,8 @@ use janua_state::frame::command::Rejection;
 use serde::Serialize;
 
 pub use self::catalogue::{
-    Code, IN_ORGANIZATION, LOGIN_MAIL, NEW_PASSWORD, REAUTHENTICATION, RESTRICTED_SESSION, SIGN_UP,
+    Code, IN_ORGANIZATION, LOGIN_MAIL, LOGIN_STEP, NEW_PASSWORD, REAUTHENTICATION,
+    RESTRICTED_SESSION, SIGN_UP,
 };
 pub use self::code::{Row, Sample, row};
 use crate::forwarding::RetryReason;

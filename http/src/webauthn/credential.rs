@@ -114,6 +114,10 @@ pub struct SignedCredential {
     #[garde(custom(public_key))]
     #[schema(required = true, pattern = "^public-key$", example = "public-key")]
     r#type: String,
+    /// The `deviceToken` of an earlier login.
+    #[garde(skip)]
+    #[schema(example = "dvt_1_…")]
+    pub device_token: Option<String>,
 }
 
 /// Signature of an assertion, with the signed data.

@@ -12,9 +12,9 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::one_time_token::{OneTimeToken, TokenPayload};
 use janua_state::frame::subject_index::Subject;
 use janua_state::frame::view::View;
-use janua_state::identity::passwords;
-use janua_state::identity::sessions::{Method, NewSession, StartedSession};
+use janua_state::identity::sessions::{Login, Method, NewSession, StartedSession};
 use janua_state::identity::users::{Passkey, User};
+use janua_state::identity::{passwords, sessions};
 use serde::{Deserialize, Serialize};
 
 use super::accounts::rename;
@@ -186,20 +186,19 @@ impl Command for Redeem {
         (administrator.is_active, administrator.link) = (true, None);
         administrator.save(context)?;
         context.record(administrator.event(LINK_REDEEMED));
-        let methods = match self.method {
+        let (first_factor, second_factor) = match self.method {
             LoginMethod::Passkey { challenge, passkey } => {
                 passkey.register(context, challenge, &CeremonyPurpose::SetUp(self.token))?;
-                vec![Method::Passkey]
+                (Method::Passkey, None)
             }
             LoginMethod::Password { hash, seed, time_step } => {
                 user.set_password(hash, context.now);
                 mfa::replace_app(context, &mut user, seed, time_step)?;
-                vec![Method::Password, Method::Totp]
+                (Method::Password, Some(Method::Totp))
             }
         };
-        let started = mfa::start_session(context, &mut user, methods, self.session)?;
-        user.save(context)?;
-        Ok(started)
+        let login = Login { second_factor, ..Login::new(&user, first_factor, &self.session) };
+        Ok(sessions::start(context, &mut user, login, self.session)?.into_session()?)
     }
 }
 

@@ -3,16 +3,19 @@
 use janua_actors::context::{Context, DeviceInfo};
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
-use janua_actors::session::LoggedIn;
 use janua_actors::webauthn::AssertionResponse;
 use janua_base::ids::UserId;
 use janua_base::secret::{Secret, SecretHash};
-use janua_state::features::mfa::{Disown, Factors, FirstFactor, Proof, VerifySecondFactor};
+use janua_state::features::mfa::{
+    Disown, EnrollAtLogin, Factors, NewFactor, Proof, VerifySecondFactor,
+};
 use janua_state::features::passkeys::CeremonyPurpose;
 use janua_state::frame::command::Rejection;
+use janua_state::identity::sessions::{Login, NewSession, Step};
 
-use super::Mfa;
-use super::codes::hash_of_backup_code;
+use super::codes::{generate_backup_codes, hash_of_backup_code};
+use super::enrolment::{hashes, join_codes};
+use super::{Mfa, OpenLogin, StepResult};
 use crate::passkeys::{Passkeys, VerifiedAssertion};
 
 /// Second factor that a client presents.
@@ -26,47 +29,54 @@ pub enum Factor {
 }
 
 impl Mfa<'_> {
-    /// Completes a login with a second factor.
+    /// Continues a login with a second factor. The first code of an app that the login has prepared enables that app.
     pub async fn log_in(
         self,
         context: &Context,
         temp_token: &Secret,
         factor: Factor,
         device: &DeviceInfo,
-    ) -> Result<LoggedIn, RequestError> {
+        remembers_device: bool,
+    ) -> Result<StepResult, RequestError> {
         let context = &context.on_device(device);
-        let started = self.tenant.propose_with(context, async {
-            let token = temp_token.hash();
-            let first = self.first_factor(&token).await?;
-            let proof = self.proof(context, &token, first.user, factor).await?;
-            let (mut new, seed) = self.tenant.new_session(context, device).await?;
-            let user = first.user;
-            if *device == DeviceInfo::default() {
-                new = new.on_device_of(first);
+        self.take_step(context, temp_token, async {
+            let temp_token = temp_token.hash();
+            let OpenLogin { login, steps, .. } = self.open_login(&temp_token).await?;
+            let (new, seed) = self.session_of(context, &login, device).await?;
+            let (new, user) = (NewSession { remembers_device, ..new }, login.user);
+            if let (Factor::Totp(code), Some(app)) = (&factor, login.seed)
+                && steps.contains(&Step::EnrollMfa)
+            {
+                let time_step = self.step_of(code.expose(), &app).await?;
+                let mut secrets = generate_backup_codes(&*self.tenant.node().clock);
+                let factor =
+                    NewFactor::App { seed: app, time_step, backup_codes: hashes(user, &secrets) };
+                secrets.push(seed);
+                return Ok(PreparedCommand::new(&EnrollAtLogin { temp_token, factor, new })?
+                    .with_secrets(join_codes(&secrets)));
             }
+            let proof = self.proof(context, &temp_token, user, factor).await?;
             let policy = self.tenant.settings().await?.second_factor_policy();
-            let answer = VerifySecondFactor { temp_token: token, user, proof, policy, new };
+            let answer = VerifySecondFactor { temp_token, user, proof, policy, new };
             Ok(PreparedCommand::new(&answer)?.with_secrets(seed))
-        });
-        let (started, seed) = started.await?.with_secrets()?;
-        self.tenant.login_response(context, started, seed).await
+        })
+        .await
     }
 
-    /// Completes a login by removing an authenticator app that another person has set up. The app
+    /// Continues a login by removing an authenticator app that another person has set up. The app
     /// was set up before the owner of the address logged in, and has not been used since.
     pub async fn disown(
         self,
         context: &Context,
         temp_token: &Secret,
-    ) -> Result<LoggedIn, RequestError> {
-        let started = self.tenant.propose_with(context, async {
-            let token = temp_token.hash();
-            let (new, seed) = self.tenant.new_session(context, &DeviceInfo::default()).await?;
-            let new = new.on_device_of(self.first_factor(&token).await?);
-            Ok(PreparedCommand::new(&Disown { temp_token: token, new })?.with_secrets(seed))
-        });
-        let (started, seed) = started.await?.with_secrets()?;
-        self.tenant.login_response(context, started, seed).await
+    ) -> Result<StepResult, RequestError> {
+        self.take_step(context, temp_token, async {
+            let temp_token = temp_token.hash();
+            let login = self.first_factor(&temp_token).await?;
+            let (new, seed) = self.session_of(context, &login, &DeviceInfo::default()).await?;
+            Ok(PreparedCommand::new(&Disown { temp_token, new })?.with_secrets(seed))
+        })
+        .await
     }
 
     /// True if `disown` can remove the authenticator app that a login requires.
@@ -84,10 +94,7 @@ impl Mfa<'_> {
     }
 
     /// Reads the first factor of a temporary token that is still valid.
-    pub(crate) async fn first_factor(
-        self,
-        token: &SecretHash,
-    ) -> Result<FirstFactor, RequestError> {
+    pub(crate) async fn first_factor(self, token: &SecretHash) -> Result<Login, RequestError> {
         self.tenant.unused_token(token).await
     }
 

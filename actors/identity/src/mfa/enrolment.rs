@@ -79,7 +79,11 @@ impl Mfa<'_> {
         self.describe_seed(self.decrypt_seed(seed).await?, email).await
     }
 
-    async fn describe_seed(self, seed: Seed, email: &str) -> Result<Enrolment, RequestError> {
+    pub(super) async fn describe_seed(
+        self,
+        seed: Seed,
+        email: &str,
+    ) -> Result<Enrolment, RequestError> {
         let settings = self.tenant.settings().await?;
         let uri = seed.uri(settings.brand(), email)?;
         Ok(Enrolment { secret: seed.secret(), qr_code: qr_code(&uri)?, uri })
@@ -104,7 +108,7 @@ impl Mfa<'_> {
             let enable = Enable {
                 generation: app.generation,
                 time_step,
-                backup_codes: hashes(caller, &codes),
+                backup_codes: hashes(caller.user(), &codes),
                 policy: self.tenant.settings().await?.second_factor_policy(),
             };
             Ok(PreparedCommand::new(&enable)?.with_secrets(join_codes(&codes)))
@@ -151,7 +155,7 @@ impl Mfa<'_> {
                 Reauthentication::of(self.tenant).confirm(context, caller, password).await?;
             Reauthentication::of(self.tenant).require_second_factor(caller).await?;
             let codes = generate_backup_codes(&*self.tenant.node().clock);
-            let (verified, backup_codes) = (confirmed.verified, hashes(caller, &codes));
+            let (verified, backup_codes) = (confirmed.verified, hashes(caller.user(), &codes));
             let prepared = PreparedCommand::new(&RenewBackupCodes { verified, backup_codes })?;
             Ok(prepared.with_secrets(join_codes(&codes)).with_permit(confirmed.permit))
         });
@@ -214,7 +218,7 @@ impl Mfa<'_> {
         Ok(self.decrypt_seed(seed).await?.step_of(code, self.tenant.node().clock.now()))
     }
 
-    async fn decrypt_seed(self, seed: &Encrypted) -> Result<Seed, RequestError> {
+    pub(super) async fn decrypt_seed(self, seed: &Encrypted) -> Result<Seed, RequestError> {
         Ok(Seed(Zeroizing::new(self.tenant.cached().await?.key.decrypt(SEED, seed)?)))
     }
 
@@ -232,16 +236,16 @@ impl Mfa<'_> {
     }
 }
 
-fn hashes(caller: &SessionCaller, codes: &[Secret]) -> Vec<SecretHash> {
-    codes.iter().map(|code| hash_of_backup_code(caller.user(), code.expose())).collect()
+pub(super) fn hashes(user: UserId, codes: &[Secret]) -> Vec<SecretHash> {
+    codes.iter().map(|code| hash_of_backup_code(user, code.expose())).collect()
 }
 
 /// Joins backup codes with spaces. No code contains a space.
-fn join_codes(codes: &[Secret]) -> Secret {
+pub(super) fn join_codes(codes: &[Secret]) -> Secret {
     let texts: Vec<&str> = codes.iter().map(Secret::expose).collect();
     Secret::given(&Zeroizing::new(texts.join(" ")))
 }
 
-fn split_codes(codes: &Secret) -> Vec<Secret> {
+pub(super) fn split_codes(codes: &Secret) -> Vec<Secret> {
     codes.expose().split(' ').map(Secret::given).collect()
 }

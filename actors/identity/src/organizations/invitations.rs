@@ -8,7 +8,6 @@ use janua_actors::error::RequestError;
 use janua_actors::mail::{InvitationText, sender_text};
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::runtime::SessionCaller;
-use janua_actors::session::LoggedIn;
 use janua_actors::settings::Registration;
 use janua_actors::tenant::{LimitKey, TenantRef};
 use janua_base::email::EmailAddress;
@@ -33,6 +32,7 @@ use janua_state::identity::organizations::{
 use janua_state::identity::roles::RoleId;
 use janua_state::identity::users::{NewUser, Profile, Status, User};
 
+use crate::mfa::{LoginResult, Mfa};
 use crate::passwords::{Passwords, Rules};
 use crate::users::Users;
 
@@ -70,6 +70,8 @@ pub struct ReceivedInvitation {
 /// A person who registers by an invitation.
 #[derive(Debug, Clone, Default)]
 pub struct NewMember {
+    /// The version of the terms that the person has accepted.
+    pub accepted_terms: Option<String>,
     /// The password, which is required unless the address has an account.
     pub password: Option<Plaintext>,
     /// Given name.
@@ -87,8 +89,8 @@ pub struct AcceptedInvitation {
     /// The account.
     pub profile: Profile,
     pub status: Status,
-    /// The first session of a new account.
-    pub session: Option<LoggedIn>,
+    /// The first login of a new account.
+    pub login: Option<LoginResult>,
 }
 
 impl ReceivedInvitation {
@@ -293,7 +295,7 @@ impl<'a> Invitations<'a> {
             role: accepted.member.role,
             profile: accepted.profile,
             status: accepted.status,
-            session: None,
+            login: None,
         })
     }
 
@@ -309,11 +311,13 @@ impl<'a> Invitations<'a> {
         let (accepted, seed) = registering.await?.with_secrets()?;
         let storage::AcceptedInvitation { organization, member, profile, status, session } =
             accepted;
-        let session = match session {
-            Some(session) => Some(self.tenant.login_response(context, session, seed).await?),
+        let login = match session {
+            Some(outcome) => {
+                Some(Mfa::of(self.tenant).login_result(context, outcome, &seed).await?)
+            }
             None => None,
         };
-        Ok(AcceptedInvitation { organization, role: member.role, profile, status, session })
+        Ok(AcceptedInvitation { organization, role: member.role, profile, status, login })
     }
 
     async fn new_member(
@@ -325,7 +329,7 @@ impl<'a> Invitations<'a> {
         let settings = self.tenant.settings().await?;
         let InvitationToken { email, .. } = self.tenant.unused_token(&token).await?;
         let permit = self.tenant.enter(LimitKey::Registrations(email.clone()), 1).await?;
-        let NewMember { password, first_name, last_name } = new;
+        let NewMember { password, first_name, last_name, accepted_terms } = new;
         // This check only avoids an unnecessary hash: `apply` decides.
         let password = match (Users::of(self.tenant).has_account(&email).await?, password) {
             (true, Some(_)) => return Err(Rejection::EmailAlreadyExists.into()),
@@ -353,6 +357,7 @@ impl<'a> Invitations<'a> {
             first_name,
             last_name,
             password,
+            accepted_terms,
             ..NewUser::with_email(UserId::new(ms, random), email)
         };
         let register = RegisterByInvitation { token, user, session };

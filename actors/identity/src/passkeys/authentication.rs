@@ -102,7 +102,7 @@ impl Passkeys<'_> {
         let logged_in = self.tenant.propose_with(context, async {
             let accepts = |purpose: &CeremonyPurpose| matches!(purpose, CeremonyPurpose::LogIn(_));
             let VerifiedAssertion(assertion) = self.verify(context, signed, accepts).await?;
-            let (new, secrets) = Mfa::of(self.tenant).new_login(context, device).await?;
+            let (new, secrets) = self.tenant.new_session(context, device).await?;
             Ok(PreparedCommand::new(&LogIn { assertion, new })?.with_secrets(secrets))
         });
         let (outcome, secrets) = logged_in.await?.with_secrets()?;

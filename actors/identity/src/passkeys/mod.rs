@@ -23,7 +23,7 @@ use relying_party::{Challenge, RelyingParty};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::reauthentication::Reauthentication;
+use crate::reauthentication::{Reauthentication, needs_second_factor};
 
 /// Context under which the state of a ceremony is encrypted.
 const CEREMONY: &[u8] = b"passkey ceremony";
@@ -94,7 +94,7 @@ impl<'a> Passkeys<'a> {
         caller: &SessionCaller,
         password: Option<Plaintext>,
     ) -> Result<Option<Permit>, RequestError> {
-        if caller.active.user.profile.mfa_enabled {
+        if needs_second_factor(caller) {
             return Reauthentication::of(self.tenant)
                 .require_second_factor(caller)
                 .await

@@ -6,14 +6,16 @@ use janua_actors::proposal::PreparedCommand;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::webauthn::{AttestationResponse, RegistrationOptions};
 use janua_base::ids::{CredentialId, UserId};
-use janua_base::secret::SecretHash;
+use janua_base::secret::{Secret, SecretHash};
 use janua_services::hashing::Plaintext;
 use janua_state::features::passkeys::{CeremonyPurpose, Register};
 use janua_state::frame::command::Rejection;
-use janua_state::identity::users::{MAX_PASSKEYS, Passkey};
+use janua_state::identity::sessions::Step;
+use janua_state::identity::users::{MAX_PASSKEYS, Passkey, Profile};
 
 use super::relying_party::{ClientData, TIMEOUT, VerificationError};
 use super::{Passkeys, options};
+use crate::mfa::{Mfa, OpenLogin};
 
 impl Passkeys<'_> {
     /// Starts the registration of a passkey for the caller.
@@ -34,12 +36,38 @@ impl Passkeys<'_> {
                     format!("at most {MAX_PASSKEYS} for one account"),
                 ));
             }
-            let display_name = display_name.unwrap_or_else(|| display_name_of(caller));
+            let display_name =
+                display_name.unwrap_or_else(|| display_name_of(&caller.active.user.profile));
             let names = (caller.active.user.profile.email.as_str(), display_name.as_str());
             let existing = passkeys.into_iter().map(|passkey| passkey.credential).collect();
             let (user, session) = (caller.user(), caller.session());
             let purpose = CeremonyPurpose::Register { user, session };
             Ok(self.prepare_registration(purpose, user, names, existing).await?.with_permit(permit))
+        });
+        let ((), begun) = begun.await?.with_secrets()?;
+        options(&begun)
+    }
+
+    /// Starts the registration of a passkey for a login whose step `enroll_mfa` is open.
+    pub async fn begin_enrolment(
+        self,
+        context: &Context,
+        temp_token: &Secret,
+    ) -> Result<RegistrationOptions, RequestError> {
+        let begun = self.tenant.propose_with(context, async {
+            let token = temp_token.hash();
+            let OpenLogin { profile, steps, .. } = Mfa::of(self.tenant).open_login(&token).await?;
+            if !steps.contains(&Step::EnrollMfa) {
+                return Err(Rejection::InvalidToken.into());
+            }
+            let name = display_name_of(&profile);
+            self.prepare_registration(
+                CeremonyPurpose::SetUp(token),
+                profile.id,
+                (&profile.email, &name),
+                Vec::new(),
+            )
+            .await
         });
         let ((), begun) = begun.await?.with_secrets()?;
         options(&begun)
@@ -137,9 +165,8 @@ impl Passkeys<'_> {
     }
 }
 
-/// Returns the caller's name or, if they have none, their address.
-fn display_name_of(caller: &SessionCaller) -> String {
-    let profile = &caller.active.user.profile;
+/// Returns a user's name or, if they have none, their address.
+fn display_name_of(profile: &Profile) -> String {
     let names = [profile.first_name.as_deref(), profile.last_name.as_deref()];
     let names: Vec<_> = names.into_iter().flatten().filter(|name| !name.is_empty()).collect();
     if names.is_empty() { profile.email.clone() } else { names.join(" ") }

@@ -12,7 +12,7 @@ use janua_base::email::EmailAddress;
 use janua_base::ids::TenantNumber;
 use janua_services::fair::Party;
 use janua_services::hashing::Plaintext;
-use janua_state::features::password_login::{LogIn, RecordDisabledLogin};
+use janua_state::features::password_login::{LogIn, RecordRefusedLogin};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::login_policy::LoginMethod;
 use janua_state::identity::passwords;
@@ -58,12 +58,21 @@ impl<'a> Passwords<'a> {
         let Credentials { email, password, device } = credentials;
         let context = &context.on_device(&device);
         let logged_in = self.tenant.propose_with(context, async {
-            let attempt = self.login_attempt(context, &email, password).await?;
+            let attempt = match self.login_attempt(context, &email, password).await {
+                Err(RequestError::Rejected(
+                    rejection @ (Rejection::LoginMethodDisabled | Rejection::AccountLocked { .. }),
+                    _,
+                )) => {
+                    let refusal = RecordRefusedLogin { email: email.as_str().into(), rejection };
+                    return Err(self.tenant.record_failure(context, &refusal).await);
+                }
+                attempt => attempt?,
+            };
             let known = attempt.failure.user;
             let VerifiedPassword { user, generation, rehashed, permit } =
                 attempt.verify(self.tenant, context).await?;
             let user = user.or(known).ok_or(Rejection::InvalidCredentials)?;
-            let (new, secrets) = Mfa::of(self.tenant).new_login(context, &device).await?;
+            let (new, secrets) = self.tenant.new_session(context, &device).await?;
             let log_in = LogIn { user, verified: generation, rehashed, new };
             Ok(PreparedCommand::new(&log_in)?.with_secrets(secrets).with_permit(permit))
         });
@@ -77,25 +86,25 @@ impl<'a> Passwords<'a> {
         email: &EmailAddress,
         password: Plaintext,
     ) -> Result<PasswordAttempt<RecordFailedLogin>, RequestError> {
-        let settings = self.tenant.settings().await?;
-        if !settings.login.methods.contains(&LoginMethod::Password) {
-            // Before the hash, so that the response tells nothing about the password.
-            let refusal = RecordDisabledLogin { email: email.as_str().into() };
-            return Err(self.tenant.record_failure(context, &refusal).await);
-        }
-        let policy = settings.lockout_policy();
+        let policy = self.tenant.settings().await?.lockout_policy();
         let records = self.tenant.shard().read().await?;
         let (view, email) = (self.tenant.view(&records), email.as_str());
         let account = view.user_by_email(email)?;
         let user = account.as_ref().map(|account| account.profile.id);
         let device_token = context.device_token;
+        // Before the hash, so that the response tells nothing about the password.
+        view.require_method(LoginMethod::Password)?;
+        let counter = view.login_counter(email, user, device_token)?;
+        if let Some(lockout) = view.lockout(&counter)? {
+            lockout.require_open(self.tenant.node().clock.now())?;
+        }
         // The accounts of the console have no external passwords.
         let is_external = self.tenant.number() != TenantNumber::CLUSTER
             && account
                 .as_ref()
                 .is_none_or(|user| user.password.is_none() || user.password_migration);
         Ok(PasswordAttempt {
-            counter: view.login_counter(email, user, device_token)?,
+            counter,
             party: self.tenant.party(None),
             password,
             external: is_external.then(|| email.into()),

@@ -53,6 +53,7 @@ pub struct ConnectionUpdate {
     pub idp_initiated_redirect_uri: Option<Option<String>>,
     /// Role of members who join by their first login.
     pub default_role: Option<RoleId>,
+    pub trusts_mfa: Option<bool>,
     /// Roles by the groups of the provider.
     pub role_mapping: Option<Vec<(String, RoleId)>>,
     /// True if a login adds a user who is neither a member nor invited.
@@ -139,6 +140,7 @@ impl Connections<'_> {
             attribute_mapping: update.attribute_mapping,
             idp_initiated_page: update.idp_initiated_redirect_uri,
             default_role: update.default_role,
+            trusts_mfa: update.trusts_mfa,
             role_mapping: update.role_mapping,
             allows_jit_provisioning: update.jit_provisioning,
             is_enabled: update.enabled,

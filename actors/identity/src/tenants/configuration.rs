@@ -167,6 +167,7 @@ impl<'a> TenantConfiguration<'a> {
         let before = own_settings(tenant);
         let (mut after, patch) = (before.clone(), Value::Object(changes.settings.clone()));
         merge(&mut after, &encrypt_settings(&cached.key, &*node.clock, &patch)?);
+        drop_former_trust(&before, &patch, &mut after);
         let (old, new) = (&cached.settings, merge_settings(node, &after)?);
         if patch["tokens"]["claims"].is_array() {
             // One form for all spellings, so that sending back a response changes nothing.
@@ -179,6 +180,7 @@ impl<'a> TenantConfiguration<'a> {
             node.authorize_sender(context.authorization.principal, &new.mail.from)?;
         }
         let records = self.tenant.shard().read().await?;
+        new.check_mfa_groups(old, &self.tenant.view(&records))?;
         new.check_mapped_groups(old, &self.tenant.view(&records))?;
         for extension in node.extensions() {
             extension.check_settings(&self.tenant.view(&records), &new)?;
@@ -234,6 +236,21 @@ impl<'a> TenantConfiguration<'a> {
 /// The number distinguishes a tenant from a deleted one with the same id.
 fn etag(tenant: &Tenant) -> String {
     format!("\"{}.{}\"", tenant.number, tenant.revision)
+}
+
+/// Clears `trustMfa` of each provider with another issuer, unless the same patch sets it.
+fn drop_former_trust(before: &Value, patch: &Value, after: &mut Value) {
+    for (name, provider) in
+        after.get_mut("oauth").and_then(Value::as_object_mut).into_iter().flatten()
+    {
+        let has_other_issuer = provider["issuer"] != before["oauth"][name]["issuer"];
+        if has_other_issuer
+            && patch["oauth"][name]["trustMfa"].is_null()
+            && let Value::Object(fields) = provider
+        {
+            fields.remove("trustMfa");
+        }
+    }
 }
 
 fn own_settings(tenant: &Tenant) -> Value {

@@ -25,7 +25,6 @@ use sha2::{Digest, Sha256};
 use super::account::ClaimedFlow;
 use super::start::{FlowSecrets, flow_name};
 use super::{FlowProvider, ProviderLogin, UpstreamLogins};
-use crate::mfa::Mfa;
 
 /// Parameters of a callback.
 #[derive(Debug, Clone)]
@@ -124,7 +123,7 @@ impl UpstreamLogins<'_> {
             match claimed.flow.purpose {
                 Purpose::LogIn => {
                     let (new, secrets) =
-                        Mfa::of(self.tenant).new_login(context, &DeviceInfo::default()).await?;
+                        self.tenant.new_session(context, &DeviceInfo::default()).await?;
                     let login = self.prepare_login(account, NextStep::LogIn(new)).await?;
                     Ok(login.with_secrets(secrets))
                 }

@@ -61,8 +61,7 @@ impl UpstreamLogins<'_> {
                 let link = PreparedCommand::new(&CompleteLink { code: code.hash() })?;
                 return Ok(link.in_session(caller.user(), caller.session()));
             }
-            let (new, secrets) =
-                Mfa::of(self.tenant).new_login(context, &DeviceInfo::default()).await?;
+            let (new, secrets) = self.tenant.new_session(context, &DeviceInfo::default()).await?;
             let redeem = RedeemCode { code: code.hash(), proof, new };
             Ok(PreparedCommand::new(&redeem)?.with_secrets(secrets))
         });

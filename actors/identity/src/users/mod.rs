@@ -13,11 +13,9 @@ use janua_actors::error::RequestError;
 use janua_actors::mail::PostLoginRedirect;
 use janua_actors::proposal::{PreparedCommand, ProofOfWork, ProtectedAction};
 use janua_actors::runtime::SessionCaller;
-use janua_actors::session::{LoggedIn, SessionCookie, Tokens};
 use janua_actors::tenant::{LimitKey, TenantRef};
 use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
-use janua_base::secret::Secret;
 use janua_services::hashing::Plaintext;
 use janua_state::features::accounts::Update;
 use janua_state::frame::command::Rejection;
@@ -33,6 +31,7 @@ pub use support::{LoginFailures, LoginMethods, SupportMail};
 
 use super::passwords;
 use crate::email_verification::EmailVerification;
+use crate::mfa::{LoginResult, Mfa};
 use crate::passwords::Passwords;
 use crate::reauthentication::Reauthentication;
 
@@ -47,6 +46,8 @@ pub struct Registration {
     pub last_name: Option<String>,
     /// Language of mails, as a BCP 47 tag.
     pub locale: Option<String>,
+    /// The version of the terms that the person has accepted.
+    pub accepted_terms: Option<String>,
     /// Metadata: a JSON object, as text.
     pub metadata: String,
     /// Parameters for the link in the verification mail.
@@ -67,11 +68,8 @@ pub struct Registered {
     /// Profile of the user.
     pub profile: Profile,
     pub status: Status,
-    /// Tokens of the first session; `None` if registration starts none.
-    pub tokens: Option<Tokens>,
-    pub device_token: Option<Secret>,
-    /// Cookie of the session, after a registration on a hosted page.
-    pub cookie: Option<SessionCookie>,
+    /// The first login; `None` if registration starts none.
+    pub login: Option<LoginResult>,
 }
 
 /// The accounts of a tenant.
@@ -125,6 +123,7 @@ impl<'a> Users<'a> {
                         first_name: registration.first_name,
                         last_name: registration.last_name,
                         locale: registration.locale,
+                        accepted_terms: registration.accepted_terms,
                         metadata: registration.metadata,
                         password: Some(password),
                         ..storage::NewUser::with_email(UserId::new(ms, random), email.into())
@@ -138,18 +137,13 @@ impl<'a> Users<'a> {
         });
         let (registered, seed) = registered.await?.with_secrets()?;
         let RegisteredUser { profile, status, session, .. } = registered;
-        let Some(session) = session else {
-            return Ok(Registered {
-                profile,
-                status,
-                tokens: None,
-                device_token: None,
-                cookie: None,
-            });
+        let login = match session {
+            Some(outcome) => {
+                Some(Mfa::of(self.tenant).login_result(context, outcome, &seed).await?)
+            }
+            None => None,
         };
-        let LoggedIn { profile, tokens, device_token, cookie, .. } =
-            self.tenant.login_response(context, session, seed).await?;
-        Ok(Registered { profile, status, tokens: Some(tokens), device_token, cookie })
+        Ok(Registered { profile, status, login })
     }
 
     /// Applies the policy before the password is hashed. `apply` checks it again.

@@ -237,6 +237,7 @@ mod tests {
             status: Status::Active,
             suspended_by: Default::default(),
             devices: Vec::new(),
+            accepted_terms: None,
             sessions: 0,
             owner_verified: false,
             is_self_registered: false,

@@ -9,6 +9,7 @@ use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use janua_state::features::accounts::{Credential, RemoveCredential};
 use janua_state::features::audit::EventFilter;
+use janua_state::features::login_check::Blocker;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::event::Event;
 use janua_state::identity::email_verification::MailRequested;
@@ -59,6 +60,12 @@ impl Users<'_> {
             passkeys: view.list(user)?,
             identities: view.identities_of(user)?,
         })
+    }
+
+    /// Lists the rules that refuse a login of a user.
+    pub async fn login_blockers(self, user: UserId) -> Result<Vec<Blocker>, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        Ok(self.tenant.view(&records).login_blockers(user, self.tenant.node().clock.now())?)
     }
 
     /// Reads the failed logins of a user.

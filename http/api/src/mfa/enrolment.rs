@@ -31,7 +31,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         delete("/users/me/mfa/totp", Access::Session, Limit::Api, remove)
             .describes("Disable the authenticator app with a code")
             .errors(REAUTHENTICATION)
-            .errors(&[Code::InvalidMfaCode]),
+            .errors(&[Code::InvalidMfaCode, Code::LastLoginMethod]),
         post("/users/me/mfa/backup-codes", Access::Session, Limit::Api, renew)
             .describes("Replace the backup codes")
             .errors(REAUTHENTICATION)
@@ -151,7 +151,7 @@ pub struct BackupCodes {
     backup_codes: Vec<Secret>,
 }
 
-fn exposed<S: Serializer>(secrets: &[Secret], json: S) -> Result<S::Ok, S::Error> {
+pub(super) fn exposed<S: Serializer>(secrets: &[Secret], json: S) -> Result<S::Ok, S::Error> {
     json.collect_seq(secrets.iter().map(Secret::expose))
 }
 

@@ -2,23 +2,25 @@
 //! second factor.
 
 mod enrolment;
+mod progress;
+
+pub(crate) use progress::LoginProgress;
 
 use garde::Validate;
 use janua_actors::error::RequestError;
-use janua_actors::session::LoggedIn;
 use janua_base::ids::{DeviceId, UserId};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
-use janua_http::error::{Code, Detail, Error};
+use janua_http::error::{Code, Detail, Error, LOGIN_STEP};
 use janua_http::fields::{FieldValue, OneTimeCode, Token};
 use janua_http::input::Json;
 use janua_http::output::Data;
 use janua_http::webauthn::SignedCredential;
 use janua_http::{json, serialize, validation};
-use janua_identity::mfa::{Factor, LoginResult, Mfa, MfaChallenge};
+use janua_identity::mfa::{Factor, LoginResult, Mfa, StepResult};
 use janua_state::identity::users::Profile;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -35,31 +37,22 @@ pub fn capability() -> Capability {
 }
 
 fn endpoints() -> Vec<Endpoint> {
-    let mut endpoints = vec![
+    let steps = [
         post("/auth/login/mfa", Access::Public, Limit::Authentication, log_in)
-            .describes("Complete a login with a second factor")
-            .tenant_from_body()
-            .errors(&[
-                Code::TokenUsed,
-                Code::InvalidMfaCode,
-                Code::InvalidCredentials,
-                Code::AccountLocked,
-                Code::AccountSuspended,
-                Code::SsoRequired,
-            ]),
-        post("/auth/login/mfa/disown", Access::Public, Limit::Authentication, disown)
             .describes(
-                "Complete a login and remove an authenticator app of somebody else: the app was \
-                 enabled before the first login of the address's owner, and was not used since",
+                "Continue a login with a second factor, or confirm its new authenticator app",
             )
-            .tenant_from_body()
-            .errors(&[
-                Code::TokenUsed,
-                Code::AccountSuspended,
-                Code::SsoRequired,
-                Code::ResourceNotFound,
-            ]),
+            .errors(&[Code::InvalidMfaCode, Code::InvalidCredentials, Code::AccountLocked]),
+        post("/auth/login/mfa/enroll", Access::Public, Limit::Authentication, enroll)
+            .describes("Get a secret for an authenticator app, for the step enroll_mfa"),
+        post("/auth/login/mfa/disown", Access::Public, Limit::Authentication, disown).describes(
+            "Continue a login and remove an authenticator app of somebody else: the app was \
+                 enabled before the first login of the address's owner, and was not used since",
+        ),
+        post("/auth/login/terms", Access::Public, Limit::Authentication, accept_terms)
+            .describes("Continue a login by accepting the terms"),
     ];
+    let mut endpoints = Vec::from(steps.map(|step| step.tenant_from_body().errors(LOGIN_STEP)));
     endpoints.extend(enrolment::endpoints());
     endpoints
 }
@@ -100,16 +93,33 @@ pub struct SecondFactorRequest {
     #[serde(default, deserialize_with = "json::object")]
     #[garde(dive)]
     device_info: Option<DeviceInfo>,
+    /// Lets the new `deviceToken` replace the second factor for `login.rememberMfaDays`.
+    #[garde(skip)]
+    remember_device: Option<bool>,
 }
 
-/// Request to complete a login whose second factor was not enrolled by the account owner.
+/// Request that names an unfinished login.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
-pub struct DisownFactorRequest {
+pub struct LoginStepRequest {
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
     temp_token: Token,
+}
+
+/// Request to accept the terms.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct AcceptTermsRequest {
+    #[serde(default)]
+    #[garde(dive)]
+    #[schema(required = true)]
+    temp_token: Token,
+    #[serde(default)]
+    #[garde(custom(validation::not_empty), length(chars, max = 256))]
+    #[schema(required = true, min_length = 1, max_length = 256, example = "2027-01")]
+    version: String,
 }
 
 impl SecondFactorRequest {
@@ -137,7 +147,13 @@ async fn log_in(
     let device = body.device_info.unwrap_or_default().into();
     let tenant = call.tenant_of(&token, Purpose::TempToken).await?;
     let context = call.context();
-    let signing_in = Mfa::of(&tenant).log_in(&context, &token, factor, &device);
+    let signing_in = Mfa::of(&tenant).log_in(
+        &context,
+        &token,
+        factor,
+        &device,
+        body.remember_device == Some(true),
+    );
     Ok(Data(signing_in.await.map_err(explain_lock)?.into()))
 }
 
@@ -148,44 +164,54 @@ fn explain_lock(error: RequestError) -> Error {
 
 async fn disown(
     call: Call,
-    Json(body): Json<DisownFactorRequest>,
+    Json(body): Json<LoginStepRequest>,
 ) -> Result<Data<CompletedLogIn>, Error> {
     let token = body.temp_token.value()?;
     let tenant = call.tenant_of(&token, Purpose::TempToken).await?;
     Ok(Data(Mfa::of(&tenant).disown(&call.context(), &token).await?.into()))
 }
 
-/// A login that its second factor completed.
+async fn enroll(
+    call: Call,
+    Json(body): Json<LoginStepRequest>,
+) -> Result<Data<enrolment::TotpEnrolment>, Error> {
+    let token = body.temp_token.value()?;
+    let tenant = call.tenant_of(&token, Purpose::TempToken).await?;
+    Ok(Data(Mfa::of(&tenant).prepare_app(&call.context(), &token).await?.into()))
+}
+
+async fn accept_terms(
+    call: Call,
+    Json(body): Json<AcceptTermsRequest>,
+) -> Result<Data<CompletedLogIn>, Error> {
+    let token = body.temp_token.value()?;
+    let tenant = call.tenant_of(&token, Purpose::TempToken).await?;
+    Ok(Data(Mfa::of(&tenant).accept_terms(&call.context(), &token, body.version).await?.into()))
+}
+
+/// Result of a step: the session, or the remaining steps.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct CompletedLogIn {
-    session: SessionTokens,
-    /// Token for the next login of this device, which then has its own lockout counter.
-    #[serde(
-        skip_serializing_if = "Option::is_none",
-        serialize_with = "serialize::optional_secret"
-    )]
-    #[schema(value_type = Option<String>, nullable = false, example = "dvt_1_…")]
-    device_token: Option<Secret>,
-    /// Present and true if the password was removed because it was set before the address was
-    /// verified. `POST /users/me/change-password` sets a new one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    password_removed: Option<bool>,
+    session: Option<SessionTokens>,
+    #[serde(flatten)]
+    progress: LoginProgress,
+    /// Backup codes of a new authenticator app, returned only here.
+    #[serde(skip_serializing_if = "Vec::is_empty", serialize_with = "enrolment::exposed")]
+    #[schema(value_type = Vec<String>, example = json!(["7k2m-9xq4-hd3w-5tbr-n8fc-1vze"]))]
+    backup_codes: Vec<Secret>,
 }
 
-impl From<LoggedIn> for CompletedLogIn {
-    fn from(signed_in: LoggedIn) -> Self {
-        let password_removed = signed_in.password_removed.then_some(true);
-        Self {
-            session: signed_in.tokens.into(),
-            device_token: signed_in.device_token,
-            password_removed,
-        }
+impl From<StepResult> for CompletedLogIn {
+    fn from(StepResult { login, backup_codes }: StepResult) -> Self {
+        let (_, session, progress) = LoginProgress::split(login);
+        Self { session, progress, backup_codes }
     }
 }
 
-/// Result of a login: a session, or a token for the second factor if one is required.
+/// Result of a login: a session, or its open steps.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct LogIn {
@@ -193,31 +219,8 @@ pub struct LogIn {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     session: Option<DeviceSession>,
-    /// Token for the next login of this device, which then has its own lockout counter.
-    #[serde(
-        skip_serializing_if = "Option::is_none",
-        serialize_with = "serialize::optional_secret"
-    )]
-    #[schema(value_type = Option<String>, nullable = false, example = "dvt_1_…")]
-    device_token: Option<Secret>,
-    /// True if a second factor is required. Continue with `POST /auth/login/mfa`.
-    requires_mfa: bool,
-    /// Single-use token that represents the first factor for five minutes.
-    #[serde(
-        skip_serializing_if = "Option::is_none",
-        serialize_with = "serialize::optional_secret"
-    )]
-    #[schema(value_type = Option<String>, nullable = false, example = "tmp_1_…")]
-    temp_token: Option<Secret>,
-    /// Accepted second factors: `totp`, `backup_code`, `passkey`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, example = json!(["totp", "backup_code"]))]
-    mfa_methods: Option<Vec<&'static str>>,
-    /// Present and true if the password was removed because it was set before the address was
-    /// verified. `POST /users/me/change-password` sets a new one.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    password_removed: Option<bool>,
+    #[serde(flatten)]
+    progress: LoginProgress,
 }
 
 /// User of a login.
@@ -265,42 +268,27 @@ impl From<Profile> for LoggedInUser {
     }
 }
 
-impl From<LoggedIn> for DeviceSession {
-    fn from(signed_in: LoggedIn) -> Self {
-        Self { tokens: signed_in.tokens.into(), device_id: signed_in.device }
-    }
-}
-
 impl LogIn {
     /// Creates a login result without a session.
     pub(super) fn without_session(profile: Profile) -> Self {
-        Self {
-            user: profile.into(),
-            session: None,
-            device_token: None,
-            requires_mfa: false,
-            temp_token: None,
-            mfa_methods: None,
-            password_removed: None,
-        }
+        Self::new(profile, None, LoginProgress::default())
+    }
+
+    fn new(profile: Profile, session: Option<DeviceSession>, mut progress: LoginProgress) -> Self {
+        progress.requires_mfa.get_or_insert(false);
+        Self { user: profile.into(), session, progress }
     }
 }
 
 impl From<LoginResult> for LogIn {
-    fn from(login_result: LoginResult) -> Self {
-        match login_result {
-            LoginResult::LoggedIn(signed_in) => Self {
-                password_removed: signed_in.password_removed.then_some(true),
-                session: Some(signed_in.clone().into()),
-                device_token: signed_in.device_token,
-                ..Self::without_session(signed_in.profile)
-            },
-            LoginResult::MfaRequired(MfaChallenge { profile, temp_token, methods, .. }) => Self {
-                requires_mfa: true,
-                temp_token: Some(temp_token),
-                mfa_methods: Some(methods.into_iter().map(|method| method.name()).collect()),
-                ..Self::without_session(profile)
-            },
-        }
+    fn from(result: LoginResult) -> Self {
+        let device = match &result {
+            LoginResult::LoggedIn(login) => Some(login.device),
+            LoginResult::Unfinished(_) => None,
+        };
+        let (profile, tokens, progress) = LoginProgress::split(result);
+        let session =
+            tokens.zip(device).map(|(tokens, device_id)| DeviceSession { tokens, device_id });
+        Self::new(profile, session, progress)
     }
 }

@@ -26,6 +26,7 @@ use utoipa::ToSchema;
 
 use super::CreatedOrganization;
 use super::lists::ListQuery;
+use crate::mfa::LoginProgress;
 use crate::passwords::NewUser;
 use crate::sessions::SessionTokens;
 
@@ -142,6 +143,7 @@ async fn accept(
         Some(caller) => Invitations::of(&tenant).accept(&context, &caller, &token).await?,
         None => {
             let new = NewMember {
+                accepted_terms: body.accepted_terms,
                 password: body.password.value()?,
                 first_name: body.first_name.value()?,
                 last_name: body.last_name.value()?,
@@ -194,6 +196,10 @@ pub struct AcceptInvitationRequest {
     first_name: Option<Name>,
     #[garde(dive)]
     last_name: Option<Name>,
+    /// The `terms.version` that the person has accepted.
+    #[garde(length(chars, max = 256))]
+    #[schema(max_length = 256, example = "2027-01")]
+    accepted_terms: Option<String>,
 }
 
 /// A page of invitations.
@@ -306,13 +312,8 @@ pub struct JoinedOrganization {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     session: Option<SessionTokens>,
-    /// Token for the next login of this device, which then has its own lockout counter.
-    #[serde(
-        skip_serializing_if = "Option::is_none",
-        serialize_with = "serialize::optional_secret"
-    )]
-    #[schema(value_type = Option<String>, nullable = false, example = "dvt_1_…")]
-    device_token: Option<Secret>,
+    #[serde(flatten)]
+    progress: LoginProgress,
 }
 
 impl From<storage::Invitation> for SentInvitation {
@@ -357,12 +358,13 @@ impl From<ReceivedInvitation> for OwnInvitation {
 
 impl From<AcceptedInvitation> for JoinedOrganization {
     fn from(accepted: AcceptedInvitation) -> Self {
-        let AcceptedInvitation { organization, role, profile, status, session } = accepted;
+        let AcceptedInvitation { organization, role, profile, status, login } = accepted;
+        let (session, progress) = LoginProgress::of_new_account(login);
         Self {
             organization: CreatedOrganization::new(organization, Some(role)),
             user: NewUser::new(profile, status),
-            device_token: session.as_ref().and_then(|session| session.device_token.clone()),
-            session: session.map(|session| session.tokens.into()),
+            session,
+            progress,
         }
     }
 }

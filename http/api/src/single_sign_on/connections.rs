@@ -130,6 +130,9 @@ pub struct ConnectionRequest {
     #[garde(skip)]
     #[schema(default = true)]
     jit_provisioning: Option<bool>,
+    /// True if its logins meet `login.mfa`. Only a server sets it.
+    #[garde(skip)]
+    trust_mfa: Option<bool>,
     /// True if members can sign in with it.
     #[garde(skip)]
     #[schema(default = true)]
@@ -212,6 +215,7 @@ impl ConnectionRequest {
             role_mapping: role_mapping.transpose()?,
             groups_claim: self.groups_claim.map(Option::unwrap_or_default),
             jit_provisioning: self.jit_provisioning,
+            trusts_mfa: self.trust_mfa,
             enabled: self.enabled,
         })
     }
@@ -243,6 +247,7 @@ pub struct Connection {
     groups_claim: Option<String>,
     /// True if a login adds new members.
     jit_provisioning: bool,
+    trust_mfa: bool,
     enabled: bool,
     /// OIDC: URL to register at the provider.
     #[schema(
@@ -310,6 +315,7 @@ impl Connection {
             role_mapping: RoleMapping(mapping.collect()),
             groups_claim: oidc.and_then(|oidc| oidc.groups_claim.clone()),
             jit_provisioning: connection.allows_jit_provisioning,
+            trust_mfa: connection.trusts_mfa,
             enabled: connection.is_enabled,
             redirect_uri: Connections::of(tenant).callback_url(connection.id),
             sp_entity_id: sp.as_ref().map(|sp| sp.entity_id.clone()),

@@ -1,17 +1,15 @@
 //! Responses to logins through an identity provider and to linked identities.
 
 use janua_base::ids::UserId;
-use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_http::serialize;
-use janua_identity::mfa::LoginResult;
 use janua_identity::upstream::ProviderLogin;
 use janua_state::identity::linked_accounts::Identity;
 use janua_state::identity::users::Profile;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::mfa::LogIn;
+use crate::mfa::{LogIn, LoginProgress};
 use crate::sessions::SessionTokens;
 
 /// Result of a login through an identity provider. It contains a session, a token for the second
@@ -23,39 +21,14 @@ pub struct FederatedLogIn {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     session: Option<SessionTokens>,
-    /// Token for the next login of this device, which then has its own lockout counter.
-    #[serde(
-        skip_serializing_if = "Option::is_none",
-        serialize_with = "serialize::optional_secret"
-    )]
-    #[schema(value_type = Option<String>, nullable = false, example = "dvt_1_…")]
-    device_token: Option<Secret>,
     /// True if this login created the account.
     is_new_user: bool,
-    /// Present and true if a second factor is required. Continue with `POST /auth/login/mfa`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    requires_mfa: Option<bool>,
-    /// Single-use token that represents the first factor for five minutes.
-    #[serde(
-        skip_serializing_if = "Option::is_none",
-        serialize_with = "serialize::optional_secret"
-    )]
-    #[schema(value_type = Option<String>, nullable = false, example = "tmp_1_…")]
-    temp_token: Option<Secret>,
-    /// Accepted second factors: `totp`, `backup_code`, `passkey`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, example = json!(["totp", "backup_code"]))]
-    mfa_methods: Option<Vec<&'static str>>,
     /// The linked identity, if the flow linked one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     identity: Option<LinkedIdentity>,
-    /// Present and true if the password was removed because it was set before the address was
-    /// verified. `POST /users/me/change-password` sets a new one.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    password_removed: Option<bool>,
+    #[serde(flatten)]
+    progress: LoginProgress,
 }
 
 /// User of a login through an identity provider.
@@ -135,42 +108,18 @@ impl From<Profile> for FederatedUser {
 
 impl From<ProviderLogin> for FederatedLogIn {
     fn from(login: ProviderLogin) -> Self {
-        let of = |profile: Profile, is_new_user| Self {
-            user: profile.into(),
-            session: None,
-            device_token: None,
-            is_new_user,
-            requires_mfa: None,
-            temp_token: None,
-            mfa_methods: None,
-            identity: None,
-            password_removed: None,
-        };
         match login {
-            ProviderLogin::LoggedIn {
-                login_result: LoginResult::LoggedIn(signed_in),
-                is_new_user,
-            } => Self {
-                password_removed: signed_in.password_removed.then_some(true),
-                session: Some(signed_in.tokens.into()),
-                device_token: signed_in.device_token,
-                ..of(signed_in.profile, is_new_user)
+            ProviderLogin::LoggedIn { login_result, is_new_user } => {
+                let (profile, session, progress) = LoginProgress::split(login_result);
+                Self { user: profile.into(), session, is_new_user, identity: None, progress }
+            }
+            ProviderLogin::Linked { profile, identity } => Self {
+                user: profile.into(),
+                session: None,
+                is_new_user: false,
+                identity: Some(identity.into()),
+                progress: LoginProgress::default(),
             },
-            ProviderLogin::LoggedIn {
-                login_result: LoginResult::MfaRequired(required),
-                is_new_user,
-            } => {
-                let methods = required.methods.into_iter().map(|method| method.name());
-                Self {
-                    requires_mfa: Some(true),
-                    temp_token: Some(required.temp_token),
-                    mfa_methods: Some(methods.collect()),
-                    ..of(required.profile, is_new_user)
-                }
-            }
-            ProviderLogin::Linked { profile, identity } => {
-                Self { identity: Some(identity.into()), ..of(profile, false) }
-            }
         }
     }
 }

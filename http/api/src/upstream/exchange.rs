@@ -56,6 +56,10 @@ pub struct ExchangeRequest {
         example = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"
     )]
     code_verifier: Option<String>,
+    /// The `deviceToken` of an earlier login.
+    #[garde(skip)]
+    #[schema(example = "dvt_1_…")]
+    device_token: Option<String>,
 }
 
 async fn exchange(
@@ -66,7 +70,8 @@ async fn exchange(
     let tenant = call.tenant_of(&code, Purpose::Code).await?;
     let caller = call.optional_session().await?;
     let proof = pkce::proof(body.code_verifier.as_deref());
-    let login =
-        UpstreamLogins::of(&tenant).redeem(&call.context(), &code, proof, caller.as_ref()).await?;
+    let login = UpstreamLogins::of(&tenant)
+        .redeem(&call.login_context(body.device_token.as_deref()), &code, proof, caller.as_ref())
+        .await?;
     Ok(Data(login.into()))
 }

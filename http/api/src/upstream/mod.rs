@@ -137,6 +137,11 @@ pub struct CallbackRequest {
         example = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"
     )]
     code_verifier: Option<String>,
+    /// The `deviceToken` of an earlier login.
+    #[garde(skip)]
+    #[schema(example = "dvt_1_…")]
+    #[serde(rename = "deviceToken")]
+    device_token: Option<String>,
 }
 
 /// Authorization response in the query of the provider's redirect.
@@ -239,8 +244,9 @@ async fn end(call: Call, callback: PostedCallback) -> Result<CallbackResponse, E
         proof: pkce::proof(body.code_verifier.as_deref()),
         caller: call.optional_session().await?,
     };
-    let login =
-        UpstreamLogins::of(&tenant).complete(&call.context(), &provider, &returned, &by).await?;
+    let login = UpstreamLogins::of(&tenant)
+        .complete(&call.login_context(body.device_token.as_deref()), &provider, &returned, &by)
+        .await?;
     Ok(CallbackResponse::LoggedIn(Box::new(Data(login.into()))))
 }
 

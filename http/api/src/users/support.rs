@@ -17,6 +17,7 @@ use janua_identity::organizations::{OrganizationFilter, OrganizationInfo, Organi
 use janua_identity::sessions::Sessions;
 use janua_identity::users::{SupportMail, Users};
 use janua_state::features::accounts::Credential;
+use janua_state::features::login_check::Blocker;
 use janua_state::frame::event::Event;
 use janua_state::frame::pagination::{Page, PageRequest};
 use serde::{Deserialize, Serialize};
@@ -34,6 +35,8 @@ pub fn endpoints() -> Vec<Endpoint> {
         get("/users/{userId}/overview", READ, Limit::Api, overview).describes(
             "Get a user with login methods, sessions, organizations and the last failed login",
         ),
+        get("/users/{userId}/login-check", READ, Limit::Api, check_login)
+            .describes("List the rules that refuse a login of a user"),
         get("/users/{userId}/mfa", READ, Limit::Api, second_factors)
             .describes("Get the second factors of a user"),
         get("/users/{userId}/passkeys", READ, Limit::Api, passkeys)
@@ -74,6 +77,11 @@ async fn overview(call: Call, _: Empty) -> Result<Data<UserOverview>, Error> {
         codes_locked_until: failures.codes_locked_until,
         last_failed_login: failures.last.map(FailedLogin::from),
     }))
+}
+
+async fn check_login(call: Call, _: Empty) -> Result<Data<LoginCheck>, Error> {
+    let blockers = Users::of(call.tenant()?).login_blockers(call.parameter("userId")?).await?;
+    Ok(Data(LoginCheck { blockers: blockers.into_iter().map(Into::into).collect() }))
 }
 
 async fn second_factors(call: Call, _: Empty) -> Result<Data<SecondFactorStatus>, Error> {
@@ -197,6 +205,54 @@ pub struct FailedLogin {
 impl From<Event> for FailedLogin {
     fn from(event: Event) -> Self {
         let text = |name| event.text(name).map(str::to_owned);
-        Self { at: event.time, method: text("method").unwrap_or_default(), reason: text("reason") }
+        Self {
+            at: event.time,
+            method: text("method").unwrap_or_default(),
+            reason: text("reason").filter(|reason| {
+                !["invalid_credentials", "invalid_mfa_code"].contains(&reason.as_str())
+            }),
+        }
+    }
+}
+
+/// The result of the checks of a login.
+#[derive(Serialize, ToSchema)]
+pub struct LoginCheck {
+    blockers: Vec<LoginBlocker>,
+}
+
+/// A rule that refuses a login.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct LoginBlocker {
+    /// The error code of the login.
+    #[schema(example = "account_suspended")]
+    code: &'static str,
+    #[schema(example = "The account is suspended")]
+    message: &'static str,
+    #[schema(example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    organization_id: Option<String>,
+}
+
+impl From<Blocker> for LoginBlocker {
+    fn from(blocker: Blocker) -> Self {
+        let code = Code::from(&blocker.rejection);
+        let message = match code {
+            Code::AccountLocked => "The account is locked after too many failed attempts",
+            Code::AccountSuspended => "The account is suspended",
+            Code::ApprovalRequired => "The account waits for approval",
+            Code::EmailNotVerified => "The user has not verified the email address",
+            Code::InvalidCredentials => {
+                "The password works only after the email address is verified"
+            }
+            Code::LoginMethodDisabled => "The user has none of the enabled login methods",
+            Code::SsoRequired => "The user's organization accepts only single sign-on",
+            _ => code.message(),
+        };
+        Self {
+            code: code.as_str(),
+            message,
+            organization_id: blocker.organization.map(|id| id.to_string()),
+        }
     }
 }

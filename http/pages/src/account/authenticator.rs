@@ -34,6 +34,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
                 Code::InsufficientPermissions,
                 Code::InvalidCredentials,
                 Code::InvalidMfaCode,
+                Code::LastLoginMethod,
                 Code::AccountLocked,
             ]),
     ]
@@ -55,9 +56,11 @@ struct Authenticator<'a> {
 
 #[derive(Template)]
 #[template(path = "backup_codes.html")]
-struct BackupCodes<'a> {
-    page: &'a Frame,
-    codes: Vec<Secret>,
+pub(crate) struct BackupCodes<'a> {
+    pub page: &'a Frame,
+    pub codes: Vec<Secret>,
+    /// Address of the next page; `None` if the flow continues as after a login.
+    pub next: Option<String>,
 }
 
 /// Fields of the forms on the page.
@@ -127,7 +130,10 @@ async fn change(page: &mut Page, call: &Call, form: &AuthenticatorForm) -> Resul
     };
     // Another language would be another request, which cannot show the codes again.
     page.frame.path = None;
-    page.show(StatusCode::OK, &BackupCodes { page: &page.frame, codes })
+    page.show(
+        StatusCode::OK,
+        &BackupCodes { page: &page.frame, codes, next: Some(page.frame.flow.next_page()) },
+    )
 }
 
 async fn render(

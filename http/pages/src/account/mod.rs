@@ -10,6 +10,8 @@ mod invitations;
 mod profile;
 mod sessions;
 
+pub(crate) use authenticator::BackupCodes;
+
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
@@ -83,6 +85,7 @@ struct Account<'a> {
     methods: [MethodRow<'a>; 4],
     invitations: invitations::InvitationList,
     sessions: Vec<sessions::SessionRow>,
+    devices: Vec<sessions::DeviceRow>,
 }
 
 /// A login method, with the link to its page.
@@ -117,10 +120,12 @@ struct SignOut<'a> {
 #[garde(allow_unvalidated)]
 pub struct AccountForm {
     form_token: String,
-    /// Action: `accept`, `end`, `end-others` or `sign-out`.
+    /// Action: `accept`, `end`, `end-others`, `forget` or `sign-out`.
     action: String,
     /// Id of the session that `end` revokes.
     session: String,
+    /// Id of the device for `forget`.
+    device: String,
     /// Id of the invitation for `accept`.
     invitation: String,
     /// Id of its organization.
@@ -149,6 +154,7 @@ async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Err
         "linked" => Some(t.link_done.as_str()),
         "joined" => Some(t.invitation_done.as_str()),
         "password" => Some(t.password_changed.as_str()),
+        "forgotten" => Some(t.device_forgotten.as_str()),
         "ended" => Some(t.session_ended.as_str()),
         "ended-others" => Some(t.sessions_ended.as_str()),
         _ => None,
@@ -164,6 +170,7 @@ async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Err
         methods: methods(caller, t).await?,
         invitations: invitations::list(page, call).await?,
         sessions: sessions::list(caller, t).await?,
+        devices: sessions::devices(caller, t).await?,
     };
     page.show(status, &account)
 }
@@ -217,6 +224,13 @@ async fn act(call: Call, Form(form): Form<AccountForm>) -> Result<Raw, Error> {
         "end" => {
             let session = form.session.parse().map_err(|_| Error::not_found())?;
             ignore_missing(Sessions::of(&caller.tenant).revoke(&context, caller, session).await)?;
+        }
+        "forget" => {
+            let device = form.device.parse().map_err(|_| Error::not_found())?;
+            ignore_missing(
+                Sessions::of(&caller.tenant).remove_device(&context, caller, device).await,
+            )?;
+            return page.go_to_with(PATH, "done=forgotten").map(Raw);
         }
         "end-others" => {
             let revoked = Sessions::of(&caller.tenant).revoke_others(&context, caller).await?;

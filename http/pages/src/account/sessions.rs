@@ -1,4 +1,4 @@
-//! The sessions of the user, on the account page.
+//! The sessions and devices of the user, on the account page.
 
 use std::cmp::Reverse;
 
@@ -63,6 +63,32 @@ impl SessionRow {
             is_current,
         }
     }
+}
+
+/// A device that replaces the second factor.
+pub(super) struct DeviceRow {
+    pub(super) id: String,
+    pub(super) name: String,
+    pub(super) until: Time,
+    pub(super) is_current: bool,
+}
+
+/// Reads the remembered devices. The tokens of the others grant nothing.
+pub(super) async fn devices(caller: &SessionCaller, t: &Texts) -> Result<Vec<DeviceRow>, Error> {
+    let devices = Sessions::of(&caller.tenant).devices(caller).await?;
+    let rows = devices.into_iter().filter_map(|device| {
+        Some(DeviceRow {
+            until: Time(device.remembered_until?),
+            id: device.id.to_string(),
+            name: device
+                .user_agent
+                .as_deref()
+                .and_then(device_name)
+                .unwrap_or_else(|| t.unknown_device.clone()),
+            is_current: device.is_current,
+        })
+    });
+    Ok(rows.collect())
 }
 
 /// Returns the browser and the operating system from a `User-Agent`, if both are common.

@@ -10,13 +10,12 @@ use std::time::Duration;
 
 use janua_base::ids::UserId;
 use janua_base::secret::SecretHash;
-use janua_state::features::mfa::LoginOutcome;
 use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::command::{Command, EncodedCommand, Rejection};
 use janua_state::frame::outbox::Channel;
 use janua_state::frame::record;
 use janua_state::identity::audit;
-use janua_state::identity::sessions::StartedSession;
+use janua_state::identity::sessions::{LoginOutcome, StartedSession};
 use janua_state::identity::users::{NewUser, Registration, User};
 use janua_state::testing::fixtures::single_sign_on::oidc;
 use janua_state::testing::*;

@@ -14,13 +14,12 @@ use crate::features::upstream::FlowOutcome;
 use crate::frame::capability::{Capability, CommandType, RecordType, TokenType};
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::event::PendingEvent;
 use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
 use crate::frame::record::{Bound, Record};
 use crate::frame::subject_index::Subject;
 use crate::identity::email_verification::MailRequested;
 use crate::identity::login_policy::LoginMethod;
-use crate::identity::sessions::{LOGIN_FAILED, Method};
+use crate::identity::sessions::{Method, wrong_proof};
 use crate::identity::users::EmailOwner;
 
 /// Registration of the capability.
@@ -108,6 +107,7 @@ impl Command for Verify {
     type Reply = FlowOutcome;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
+        context.attempt_login(Method::EmailCode, None);
         context.view().require_method(LoginMethod::EmailCode)?;
         self.verify(context).map_err(|error| match error {
             ApplyError::Rejected(Rejection::InvalidToken | Rejection::TokenUsed) => {
@@ -122,6 +122,8 @@ impl Verify {
     fn verify(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
         let (mut token, mut challenge) =
             OneTimeToken::find::<EmailChallenge>(context, self.challenge)?;
+        let user = context.get::<EmailOwner>(&challenge.email)?.map(|owner| owner.0);
+        context.attempt_login(Method::EmailCode, user);
         let address = SecretHash::of(&challenge.email);
         let mut wrong = context.get::<WrongEmailCodes>(address)?.unwrap_or_default();
         wrong.0.retain(|at| context.now.distance(*at) < DAY);
@@ -137,12 +139,8 @@ impl Verify {
         context.put::<OneTimeToken>(self.challenge, &token)?;
         wrong.0.push(context.now);
         context.put::<WrongEmailCodes>(address, &wrong)?;
-        let user = context.get::<EmailOwner>(&challenge.email)?.map(|owner| owner.0);
         context.record(
-            PendingEvent::new(LOGIN_FAILED, user)
-                .with("method", Method::EmailCode.name())
-                .with("success", false)
-                .with("reason", "invalid_code")
+            wrong_proof(user, Method::EmailCode.name(), "invalid_code")
                 .with_personal("email", &challenge.email),
         );
         Err(ApplyError::FailedAttempt(Rejection::InvalidCode))

@@ -132,6 +132,7 @@ impl Command for Redeem {
     type Reply = FlowOutcome;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
+        context.attempt_login(Method::MagicLink, None);
         context.view().require_method(LoginMethod::MagicLink)?;
         self.redeem(context, Method::MagicLink)
     }
@@ -146,6 +147,7 @@ impl Redeem {
     ) -> Result<FlowOutcome, ApplyError> {
         let (token, link) = OneTimeToken::find::<MagicLink>(context, self.token)?;
         let known = context.view().user_by_email(&link.email)?;
+        context.attempt_login(method, known.as_ref().map(|user| user.profile.id));
         let is_new_user = known.is_none();
         let mut user = match known {
             Some(user) if user.status == Status::Suspended => {

@@ -3,19 +3,17 @@
 use janua_base::ids::UserId;
 use serde::{Deserialize, Serialize};
 
-use crate::features::mfa;
-use crate::features::mfa::{LoginOutcome, NewLogin};
 use crate::frame::capability::{Capability, CommandType};
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::event::PendingEvent;
 use crate::identity::passwords::{Lockout, require_unlocked};
-use crate::identity::sessions::{LOGIN_FAILED, Method};
-use crate::identity::users::{EmailOwner, Status, User};
+use crate::identity::sessions;
+use crate::identity::sessions::{Login, LoginOutcome, Method, NewSession};
+use crate::identity::users::{EmailOwner, User};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
-    commands: &[CommandType::of::<LogIn>(), CommandType::of::<RecordDisabledLogin>()],
+    commands: &[CommandType::of::<LogIn>(), CommandType::of::<RecordRefusedLogin>()],
     ..Capability::EMPTY
 };
 
@@ -28,7 +26,7 @@ pub struct LogIn {
     /// New hash of the same password with the current hashing parameters, as a PHC string.
     pub rehashed: Option<String>,
     /// The new session, or the token for the second factor.
-    pub new: NewLogin,
+    pub new: NewSession,
 }
 
 impl std::fmt::Debug for LogIn {
@@ -43,45 +41,39 @@ impl Command for LogIn {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<LoginOutcome, ApplyError> {
         let mut user = context.get::<User>(self.user)?.ok_or(Rejection::InvalidCredentials)?;
-        let token = self.new.session.device_token.presented;
+        context.attempt_login(Method::Password, Some(self.user));
+        let token = self.new.device_token.presented;
         let counter = context.view().login_counter(&user.profile.email, Some(self.user), token)?;
         let lockout = require_unlocked(context, &counter)?;
         user.require_password(Some(self.verified))?;
-        if user.status == Status::Suspended {
-            return Err(Rejection::AccountSuspended.into());
-        }
         if lockout.is_some() {
             context.delete::<Lockout>(&counter);
         }
         if let (Some(password), Some(phc)) = (&mut user.password, self.rehashed) {
             password.phc = phc;
         }
-        let outcome = mfa::log_in(context, &mut user, Method::Password, self.new)?;
-        user.save(context)?;
-        Ok(outcome)
+        let login = Login::new(&user, Method::Password, &self.new);
+        sessions::start(context, &mut user, login, self.new)
     }
 }
 
-/// Records a login while passwords are disabled. Its password was not verified, and counts for no lockout.
+/// Records a login while passwords are disabled or locked. Its password was not verified, and counts for no lockout.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RecordDisabledLogin {
+pub struct RecordRefusedLogin {
     /// Normalized address.
     pub email: String,
+    pub rejection: Rejection,
 }
 
-impl Command for RecordDisabledLogin {
-    const NAME: &'static str = "passwords.record_disabled_login";
+impl Command for RecordRefusedLogin {
+    const NAME: &'static str = "passwords.record_refused_login";
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let user = context.get::<EmailOwner>(&self.email)?.map(|owner| owner.0);
-        context.record(
-            PendingEvent::new(LOGIN_FAILED, user)
-                .with("method", Method::Password.name())
-                .with("success", false)
-                .with("reason", "login_method_disabled")
-                .with_personal("email", &self.email),
-        );
-        Err(ApplyError::FailedAttempt(Rejection::LoginMethodDisabled))
+        if let Some(event) = sessions::refusal(user, Method::Password.name(), &self.rejection) {
+            context.record(event.with_personal("email", &self.email));
+        }
+        Err(ApplyError::FailedAttempt(self.rejection))
     }
 }

@@ -50,6 +50,8 @@ pub struct ApplyContext<'c, 't> {
     pub(crate) mail_channel: Channel,
     /// True if the command has written a message into the outbox.
     pub(crate) has_sent_message: bool,
+    /// Method and user, if the command is a login.
+    pub(crate) login_attempt: Option<(&'static str, Option<UserId>)>,
     /// Language of the client.
     pub(crate) locale: Option<String>,
     /// The features of all organizations, unless the tenant has its own setting.
@@ -93,6 +95,7 @@ impl<'c, 't> ApplyContext<'c, 't> {
             paying_address: None,
             mail_channel: Channel::Mail,
             has_sent_message: false,
+            login_attempt: None,
             locale: None,
             default_self_service: Features::default(),
             seed: [0; 32],

@@ -17,6 +17,8 @@ pub enum NoticeKind {
     AuthorLeft,
     /// A server has removed the second factor of the account.
     MfaReset,
+    /// A login had no known device token.
+    NewDevice,
     /// A pending account was approved.
     AccountApproved,
     /// The password was changed or reset.

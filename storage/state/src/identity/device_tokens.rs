@@ -1,23 +1,29 @@
 //! Device tokens. A completed login issues one. Later logins with it have their own counters of failed attempts, so a
-//! stranger who locks an account does not lock out its owner. A token grants no access.
+//! stranger who locks an account does not lock out its owner. A token alone grants no access.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{DeviceId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
 
 use super::organizations::access;
 use super::passwords::Lockout;
 use super::sessions::Session;
-use crate::frame::capability::{Capability, RecordType};
+use crate::frame::capability::{Capability, CommandType, RecordType};
+use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
+use crate::frame::event::PendingEvent;
 use crate::frame::record::{self, Bound, Record};
 use crate::frame::view::View;
 use crate::identity::hooks::Hooks;
+use crate::identity::login_policy::LoginPolicy;
+use crate::identity::sessions::Login;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
+    commands: &[CommandType::of::<RemoveDevice>()],
     records: &[RecordType::of::<DeviceTokens>()],
     hooks: Hooks {
         erase_user: Some(|context, user| {
@@ -39,9 +45,12 @@ const MAX_DEVICES: usize = 20;
 /// Maximum number of a user's devices that count wrong passwords at the same time.
 const MAX_COUNTERS: usize = 3;
 
+/// Maximum length of a stored user agent, in characters. Each login writes those of all devices.
+const MAX_USER_AGENT: usize = 160;
+
 /// The device tokens of a user, in the order of their logins.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DeviceTokens(Vec<DeviceToken>);
+pub struct DeviceTokens(pub Vec<DeviceToken>);
 
 impl Record for DeviceTokens {
     const KIND: u16 = 73;
@@ -49,13 +58,39 @@ impl Record for DeviceTokens {
     type Key<'a> = UserId;
 }
 
+/// A device with its token.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-struct DeviceToken {
+pub struct DeviceToken {
     /// Identifies the counters, which outlast a replacement of the token.
-    device: DeviceId,
+    pub device: DeviceId,
     hashes: DeviceTokenHashes,
     /// Time of the login.
-    issued: Timestamp,
+    pub issued: Timestamp,
+    /// The beginning of the login's user agent.
+    pub user_agent: Option<String>,
+    /// Time of the second factor that the token replaces, and `login.rememberMfaDays` at that time.
+    remembered: Option<(Timestamp, u32)>,
+}
+
+/// Ends a device token of the current user. The sessions of the device continue.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RemoveDevice {
+    pub device: DeviceId,
+}
+
+impl Command for RemoveDevice {
+    const NAME: &'static str = "device_tokens.remove";
+    const CHARGE: Charge = Charge::Exempt;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let (user, _) = context.user_session()?;
+        let DeviceTokens(mut tokens) = context.get(user)?.unwrap_or_default();
+        let position = tokens.iter().position(|token| token.device == self.device);
+        tokens.remove(position.ok_or(Rejection::NotFound)?);
+        context.record(PendingEvent::new(super::users::UPDATED, user).with("fields", "devices"));
+        Ok(context.put(user, &DeviceTokens(tokens))?)
+    }
 }
 
 /// The device tokens of one login.
@@ -67,6 +102,14 @@ pub struct DeviceTokenHashes {
 }
 
 impl DeviceToken {
+    /// The time until which the token replaces the second factor, if it does now. A longer setting extends nothing.
+    pub fn remembered_until(&self, policy: &LoginPolicy, now: Timestamp) -> Option<Timestamp> {
+        let (since, days) = self.remembered?;
+        let days = u64::from(days.min(policy.login.remember_mfa_days));
+        Some(since.after(Duration::from_secs(days * 86_400)))
+            .filter(|until| days > 0 && now < *until)
+    }
+
     fn matches(&self, hash: SecretHash) -> bool {
         self.hashes.new == hash || self.hashes.presented == Some(hash)
     }
@@ -79,20 +122,38 @@ impl DeviceToken {
 pub(super) fn issue(
     context: &mut ApplyContext<'_, '_>,
     session: &Session,
+    login: &Login,
     new_device: DeviceId,
-    mut hashes: DeviceTokenHashes,
+    new_token: SecretHash,
 ) -> Result<bool, StorageError> {
     if access::restriction(&context.view(), session.user, session.connection)?.is_some() {
         return Ok(false);
     }
     let DeviceTokens(mut tokens) = context.get(session.user)?.unwrap_or_default();
-    let known = hashes.presented.and_then(|hash| tokens.iter().position(|one| one.matches(hash)));
-    let device = known.map_or(new_device, |position| tokens.remove(position).device);
-    hashes.presented = known.and(hashes.presented);
+    let position =
+        login.device_token.and_then(|hash| tokens.iter().position(|one| one.matches(hash)));
+    let known = position.map(|position| tokens.remove(position));
+    let mut token = DeviceToken {
+        device: known.as_ref().map_or(new_device, |known| known.device),
+        hashes: DeviceTokenHashes { new: new_token, presented: position.and(login.device_token) },
+        issued: session.authenticated,
+        user_agent: session
+            .origin
+            .user_agent
+            .as_ref()
+            .map(|text| text.chars().take(MAX_USER_AGENT).collect()),
+        remembered: known.and_then(|known| known.remembered),
+    };
+    if login.remembers_device {
+        token.remembered =
+            Some((context.now, context.view().login_policy()?.login.remember_mfa_days));
+        // A copy of the former token must not gain this right.
+        token.hashes.presented = None;
+    }
     if tokens.len() >= MAX_DEVICES {
         tokens.remove(0);
     }
-    tokens.push(DeviceToken { device, hashes, issued: session.authenticated });
+    tokens.push(token);
     context.put(session.user, &DeviceTokens(tokens))?;
     Ok(true)
 }
@@ -135,10 +196,10 @@ impl View<'_> {
         &self,
         user: UserId,
         token: Option<SecretHash>,
-    ) -> Result<Option<DeviceId>, StorageError> {
+    ) -> Result<Option<DeviceToken>, StorageError> {
         let Some(hash) = token else { return Ok(None) };
         let DeviceTokens(tokens) = self.get(user)?.unwrap_or_default();
-        Ok(tokens.iter().find(|token| token.matches(hash)).map(|token| token.device))
+        Ok(tokens.into_iter().find(|token| token.matches(hash)))
     }
 
     /// The key of the [`Lockout`] that applies to a login with a password: that of the device, else the email address.
@@ -151,7 +212,7 @@ impl View<'_> {
         token: Option<SecretHash>,
     ) -> Result<String, StorageError> {
         if let Some(user) = user
-            && let Some(device) = self.device_of_token(user, token)?
+            && let Some(DeviceToken { device, .. }) = self.device_of_token(user, token)?
         {
             let prefix = counter_prefix(user);
             let name = format!("{prefix}{device}");

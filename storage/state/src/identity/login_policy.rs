@@ -23,6 +23,8 @@ pub struct LoginPolicy {
     pub terms: Terms,
     /// True if a login requires an owner-verified address.
     pub require_verified_email: bool,
+    /// The names of the providers with `trustMfa`.
+    pub mfa_providers: Vec<String>,
 }
 
 impl Record for LoginPolicy {
@@ -83,7 +85,9 @@ impl LoginMethod {
             Method::EmailCode => Some(Self::EmailCode),
             Method::Passkey => Some(Self::Passkey),
             Method::Federated => Some(Self::Provider),
-            Method::Totp | Method::BackupCode => None,
+            Method::Totp | Method::BackupCode | Method::ProviderMfa | Method::RememberedDevice => {
+                None
+            }
         }
     }
 
@@ -184,7 +188,10 @@ impl LoginPolicy {
             }
             Err(_) => context.delete::<DomainRule>(()),
         }
-        let policy = Self::deserialize(&settings).unwrap_or_default();
+        let providers = settings["oauth"].as_object().into_iter().flatten();
+        let trusted = providers.filter(|(_, provider)| provider["trustMfa"] == true);
+        let mfa_providers = trusted.map(|(name, _)| name.clone()).collect();
+        let policy = Self { mfa_providers, ..Self::deserialize(&settings).unwrap_or_default() };
         if policy == Self::default() {
             context.delete::<Self>(());
             return Ok(());

@@ -53,7 +53,7 @@ impl Notice {
         ignore_rejection(self.try_send(context))
     }
 
-    /// Writes a notice about a login method. Users can cause any number of them, so they wait behind urgent mails.
+    /// Writes a notice about a login or a login method. Users can cause any number of them, so they wait behind urgent mails.
     pub(crate) fn send_change(
         self,
         context: &mut ApplyContext<'_, '_>,

@@ -21,7 +21,7 @@ use crate::frame::view::View;
 use crate::identity::audit::resources;
 use crate::identity::hooks::Hooks;
 use crate::identity::login_policy::LoginMethod;
-use crate::identity::sessions::{EndReason, LOGIN_FAILED, NewCookie};
+use crate::identity::sessions::{EndReason, NewCookie, wrong_proof};
 use crate::identity::users::User;
 use crate::identity::{device_tokens, proofs, sessions};
 
@@ -235,12 +235,8 @@ fn count(
 ) -> Result<ApplyError, ApplyError> {
     let before = require_unlocked(context, name)?;
     let lockout = Lockout::with_one_more(before, policy, context.now);
-    context.record(
-        PendingEvent::new(LOGIN_FAILED, user)
-            .with("method", "password")
-            .with("success", false)
-            .with_personal("email", email),
-    );
+    context
+        .record(wrong_proof(user, "password", "invalid_credentials").with_personal("email", email));
     if let Some(until) = lockout.locked_until {
         context.record(
             PendingEvent::new(ACCOUNT_LOCKED, user)

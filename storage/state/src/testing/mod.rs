@@ -26,7 +26,6 @@ use janua_base::version::NEWEST;
 pub use values::*;
 
 use crate::composition::state_machine::apply;
-use crate::features::mfa::LoginOutcome;
 use crate::features::password_login;
 use crate::frame::authorization::{Authorization, Principal};
 use crate::frame::capability::Capability;
@@ -47,7 +46,9 @@ use crate::frame::{capability, expiry, record, version};
 use crate::identity::audit;
 use crate::identity::organizations::quota;
 use crate::identity::passwords::RecordFailedLogin;
-use crate::identity::sessions::{AccessGrant, Refresh, RefreshedSession, Session, StartedSession};
+use crate::identity::sessions::{
+    AccessGrant, LoginOutcome, Refresh, RefreshedSession, Session, StartedSession,
+};
 use crate::identity::users::User;
 
 /// A command of any type, and the party that proposes it.
@@ -232,7 +233,7 @@ impl World {
     pub fn register(&mut self, number: u8) -> Result<StartedSession, Rejection> {
         let registration = registration(number, Some(new_session(number)));
         let registered = self.propose(Register(registration))?;
-        Ok(registered.session.expect("a session"))
+        registered.session.expect("a login").into_session()
     }
 
     /// Registers a user whose address is in no domain of any organization.
@@ -244,7 +245,7 @@ impl World {
 
     pub fn log_in(&mut self, number: u8, session: u8, max: u32) -> Result<LoginOutcome, Rejection> {
         let mut new = new_login(session, temporary(session));
-        new.session.max = max;
+        new.max = max;
         let log_in = password_login::LogIn { user: user(number), verified: 1, rehashed: None, new };
         self.propose(log_in)
     }

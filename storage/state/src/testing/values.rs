@@ -5,12 +5,11 @@ use janua_base::ids::{DeviceId, MessageId, OrganizationId, SessionId, UserId};
 use janua_base::rate::Rate;
 
 use super::*;
-use crate::features::mfa::NewLogin;
 use crate::frame::outbox::{OutgoingMessage, TokenMail};
 use crate::identity::device_tokens::DeviceTokenHashes;
 use crate::identity::organizations::{Organization, Settings};
 use crate::identity::passwords::LockoutPolicy;
-use crate::identity::sessions::{NewCookie, NewSession, RevokeOthers};
+use crate::identity::sessions::{LoginOutcome, NewCookie, NewSession, RevokeOthers, Step};
 use crate::identity::users::{NewUser, Registration};
 
 pub const TENANT: TenantNumber = TenantNumber(1);
@@ -65,8 +64,8 @@ pub fn new_session(number: u8) -> NewSession {
         device_token: DeviceTokenHashes { new: token(number), presented: None },
         origin: Origin::default(),
         token: TokenHashes { family: token(number), secret: token(number) },
-        connection: None,
-        auth_time: None,
+        temp_token: temporary(number),
+        remembers_device: false,
         browser: None,
         access: AccessGrant { token_id: [0; 16], ttl_ms: 3_600_000 },
         ttl_ms: WEEK_MS,
@@ -84,13 +83,8 @@ pub fn revoke_others() -> RevokeOthers {
     RevokeOthers { cookie: new_cookie(None) }
 }
 
-pub fn new_login(session: u8, temp_token: SecretHash) -> NewLogin {
-    NewLogin {
-        session: new_session(session),
-        temp_token,
-        temp_ttl_ms: 300_000,
-        requires_verified_email: false,
-    }
+pub fn new_login(session: u8, temp_token: SecretHash) -> NewSession {
+    NewSession { temp_token, ..new_session(session) }
 }
 
 pub fn new_user(number: u8) -> NewUser {
@@ -111,7 +105,7 @@ pub fn started<E: Debug>(outcome: Result<LoginOutcome, E>) -> StartedSession {
 }
 
 pub fn requires_mfa<E: Debug>(outcome: &Result<LoginOutcome, E>) -> bool {
-    matches!(outcome, Ok(LoginOutcome::MfaRequired(_)))
+    matches!(outcome, Ok(LoginOutcome::Unfinished { steps, .. }) if steps[0] == Step::SecondFactor)
 }
 
 /// A token of the user with this number.

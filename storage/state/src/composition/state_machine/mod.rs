@@ -81,6 +81,7 @@ pub fn apply(
         }
         Err(ApplyError::Rejected(rejection)) => {
             context.discard();
+            context.record_refused_login(&rejection)?;
             CommandResult::Rejected(rejection)
         }
         Err(ApplyError::Storage(error)) => {

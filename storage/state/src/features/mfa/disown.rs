@@ -11,15 +11,14 @@ use serde::{Deserialize, Serialize};
 
 use super::enrolment::disable;
 use super::factors::Factors;
-use super::start_session;
-use super::verification::{find_first_factor, unlock};
+use super::verification::unlock;
 use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::identity::proofs;
-use crate::identity::sessions::{NewSession, StartedSession};
+use crate::identity::sessions::{Login, LoginOutcome, NewSession, Step};
 use crate::identity::users::User;
+use crate::identity::{proofs, sessions};
 
-/// Removes an authenticator app that the owner of the address has not set up, and completes their login.
+/// Removes an authenticator app that the owner of the address has not set up, and continues their login.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Disown {
     /// Hash of the temporary token of the login.
@@ -46,24 +45,19 @@ pub(super) fn mark_unconfirmed(
 impl Command for Disown {
     const NAME: &'static str = "mfa.disown";
     const CHARGE: Charge = Charge::Exempt;
-    type Reply = StartedSession;
+    type Reply = LoginOutcome;
 
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<StartedSession, ApplyError> {
-        let (token, first, mut user) = find_first_factor(context, self.temp_token)?;
-        if first.restriction(&context.view())?.is_some() {
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<LoginOutcome, ApplyError> {
+        let (login, mut user) = Login::resume(context, self.temp_token, Step::SecondFactor)?;
+        if login.restriction(&context.view())?.is_some() {
             return Err(Rejection::RestrictedSession.into());
         }
-        if !context.get::<Factors>(first.user)?.is_some_and(|factors| factors.unconfirmed) {
+        if !context.get::<Factors>(login.user)?.is_some_and(|factors| factors.unconfirmed) {
             return Err(Rejection::NotFound.into());
         }
-        token.consume(context, self.temp_token)?;
         disable(context, &mut user)?;
-        unlock(context, first.user)?;
+        unlock(context, login.user)?;
         proofs::revoke_tokens(context, &user)?;
-        let new =
-            NewSession { connection: first.connection, auth_time: first.auth_time, ..self.new };
-        let started = start_session(context, &mut user, vec![first.method], new)?;
-        user.save(context)?;
-        Ok(started)
+        sessions::start(context, &mut user, login, self.new)
     }
 }

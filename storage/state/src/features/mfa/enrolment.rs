@@ -122,6 +122,7 @@ impl Command for Disable {
         if context.get::<Factors>(id)?.is_none_or(|factors| factors.totp.is_none()) {
             return Err(Rejection::NotFound.into());
         }
+        user.require_other_factor(&context.view())?;
         Guesses::of(id, &self.policy).verify(context, self.proof, None)?;
         disable(context, &mut user)?;
         Ok(user.save(context)?)

@@ -13,17 +13,16 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::factors::Factors;
-use super::{FirstFactor, start_session};
 use crate::features::passkeys::{Assertion, CeremonyPurpose};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
-use crate::frame::one_time_token::OneTimeToken;
 use crate::frame::record::{self, Bound, Record};
 use crate::frame::view::View;
 use crate::identity::passwords::{ACCOUNT_LOCKED, Lockout, LockoutPolicy};
-use crate::identity::sessions::{LOGIN_FAILED, Method, NewSession, StartedSession};
-use crate::identity::users::{Status, User};
+use crate::identity::sessions;
+use crate::identity::sessions::{Login, LoginOutcome, Method, NewSession, Step, wrong_proof};
+use crate::identity::users::User;
 
 /// The number of wrong codes that use up a temporary token.
 pub const GUESSES: u32 = 5;
@@ -59,7 +58,7 @@ pub enum Proof {
     Passkey(Box<Assertion>),
 }
 
-/// Completes a login with a second factor.
+/// Continues a login with a second factor.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VerifySecondFactor {
     /// Hash of the temporary token.
@@ -79,58 +78,44 @@ pub struct StepUp {
     pub policy: LockoutPolicy,
 }
 
-/// Finds the first factor of a temporary token, and its user.
-pub(super) fn find_first_factor(
-    context: &ApplyContext<'_, '_>,
-    token: SecretHash,
-) -> Result<(OneTimeToken, FirstFactor, User), ApplyError> {
-    let (found, first) = OneTimeToken::find::<FirstFactor>(context, token)?;
-    let user = context.get::<User>(first.user)?.ok_or(Rejection::InvalidToken)?;
-    if user.password_generation() != first.password {
-        return Err(Rejection::InvalidToken.into());
-    }
-    if user.status == Status::Suspended {
-        return Err(Rejection::AccountSuspended.into());
-    }
-    Ok((found, first, user))
-}
-
 impl Command for VerifySecondFactor {
     const NAME: &'static str = "mfa.answer";
-    type Reply = StartedSession;
+    type Reply = LoginOutcome;
 
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<StartedSession, ApplyError> {
-        let (mut token, mut first, mut user) = find_first_factor(context, self.temp_token)?;
-        if first.user != self.user {
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<LoginOutcome, ApplyError> {
+        let (login, mut user) = Login::resume(context, self.temp_token, Step::SecondFactor)?;
+        if login.user != self.user {
             return Err(Rejection::InvalidToken.into());
         }
         let purpose = CeremonyPurpose::SecondFactor(self.temp_token);
-        let restriction = first.restriction(&context.view())?;
-        let device = context.view().device_of_token(self.user, first.device_token)?;
+        let restriction = login.restriction(&context.view())?;
+        let device = context
+            .view()
+            .device_of_token(self.user, login.device_token)?
+            .map(|token| token.device);
         let guesses = Guesses { user: self.user, restriction, device, policy: &self.policy };
-        let second = match guesses.verify(context, self.proof, Some(&purpose)) {
-            Ok(method) => method,
-            Err(failed) => {
-                if let ApplyError::FailedAttempt(_) = failed {
-                    first.guesses += 1;
-                    token.set_payload(&first)?;
-                    if first.guesses >= GUESSES {
-                        token.used = Some(context.now);
-                    }
-                    context.put::<OneTimeToken>(self.temp_token, &token)?;
-                }
-                return Err(failed);
-            }
-        };
-        token.consume(context, self.temp_token)?;
-        let methods = vec![first.method, second];
-        let mut new =
-            NewSession { connection: first.connection, auth_time: first.auth_time, ..self.new };
-        new.device_token.presented = first.device_token;
-        let started = start_session(context, &mut user, methods, new)?;
-        user.save(context)?;
-        Ok(started)
+        let verified = guesses.verify(context, self.proof, Some(&purpose));
+        continue_login(context, &mut user, login, verified, self.new)
     }
+}
+
+/// Continues a login with its second factor, or counts a wrong one for the temporary token.
+pub(super) fn continue_login(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    mut login: Login,
+    verified: Result<Method, ApplyError>,
+    new: NewSession,
+) -> Result<LoginOutcome, ApplyError> {
+    if let Err(ApplyError::FailedAttempt(_)) = verified {
+        login.guesses += 1;
+        if login.guesses < GUESSES {
+            login.save(context)?;
+        }
+    }
+    login.second_factor = Some(verified?);
+    login.remembers_device = new.remembers_device;
+    sessions::start(context, user, login, new)
 }
 
 impl Command for StepUp {
@@ -236,8 +221,7 @@ impl<'a> Guesses<'a> {
         let Self { user, policy, .. } = self;
         let before = context.get(self.key())?.map(|FailedCodes(lockout)| lockout);
         let lockout = Lockout::with_one_more(before, policy, context.now);
-        let failed = PendingEvent::new(LOGIN_FAILED, user).with("method", method.name());
-        context.record(failed.with("success", false));
+        context.record(wrong_proof(Some(user), method.name(), "invalid_mfa_code"));
         if let Some(until) = lockout.locked_until {
             let locked = PendingEvent::new(ACCOUNT_LOCKED, user).with("method", method.name());
             context.record(locked.with("until", until.to_string().as_str()));

@@ -7,10 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::event::PendingEvent;
 use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
-use crate::identity::sessions::LOGIN_FAILED;
+use crate::identity::sessions::wrong_proof;
 use crate::identity::users::{Passkey, Status, User};
 
 /// Lifetime of a challenge, in milliseconds.
@@ -38,7 +37,7 @@ pub enum CeremonyPurpose {
     LogIn(AllowedUser),
     /// The second factor of the login with this temporary token.
     SecondFactor(SecretHash),
-    /// Registration of a passkey by the holder of this setup link of an administrator.
+    /// Registration of a passkey by the holder of this temporary token, or setup link of an administrator.
     SetUp(SecretHash),
 }
 
@@ -129,10 +128,5 @@ pub(super) fn record_failure(
     user: Option<UserId>,
     reason: &str,
 ) {
-    context.record(
-        PendingEvent::new(LOGIN_FAILED, user)
-            .with("method", "passkey")
-            .with("success", false)
-            .with("reason", reason),
-    );
+    context.record(wrong_proof(user, "passkey", reason));
 }

@@ -11,8 +11,6 @@ use janua_base::ids::{CredentialId, UserId};
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
-use crate::features::mfa;
-use crate::features::mfa::{LoginOutcome, NewLogin};
 use crate::frame::capability::{Capability, CommandType, RecordType, TokenType};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
@@ -23,9 +21,9 @@ use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::hooks::Hooks;
 use crate::identity::login_policy::LoginMethod;
-use crate::identity::sessions::Method;
+use crate::identity::sessions::{Login, LoginOutcome, Method, NewSession};
 use crate::identity::users::{MAX_PASSKEYS, Passkey, User};
-use crate::identity::{device_tokens, proofs, users};
+use crate::identity::{device_tokens, proofs, sessions, users};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -98,7 +96,7 @@ pub struct LogIn {
     /// The verified signature.
     pub assertion: Assertion,
     /// The new session.
-    pub new: NewLogin,
+    pub new: NewSession,
 }
 
 /// Records an invalid signature. It uses the challenge up.
@@ -228,6 +226,7 @@ impl Command for LogIn {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<LoginOutcome, ApplyError> {
         let Self { assertion, new } = self;
         let user = assertion.user;
+        context.attempt_login(Method::Passkey, Some(user));
         match assertion.purpose(context)? {
             CeremonyPurpose::LogIn(AllowedUser::Any) => {}
             CeremonyPurpose::LogIn(AllowedUser::User(expected)) if expected == user => {}
@@ -238,9 +237,8 @@ impl Command for LogIn {
         if !assertion.accept(context)? {
             return Err(ApplyError::FailedAttempt(Rejection::InvalidCredentials));
         }
-        let outcome = mfa::log_in(context, &mut user, Method::Passkey, new)?;
-        user.save(context)?;
-        Ok(outcome)
+        let login = Login::new(&user, Method::Passkey, &new);
+        sessions::start(context, &mut user, login, new)
     }
 }
 
@@ -280,6 +278,7 @@ impl Command for Remove {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let user = context.user()?;
+        user.require_other_factor(&context.view())?;
         remove(context, &user, self.id)
     }
 }

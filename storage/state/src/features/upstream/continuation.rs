@@ -10,15 +10,15 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::LinkedIdentity;
-use crate::features::mfa;
-use crate::features::mfa::{LoginOutcome, NewLogin};
 use crate::frame::command::{ApplyError, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
-use crate::frame::event::PendingEvent;
 use crate::frame::one_time_token::{CODE_TTL_MS, Grant, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
 use crate::identity::linked_accounts::Identity;
-use crate::identity::sessions::{LOGGED_IN, LOGIN_FAILED, Method, SessionTransfer};
+use crate::identity::sessions;
+use crate::identity::sessions::{
+    Login, LoginOutcome, Method, NewSession, SessionTransfer, wrong_proof,
+};
 use crate::identity::users::User;
 
 /// The next step of a completed login. Append-only.
@@ -26,7 +26,7 @@ use crate::identity::users::User;
 #[expect(clippy::large_enum_variant, reason = "a command has one, and the large one is common")]
 pub enum NextStep {
     /// A session, or the request for a second factor.
-    LogIn(NewLogin),
+    LogIn(NewSession),
     /// A code for the page to which the browser returns.
     IssueCode {
         code: SecretHash,
@@ -130,15 +130,11 @@ fn log_in(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
     login: CompletedLogin,
-    mut new: NewLogin,
+    new: NewSession,
 ) -> Result<FlowOutcome, ApplyError> {
     let CompletedLogin { method, is_new_user, provider, auth_time } = login;
-    new.session.auth_time = auth_time;
-    new.session.connection = provider.as_deref().and_then(|provider| provider.parse().ok());
-    let login = mfa::log_in(context, user, method, new)?;
-    if let Some(provider) = provider {
-        context.add_detail(LOGGED_IN, "provider", &provider);
-    }
+    let login = Login { provider, auth_time, ..Login::new(user, method, &new) };
+    let login = sessions::start(context, user, login, new)?;
     Ok(FlowOutcome::LoggedIn { login, is_new_user })
 }
 
@@ -149,7 +145,7 @@ pub struct RedeemCode {
     /// The PKCE verifier that came with the code (RFC 7636 §4.5).
     pub proof: Proof,
     /// The new session.
-    pub new: NewLogin,
+    pub new: NewSession,
 }
 
 /// The payload of a code that can be redeemed.
@@ -186,13 +182,11 @@ impl Command for RedeemCode {
             Code::Login(code) if is_verified => {
                 let mut user = code.user(context)?;
                 found.consume(context, self.code)?;
-                let outcome = log_in(context, &mut user, code.login, self.new)?;
-                user.save(context)?;
-                Ok(outcome)
+                log_in(context, &mut user, code.login, self.new)
             }
             Code::Transfer(transfer) if is_verified => {
                 found.consume(context, self.code)?;
-                let started = transfer.complete(context, &self.new.session)?;
+                let started = transfer.complete(context, &self.new)?;
                 let login = LoginOutcome::Started(Box::new(started));
                 Ok(FlowOutcome::LoggedIn { login, is_new_user: false })
             }
@@ -223,11 +217,6 @@ impl LoginCode {
 
 /// Records an invalid verifier: the code may have been intercepted.
 fn wrong_verifier(context: &mut ApplyContext<'_, '_>, user: UserId) -> ApplyError {
-    context.record(
-        PendingEvent::new(LOGIN_FAILED, user)
-            .with("method", "code")
-            .with("success", false)
-            .with("reason", "wrong_verifier"),
-    );
+    context.record(wrong_proof(Some(user), "code", "wrong_verifier"));
     ApplyError::FailedAttempt(Rejection::InvalidToken)
 }

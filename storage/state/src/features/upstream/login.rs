@@ -48,6 +48,7 @@ impl Command for CompleteProviderLogin {
     type Reply = FlowOutcome;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
+        context.attempt_login(Method::Federated, None);
         context.view().require_provider(&self.account.provider)?;
         let Self {
             mut account,
@@ -68,6 +69,7 @@ impl Command for CompleteProviderLogin {
             None if may_register => (register(context, &account, new_user)?, true),
             None => return Err(Rejection::InsufficientPermissions.into()),
         };
+        context.attempt_login(Method::Federated, Some(user.profile.id));
         if user.status == Status::Suspended {
             return Err(Rejection::AccountSuspended.into());
         }

@@ -225,6 +225,7 @@ fn connection(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
         let mapping = connection.role_mapping.iter().map(|(group, role)| (group, role.name()));
         protocol(&connection)
             .with("defaultRole", connection.default_role.name())
+            .with("trustMfa", connection.trusts_mfa)
             .with("roleMapping", mapping.collect::<BTreeMap<_, _>>())
             .with("jitProvisioning", connection.allows_jit_provisioning)
             .with("enabled", connection.is_enabled)

@@ -26,7 +26,7 @@ use crate::frame::subject_index;
 use crate::frame::subject_index::Subject;
 use crate::identity::authorship::Ending;
 use crate::identity::roles::RoleId;
-use crate::identity::sessions::{Method, NewSession, StartedSession};
+use crate::identity::sessions::{Login, LoginKind, LoginOutcome, Method, NewSession};
 use crate::identity::users::{AccountSource, EmailOwner, NewUser, Profile, Status};
 use crate::identity::{email_verification, roles, sessions};
 
@@ -150,7 +150,7 @@ pub struct AcceptedInvitation {
     pub profile: Profile,
     pub status: Status,
     /// The session of a new account.
-    pub session: Option<StartedSession>,
+    pub session: Option<LoginOutcome>,
 }
 
 impl Reply for AcceptedInvitation {
@@ -386,7 +386,9 @@ impl Command for RegisterByInvitation {
         let member =
             invitation.accept(context, &organization, &user.profile, Default::default())?;
         let method = if user.password.is_some() { Method::Password } else { Method::MagicLink };
-        let start = || sessions::start(context, &mut user, self.session, vec![method]);
+        let login =
+            Login { kind: LoginKind::Invitation, ..Login::new(&user, method, &self.session) };
+        let start = || sessions::start(context, &mut user, login, self.session);
         let session = (status == Status::Active).then(start).transpose()?;
         user.save(context)?;
         let profile = user.profile;

@@ -142,7 +142,7 @@ impl BrowserLogin {
     }
 
     /// Reads the session of the presented cookie. A replaced cookie counts only for a login of the same user.
-    fn former_session(
+    pub(super) fn former_session(
         &self,
         context: &ApplyContext<'_, '_>,
         new_user: UserId,
@@ -234,6 +234,7 @@ impl RecordVisit {
         now: Timestamp,
     ) -> Result<bool, ApplyError> {
         let browser = session.as_browser().ok_or(Rejection::InvalidToken)?;
+        session.require_mfa_rule(view)?;
         let resolution = Timeouts::of(view, session.user)?.resolution();
         let resolution = self.sliding_ttl_ms.map_or(resolution, |ttl| resolution.min(ttl / 10));
         if now.since(browser.visited) < Duration::from_millis(resolution.max(MIN_VISIT_INTERVAL)) {

@@ -5,8 +5,11 @@ mod end;
 mod offline;
 mod providers;
 mod refresh;
+mod refusals;
 mod selection;
 mod start;
+mod steps;
+mod terms;
 mod transfer;
 
 pub use browser::{Browser, BrowserLogin, Holder, NewCookie, PresentedCookie, RecordVisit};
@@ -18,16 +21,19 @@ use janua_base::refresh_token::TokenHashes;
 use janua_base::timestamp::Timestamp;
 pub(crate) use providers::ProviderEnd;
 pub use refresh::{PREDECESSOR_GRACE, Refresh, RefreshedSession, Rotation};
+pub(crate) use refusals::{refusal, refusals, wrong_proof};
 pub use selection::SelectOrganization;
 use serde::{Deserialize, Serialize};
-pub(crate) use start::start;
-pub use start::{NewSession, StartedSession};
+pub use start::{LoginOutcome, NewSession, StartedSession, start};
+pub use steps::{Login, LoginKind, Progress, Step};
+pub use terms::{AcceptTerms, TERMS_ACCEPTED};
 pub use transfer::{OrganizationChoice, SessionTransfer, Transfer};
 
 use crate::frame::capability::{Capability, CommandType, RecordType, TokenType};
 use crate::frame::command::{ApplyError, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, Origin};
+use crate::frame::event_type::DetailType;
 use crate::frame::event_type::details::{EMAIL, METHOD, PROVIDER, REASON, SESSION_ID, SUCCESS};
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
@@ -40,6 +46,7 @@ use crate::identity::users::{Activity, User};
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
     commands: &[
+        CommandType::of::<AcceptTerms>(),
         CommandType::of::<Refresh>(),
         CommandType::of::<LogOut>(),
         CommandType::of::<Revoke>(),
@@ -56,8 +63,16 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<providers::ProviderSession>(),
         RecordType::of::<ProviderEnd>(),
     ],
-    tokens: &[TokenType::of::<SessionTransfer>()],
-    events: &[LOGGED_IN, LOGIN_FAILED, LOGGED_OUT, CREATED, REVOKED, REUSE_DETECTED],
+    tokens: &[TokenType::of::<Login>(), TokenType::of::<SessionTransfer>()],
+    events: &[
+        LOGGED_IN,
+        LOGIN_FAILED,
+        LOGGED_OUT,
+        CREATED,
+        REVOKED,
+        REUSE_DETECTED,
+        TERMS_ACCEPTED,
+    ],
     hooks: Hooks { revoke_access: Some(end::revoke_access), ..Hooks::NONE },
     ..Capability::EMPTY
 };
@@ -69,7 +84,13 @@ pub const LOGGED_IN: EventType = EventType::new("user.login", "User logged in")
 /// A login attempt has failed.
 pub const LOGIN_FAILED: EventType = EventType::new("user.login_failed", "Login attempt failed")
     .published_as("auth.login_failed")
-    .with(&[EMAIL, METHOD, SUCCESS, REASON]);
+    .with(&[
+        EMAIL,
+        METHOD,
+        SUCCESS,
+        REASON,
+        DetailType::text("rule", "Rule that has refused the login", "lockout"),
+    ]);
 /// A user has logged out.
 pub const LOGGED_OUT: EventType = EventType::new("user.logout", "User logged out")
     .published_as("auth.logout")
@@ -104,6 +125,10 @@ pub enum Method {
     Federated,
     /// `email`: a code that was sent to their address.
     EmailCode,
+    /// The provider has `trustMfa`. It meets only the rules of the tenant.
+    ProviderMfa,
+    /// A device token has replaced the second factor. It meets only the rules of the tenant.
+    RememberedDevice,
 }
 
 impl Method {
@@ -112,15 +137,20 @@ impl Method {
         matches!(self, Self::Totp | Self::BackupCode | Self::Passkey)
     }
 
-    /// The value in the `amr` claim (RFC 8176 §2).
-    pub const fn amr(self) -> &'static str {
-        match self {
-            Self::Password => "pwd",
-            Self::Totp | Self::BackupCode => "otp",
-            Self::Passkey => "pop",
-            Self::MagicLink | Self::EmailCode => "email",
-            Self::Federated => "fed",
-        }
+    /// The `amr` claim of a login (RFC 8176 §2).
+    pub fn amr(methods: &[Self]) -> Vec<&'static str> {
+        let names = methods.iter().filter_map(|method| match method {
+            Self::Password => Some("pwd"),
+            Self::Totp | Self::BackupCode => Some("otp"),
+            Self::Passkey => Some("pop"),
+            Self::MagicLink | Self::EmailCode => Some("email"),
+            Self::Federated => Some("fed"),
+            Self::ProviderMfa | Self::RememberedDevice => None,
+        });
+        let is_mfa = methods.iter().any(|method| method.is_second_factor());
+        let mut names: Vec<_> = names.chain(is_mfa.then_some("mfa")).collect();
+        names.dedup();
+        names
     }
 
     /// The name that events and clients use.
@@ -132,7 +162,8 @@ impl Method {
             Self::Passkey => "passkey",
             Self::MagicLink => "magic_link",
             Self::EmailCode => "email_code",
-            Self::Federated => "oauth",
+            Self::Federated | Self::ProviderMfa => "oauth",
+            Self::RememberedDevice => "device",
         }
     }
 }

@@ -82,6 +82,7 @@ impl Command for Refresh {
         if session.token != self.presented.hashes {
             return revoke_reused(context, &session);
         }
+        session.require_mfa_rule(&view)?;
         if session.rotation.as_ref().is_some_and(|rotation| self.has_key_of(rotation)) {
             return Err(Rejection::IdempotencyConflict.into());
         }
@@ -147,7 +148,8 @@ impl Session {
         if Timeouts::of(view, self.user)?.has_ended(self, now) {
             return Err(Rejection::SessionExpired.into());
         }
-        access::accept_login(view, Authentication::from(self))
+        access::accept_login(view, Authentication::from(self))?;
+        self.require_mfa_rule(view)
     }
 }
 

@@ -25,6 +25,8 @@ impl Command for SelectOrganization {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Claims, ApplyError> {
         let organization = context.organization()?.id;
         let mut session = context.session()?;
+        // Otherwise a session from before the rule would obtain access tokens without a refresh.
+        session.require_mfa_rule(&context.view())?;
         organizations::reveal_membership(context, organization, session.user)?;
         if session.organization != Some(organization) {
             budget::take_renewal(context, session.user)?;

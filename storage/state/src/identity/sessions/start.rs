@@ -1,18 +1,25 @@
 //! Start of sessions.
 
 use janua_base::error::StorageError;
-use janua_base::ids::{ConnectionId, DeviceId, SessionId, UserId};
+use janua_base::ids::{DeviceId, SessionId, UserId};
 use janua_base::refresh_token::TokenHashes;
+use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{AccessGrant, BrowserLogin, CREATED, Claims, Holder, Method, Session, end};
+use super::{
+    AccessGrant, BrowserLogin, CREATED, Claims, Holder, LOGGED_IN, Login, LoginKind, Method,
+    Progress, Session, Step, end, refusals,
+};
 use crate::frame::command::{ApplyError, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{Origin, PendingEvent};
+use crate::frame::notice::{Notice, NoticeKind};
+use crate::identity::decisions;
 use crate::identity::device_tokens::{self, DeviceTokenHashes};
+use crate::identity::login_policy::LoginPolicy;
 use crate::identity::organizations::access::{self, Authentication};
-use crate::identity::users::{Profile, Status, User};
+use crate::identity::users::{AccountSource, Profile, User};
 
 /// A new session: the values that the proposer generates.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,10 +36,10 @@ pub struct NewSession {
     pub token: TokenHashes,
     /// First access token of the session.
     pub access: AccessGrant,
-    /// The connection of an organization, if the login is a single sign-on.
-    pub connection: Option<ConnectionId>,
-    /// Time of the login at an upstream provider, if it has reported one.
-    pub auth_time: Option<Timestamp>,
+    /// Hash of the temporary token, which the client receives instead if a step is open.
+    pub temp_token: SecretHash,
+    /// True if the user wants the device token to replace the second factor of this request in later logins.
+    pub remembers_device: bool,
     /// Set for a login on a hosted page.
     pub browser: Option<BrowserLogin>,
     /// Lifetime in milliseconds.
@@ -61,34 +68,144 @@ impl Reply for StartedSession {
     }
 }
 
-/// Starts a session of `user`, who has authenticated by `methods`. The caller saves the user.
+/// Result of a login whose proofs are valid.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LoginOutcome {
+    /// A session has started.
+    Started(Box<StartedSession>),
+    /// Steps are open until the temporary token expires.
+    Unfinished { profile: Box<Profile>, steps: Vec<Step>, expires: Timestamp },
+    /// A rule refuses the login. The changes of its command remain, such as a new account.
+    Refused(Box<Profile>, Rejection),
+}
+
+impl LoginOutcome {
+    /// The session, for callers that offer no steps.
+    pub fn into_session(self) -> Result<StartedSession, Rejection> {
+        match self {
+            Self::Started(session) => Ok(*session),
+            Self::Unfinished { .. } => Err(Rejection::MfaRequired),
+            Self::Refused(_, rejection) => Err(rejection),
+        }
+    }
+}
+
+impl Reply for LoginOutcome {
+    fn user(&self) -> Option<UserId> {
+        Some(match self {
+            Self::Started(session) => session.profile.id,
+            Self::Unfinished { profile, .. } | Self::Refused(profile, _) => profile.id,
+        })
+    }
+}
+
+/// Continues a login after its first factor, and after each step. Saves the user.
 ///
-/// Invariant: a suspended user has no active session, even with a proof from before the suspension.
-pub(crate) fn start(
+/// Invariant: every login passes here. Its session starts only if no rule refuses it, no step is open, and the hooks
+/// allow it, all in the same log entry.
+pub fn start(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
+    mut login: Login,
     new: NewSession,
-    methods: Vec<Method>,
-) -> Result<StartedSession, ApplyError> {
-    if user.status == Status::Suspended {
-        return Err(Rejection::AccountSuspended.into());
-    }
-    if user.status == Status::Pending {
-        return Err(Rejection::ApprovalRequired.into());
-    }
-    let id = user.profile.id;
+) -> Result<LoginOutcome, ApplyError> {
+    context.attempt_login(login.first_factor, Some(login.user));
     // The rules read the address of the account, which may be new.
     user.save(context)?;
-    let connection = context.view().connection_key(new.connection)?;
-    access::accept_login(
-        &context.view(),
-        Authentication { user: id, methods: &methods, connection },
-    )?;
+    let (view, policy) = (context.view(), context.view().login_policy()?);
+    let connection = view.connection_key(login.connection())?;
+    let first = Authentication { user: login.user, methods: &[login.first_factor], connection };
+    if let Some(rejection) = refusals(&view, &policy, user, first, login.kind)?.into_iter().next() {
+        return refuse(context, user, rejection);
+    }
+    if policy.login.notify_new_device {
+        login.is_known_device |= view.device_of_token(login.user, login.device_token)?.is_some();
+    }
+    if let Some(browser) = new.browser.as_ref().filter(|_| policy.login.remember_mfa_days > 0) {
+        let former = browser.former_session(context, login.user)?;
+        login.allows_remembered_device &= former.is_none_or(|former| former.user != login.user);
+    }
+    let Progress { methods, steps } = login.progress(&view, &policy, user, context.now)?;
+    if !steps.is_empty() {
+        let expires = login.pause(context, new.temp_token, &steps)?;
+        return Ok(LoginOutcome::Unfinished {
+            profile: Box::new(user.profile.clone()),
+            steps,
+            expires,
+        });
+    }
+    let source = match login.kind {
+        LoginKind::Invitation => AccountSource::Invitation(None),
+        _ if connection.is_some() => AccountSource::Connection,
+        _ => AccountSource::Own(login.first_factor),
+    };
+    match decisions::admit_login(context, user, source, &new.origin) {
+        Err(ApplyError::Rejected(rejection)) => return refuse(context, user, rejection),
+        admitted => admitted?,
+    }
+    report(context, &policy, user, &login)?;
+    let started = create(context, user, &login, methods, new)?;
+    user.save(context)?;
+    Ok(LoginOutcome::Started(Box::new(started)))
+}
+
+/// Ends a refused login. A new account remains if a later login can succeed without another registration.
+fn refuse(
+    context: &mut ApplyContext<'_, '_>,
+    user: &User,
+    rejection: Rejection,
+) -> Result<LoginOutcome, ApplyError> {
+    if !matches!(
+        rejection,
+        Rejection::ApprovalRequired | Rejection::EmailNotVerified | Rejection::DeniedByHook(_)
+    ) {
+        return Err(rejection.into());
+    }
+    context.record_refused_login(&rejection)?;
+    Ok(LoginOutcome::Refused(Box::new(user.profile.clone()), rejection))
+}
+
+/// Writes the event of a completed login, and the notice about a new device. A registration has neither.
+fn report(
+    context: &mut ApplyContext<'_, '_>,
+    policy: &LoginPolicy,
+    user: &User,
+    login: &Login,
+) -> Result<(), StorageError> {
+    if login.kind != LoginKind::Ordinary {
+        return Ok(());
+    }
+    let names: Vec<_> =
+        [login.first_factor].into_iter().chain(login.second_factor).map(Method::name).collect();
+    context.record(
+        PendingEvent::new(LOGGED_IN, login.user)
+            .with("method", names.join("+").as_str())
+            .with("success", true),
+    );
+    if let Some(provider) = &login.provider {
+        context.add_detail(LOGGED_IN, "provider", provider);
+    }
+    let is_first = user.devices.is_empty();
+    if policy.login.notify_new_device && !login.is_known_device && !is_first {
+        Notice::new(NoticeKind::NewDevice, &user.profile.email).send_change(context, user)?;
+    }
+    Ok(())
+}
+
+/// Creates the session of a completed login. The caller saves the user.
+fn create(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    login: &Login,
+    methods: Vec<Method>,
+    new: NewSession,
+) -> Result<StartedSession, ApplyError> {
+    let connection = context.view().connection_key(login.connection())?;
     let device = user.device(new.device, new.fingerprint, context.now);
     let expires = Timestamp(context.now.0.saturating_add(new.ttl_ms));
     let mut session = Session {
         id: new.session,
-        user: id,
+        user: login.user,
         device,
         origin: new.origin,
         methods,
@@ -99,14 +216,14 @@ pub(crate) fn start(
         holder: Holder::Client,
         created: context.now,
         authenticated: context.now,
-        auth_time: new.auth_time.map_or(context.now, |reported| reported.min(context.now)),
+        auth_time: login.auth_time.map_or(context.now, |reported| reported.min(context.now)),
         last_active: context.now,
         expires,
         token: new.token,
         rotation: None,
     };
     let is_continued = match new.browser {
-        Some(login) => login.bind(context, &mut session)?,
+        Some(browser) => browser.bind(context, &mut session)?,
         None => false,
     };
     if !is_continued {
@@ -114,7 +231,8 @@ pub(crate) fn start(
     }
     let claims = session.claims(context, &new.access)?;
     session.save(context)?;
-    let has_device_token = device_tokens::issue(context, &session, new.device, new.device_token)?;
+    let has_device_token =
+        device_tokens::issue(context, &session, login, new.device, new.device_token.new)?;
     user.profile.last_active = context.now;
     let password_removed = std::mem::take(&mut user.password_removed) && user.password.is_none();
     Ok(StartedSession {

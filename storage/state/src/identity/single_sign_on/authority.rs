@@ -20,6 +20,8 @@ pub enum SetupChange {
     Connection,
     /// A verification of a domain without a TXT record.
     TrustedDomain,
+    /// A change of `trustMfa`.
+    TrustedMfa,
     /// Any other change of domains and setup links.
     Other,
 }
@@ -33,7 +35,9 @@ pub fn require_authority(
     match principal {
         _ if principal.is_server() && change == SetupChange::Other => Ok(()),
         _ if principal.is_server() => context.require(Impact::RouteLogins),
-        _ if change == SetupChange::TrustedDomain => Err(Rejection::ServerRequired.into()),
+        _ if matches!(change, SetupChange::TrustedDomain | SetupChange::TrustedMfa) => {
+            Err(Rejection::ServerRequired.into())
+        }
         _ if principal.mandate() == Some(Mandate::Setup) => Ok(()),
         _ => organizations::require_owner(context),
     }

@@ -51,6 +51,8 @@ pub struct Connection {
     pub role_mapping: Vec<(String, RoleId)>,
     /// True if a login adds a user who is neither a member nor invited.
     pub allows_jit_provisioning: bool,
+    /// True if its logins meet the tenant's rule for second factors. Only a server sets it.
+    pub trusts_mfa: bool,
     /// True if members can sign in with it.
     pub is_enabled: bool,
     /// Time of creation.
@@ -115,6 +117,7 @@ impl Connection {
             default_role: BASIC_ROLE,
             role_mapping: Vec::new(),
             allows_jit_provisioning: true,
+            trusts_mfa: false,
             is_enabled: false,
             created,
         }
@@ -229,6 +232,9 @@ impl Command for CreateConnection {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Connection, ApplyError> {
         require_authority(context, SetupChange::Connection)?;
         context.require_feature(Feature::Sso)?;
+        if self.connection.trusts_mfa {
+            require_authority(context, SetupChange::TrustedMfa)?;
+        }
         let organization = context.organization()?.id;
         if context.contains::<ConnectionOwner>(self.connection.id)? {
             return Err(Rejection::AlreadyExists.into());
@@ -256,6 +262,10 @@ impl Command for UpdateConnection {
             context.charge = Charge::Separate;
         }
         require_authority(context, SetupChange::Connection)?;
+        let sets_trust = self.changes.trusts_mfa.is_some();
+        if sets_trust {
+            require_authority(context, SetupChange::TrustedMfa)?;
+        }
         let before = find(context, self.id)?;
         let disables = self.changes.is_enabled == Some(false);
         let mut connection = self.changes.merge_into(before.clone());
@@ -278,6 +288,12 @@ impl Command for UpdateConnection {
             && context.principal.mandate() == Some(Mandate::Setup)
         {
             connection.drop_privileged_roles(context)?;
+        }
+        // The trust belongs to the provider that the server has examined.
+        let has_other_source = has_other_keys || connection.called_url() != before.called_url();
+        if !sets_trust && (has_other_issuer || (has_other_source && !context.principal.is_server()))
+        {
+            connection.trusts_mfa = false;
         }
         if connection == before {
             return Ok(before);

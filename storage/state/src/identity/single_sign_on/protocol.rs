@@ -51,6 +51,7 @@ pub struct ConnectionChanges {
     pub default_role: Option<RoleId>,
     /// Roles by the groups of the provider.
     pub role_mapping: Option<Vec<(String, RoleId)>>,
+    pub trusts_mfa: Option<bool>,
     pub allows_jit_provisioning: Option<bool>,
     /// True if members can sign in with it.
     pub is_enabled: Option<bool>,
@@ -138,6 +139,7 @@ impl ConnectionChanges {
         set(&mut connection.default_role, self.default_role);
         set(&mut connection.role_mapping, self.role_mapping);
         set(&mut connection.allows_jit_provisioning, self.allows_jit_provisioning);
+        set(&mut connection.trusts_mfa, self.trusts_mfa);
         set(&mut connection.is_enabled, self.is_enabled);
         connection
     }

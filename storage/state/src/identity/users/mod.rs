@@ -169,6 +169,8 @@ pub struct User {
     pub suspended_by: BTreeSet<SuspendedBy>,
     /// Devices from which the user logged in.
     pub devices: Vec<Device>,
+    /// The last version of the terms that the user has accepted.
+    pub accepted_terms: Option<String>,
     /// Number of active sessions.
     pub sessions: u32,
     /// True once the same person has used the account and read the mail of its address.

@@ -11,8 +11,8 @@ use super::{AccountSource, CREATED, EmailOwner, Profile, Status, User, search};
 use crate::frame::command::{ApplyError, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
-use crate::identity::decisions;
-use crate::identity::sessions::{self, Method, NewSession, StartedSession};
+use crate::identity::sessions::{Login, LoginKind, LoginOutcome, Method, NewSession};
+use crate::identity::{decisions, sessions};
 
 /// A new account.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,6 +42,8 @@ pub struct NewUser {
     pub password: Option<String>,
     /// True if a former server verifies the first password.
     pub password_migration: bool,
+    /// The version of the terms that the person has accepted. An outdated one leaves the step open.
+    pub accepted_terms: Option<String>,
     /// Id in another system.
     pub external_id: Option<String>,
     /// Time of creation in another system; `None` for now.
@@ -72,6 +74,7 @@ impl NewUser {
             password: None,
             password_migration: false,
             external_id: None,
+            accepted_terms: None,
             created: None,
         }
     }
@@ -122,12 +125,14 @@ impl NewUser {
         let changed = context.now;
         let password = |phc| Password::new(phc, 1, changed);
         let external_id = self.external_id.take();
+        let accepted_terms = self.accepted_terms.take();
         let mut user = User {
             password_migration: self.password_migration && self.password.is_none(),
             password: self.password.take().map(password),
             status,
             suspended_by: BTreeSet::new(),
             devices: Vec::new(),
+            accepted_terms: None,
             sessions: 0,
             owner_verified: self.email_verified,
             is_self_registered: !matches!(source, AccountSource::Server(_))
@@ -140,6 +145,9 @@ impl NewUser {
             profile: self.profile(context.now),
         };
         user.set_external_id(context, external_id)?;
+        if let Some(version) = accepted_terms {
+            user.accept_terms(context, version)?;
+        }
         search::add(context, &user.profile)?;
         Ok(user)
     }
@@ -163,7 +171,7 @@ pub struct RegisteredUser {
     pub profile: Profile,
     pub status: Status,
     /// First session of the user.
-    pub session: Option<StartedSession>,
+    pub session: Option<LoginOutcome>,
     /// The user with the address.
     pub email_owner: UserId,
 }
@@ -199,7 +207,13 @@ impl Registration {
             password.awaits_verification = self.hides_accounts;
         }
         let status = user.status;
-        let start = |new| sessions::start(context, &mut user, new, vec![Method::Password]);
+        let start = |new: NewSession| {
+            let login = Login {
+                kind: LoginKind::Registration,
+                ..Login::new(&user, Method::Password, &new)
+            };
+            sessions::start(context, &mut user, login, new)
+        };
         let session = self.session.filter(|_| status == Status::Active).map(start).transpose()?;
         user.save(context)?;
         let email_owner = user.profile.id;

@@ -43,9 +43,8 @@ impl World {
             within(browser),
             &Transfer { code, challenge: None, organization: Default::default() },
         ));
-        let mut login = new_login(0, temporary(0));
-        login.session = new;
-        match self.propose(RedeemCode { code, proof: Proof::None, new: login }) {
+
+        match self.propose(RedeemCode { code, proof: Proof::None, new }) {
             Ok(FlowOutcome::LoggedIn { login, .. }) => started(Ok::<_, ()>(login)),
             other => panic!("no session: {other:?}"),
         }
@@ -77,7 +76,7 @@ impl World {
 
     fn log_in_on_page(&mut self, number: u8, id: u8, presented: (u8, u8)) -> StartedSession {
         let mut new = new_login(id, temporary(id));
-        new.session.browser = browser_login(id, Some(presented));
+        new.browser = browser_login(id, Some(presented));
         let log_in = password_login::LogIn { user: user(number), verified: 1, rehashed: None, new };
         started(self.propose(log_in))
     }
@@ -131,7 +130,7 @@ fn a_code_of_an_application_sets_no_cookie() {
         within(1),
         &Transfer { code, challenge: None, organization: Default::default() },
     ));
-    new.session.browser = browser_login(9, None);
+    new.browser = browser_login(9, None);
     let redeemed = world.propose(RedeemCode { code, proof: Proof::None, new });
     assert_eq!(redeemed, Err(Rejection::InvalidToken));
 }

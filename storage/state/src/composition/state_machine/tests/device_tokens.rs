@@ -5,6 +5,7 @@ use super::*;
 use crate::features::mfa::{Proof, VerifySecondFactor};
 use crate::features::password_login;
 use crate::identity::device_tokens::DeviceTokens;
+use crate::identity::sessions::LoginOutcome;
 use crate::identity::users::DeleteOwnAccount;
 use crate::testing::fixtures::accounts::update_account;
 
@@ -20,7 +21,7 @@ fn world_with_devices(count: u8) -> World {
 
 fn log_in(world: &mut World, session: u8, device: u8) -> Result<LoginOutcome, Rejection> {
     let mut new = new_login(session, temporary(session));
-    new.session.device_token.presented = Some(token(device));
+    new.device_token.presented = Some(token(device));
     world.propose(password_login::LogIn { user: user(1), verified: 1, rehashed: None, new })
 }
 

@@ -10,6 +10,7 @@ use crate::features::passkeys;
 use crate::features::passkeys::{
     AllowedUser, Assertion, Begin, CHALLENGE_TTL_MS, Ceremony, CeremonyPurpose, CredentialOwner,
 };
+use crate::identity::sessions::LoginOutcome;
 use crate::identity::users::{DeleteOwnAccount, Passkey};
 
 const CODE: SecretHash = SecretHash([77; 32]);
@@ -69,7 +70,8 @@ impl World {
         proof: Proof,
     ) -> Result<StartedSession, Rejection> {
         let new = new_session(session);
-        self.propose(VerifySecondFactor { temp_token, user: user(1), proof, policy: POLICY, new })
+        self.propose(VerifySecondFactor { temp_token, user: user(1), proof, policy: POLICY, new })?
+            .into_session()
     }
 
     fn begin_ceremony(&mut self, challenge: SecretHash, purpose: CeremonyPurpose) {

@@ -7,7 +7,7 @@ use janua_base::rate::Rate;
 
 use super::*;
 use crate::features::accounts::Update;
-use crate::features::mfa::{Enable, Enroll, FirstFactor};
+use crate::features::mfa::{Enable, Enroll};
 use crate::features::passkeys::{AllowedUser, Ceremony, CeremonyPurpose};
 use crate::features::phones::SendCode;
 use crate::features::upstream::{CompleteLink, Flow, NextStep, OfferLink, Purpose};
@@ -17,7 +17,7 @@ use crate::frame::limits::ActionLimit;
 use crate::frame::outbox::{Channel, Length, OutgoingMessage};
 use crate::identity::email_verification::{AccountProof, Confirm, Verification};
 use crate::identity::passwords::SetPassword;
-use crate::identity::sessions::{Method, Transfer};
+use crate::identity::sessions::{Login, Method, Transfer};
 use crate::identity::users::{Changes, Passkey};
 use crate::testing::fixtures::accounts::{account, provider_login};
 
@@ -163,17 +163,7 @@ impl World {
         self.register(number).expect("a session");
         self.keep_in_browser(number);
         self.must_all(all(number));
-        let first_factor = FirstFactor {
-            device_token: None,
-            user: user(number),
-            method: Method::Password,
-            guesses: 0,
-            password: Some(1),
-            fingerprint: [0; 16],
-            user_agent: None,
-            connection: None,
-            auth_time: None,
-        };
+        let first_factor = Login::new(&self.user(number), Method::Password, &new_session(number));
         self.issue(secret(number, FIRST_FACTOR), &first_factor);
     }
 

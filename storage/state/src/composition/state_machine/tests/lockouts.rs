@@ -1,7 +1,7 @@
 //! Failed attempts, and the locks that follow.
 
 use super::*;
-use crate::features::password_login::RecordDisabledLogin;
+use crate::features::password_login::RecordRefusedLogin;
 use crate::frame::idempotency::Retention;
 use crate::identity::passwords::RecordFailedReauthentication;
 use crate::identity::users::DeleteOwnAccount;
@@ -113,7 +113,7 @@ fn a_stranger_who_locks_an_address_does_not_lock_the_sessions_of_its_user() {
 #[test]
 fn a_login_with_disabled_passwords_is_recorded_and_locks_nothing() {
     let mut world = World::new();
-    let login = RecordDisabledLogin { email: email(1) };
+    let login = RecordRefusedLogin { email: email(1), rejection: Rejection::LoginMethodDisabled };
     assert_eq!(world.propose(login), Err(Rejection::LoginMethodDisabled));
     assert!(world.has_event("user.login_failed"));
     assert!(world.view().lockout(&email(1)).expect("no fault").is_none());

@@ -47,7 +47,6 @@ use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 
 use super::apply;
-use crate::features::mfa::LoginOutcome;
 use crate::frame::authorization::{Authorization, Principal};
 use crate::frame::command::{ApplyError, Command, EncodedCommand, Outcome, Proposal, Rejection};
 use crate::frame::event::{Event, Origin};

@@ -19,7 +19,7 @@ use crate::frame::level::Bucket;
 use crate::frame::outbox::{Channel, Message};
 use crate::identity::email_verification::{Confirm, RequestChange};
 use crate::identity::linked_accounts::{Identity, IdentityOwner};
-use crate::identity::sessions::Session;
+use crate::identity::sessions::{LoginOutcome, Session};
 use crate::identity::users::Passkey;
 use crate::testing::fixtures::accounts::{account_of_owner, provider_login, update_account};
 use crate::testing::fixtures::email_changes::{confirm_as, limit, mail, outgoing};
@@ -113,11 +113,12 @@ impl World {
             proof: Proof::Totp { generation: 1, time_step: Some(time_step) },
             policy: POLICY,
             new: new_session(62),
-        })
+        })?
+        .into_session()
     }
 
     fn disown(&mut self, token: u8) -> Result<StartedSession, Rejection> {
-        self.propose(Disown { temp_token: secret(1, token), new: new_session(62) })
+        self.propose(Disown { temp_token: secret(1, token), new: new_session(62) })?.into_session()
     }
 
     fn has_notice(&self) -> bool {

@@ -7,12 +7,12 @@ use crate::features::accounts::Update;
 use crate::features::password_login::LogIn;
 use crate::features::upstream::RedeemCode;
 use crate::frame::idempotency::Retention;
-use crate::identity::sessions::{Revoke, Transfer};
+use crate::identity::sessions::{LoginOutcome, Revoke, Transfer};
 use crate::identity::users::Changes;
 
 fn log_in(world: &mut World, session: u8) -> Result<LoginOutcome, Rejection> {
     let mut new = new_login(session, temporary(session));
-    new.session.max = 200;
+    new.max = 200;
     world
         .propose_as(Principal::Anonymous, LogIn { user: user(1), verified: 1, rehashed: None, new })
 }

@@ -104,7 +104,7 @@ fn a_restricted_browser_restricts_new_applications_and_does_not_end_earlier_ones
     let mut world = World::with_linked_guest();
     world.open_two_applications();
     let mut new = new_login(4, temporary(4));
-    new.session.browser = browser_login(4, Some((1, 1)));
+    new.browser = browser_login(4, Some((1, 1)));
     let login = CompleteProviderLogin {
         group_mapping: Vec::new(),
         account: guest(),

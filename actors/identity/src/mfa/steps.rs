@@ -1,0 +1,138 @@
+//! The steps of an unfinished login: enrolment of a factor, and acceptance of the terms.
+
+use janua_actors::context::{Context, DeviceInfo};
+use janua_actors::error::RequestError;
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::webauthn::AttestationResponse;
+use janua_base::secret::{Secret, SecretHash};
+use janua_state::features::mfa::{EnrollAtLogin, NewFactor, PrepareAppAtLogin};
+use janua_state::features::passkeys::CeremonyPurpose;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::sessions::{AcceptTerms, Login, LoginOutcome, NewSession, Step};
+use janua_state::identity::users::{Profile, User};
+
+use super::enrolment::split_codes;
+use super::{Enrolment, LoginResult, Mfa, Seed};
+use crate::passkeys::Passkeys;
+
+/// The current state of the login of a temporary token.
+#[derive(Debug)]
+pub struct OpenLogin {
+    pub login: Login,
+    pub profile: Profile,
+    /// The open steps. There are none if their rules have ended meanwhile.
+    pub steps: Vec<Step>,
+}
+
+/// Result of a step.
+#[derive(Debug)]
+pub struct StepResult {
+    pub login: LoginResult,
+    /// The backup codes of a new authenticator app.
+    pub backup_codes: Vec<Secret>,
+}
+
+impl Mfa<'_> {
+    /// Reads the login of a temporary token, with its open steps.
+    pub async fn open_login(self, token: &SecretHash) -> Result<OpenLogin, RequestError> {
+        let login = self.first_factor(token).await?;
+        let records = self.tenant.shard().read().await?;
+        let (view, now) = (self.tenant.view(&records), self.tenant.node().clock.now());
+        let user = view.get::<User>(login.user)?.ok_or(Rejection::InvalidToken)?;
+        let steps = login.progress(&view, &view.login_policy()?, &user, now)?.steps;
+        Ok(OpenLogin { login, profile: user.profile, steps })
+    }
+
+    /// Creates the seed of an authenticator app for a login. [`Mfa::log_in`] confirms it.
+    pub async fn prepare_app(
+        self,
+        context: &Context,
+        temp_token: &Secret,
+    ) -> Result<Enrolment, RequestError> {
+        let prepared = self.tenant.propose_with(context, async {
+            let temp_token = temp_token.hash();
+            // A forged token causes no log entry.
+            self.first_factor(&temp_token).await?;
+            let seed = self.new_seed().await?;
+            let secret = self.decrypt_seed(&seed).await?.secret();
+            Ok(PreparedCommand::new(&PrepareAppAtLogin { temp_token, seed })?.with_secrets(secret))
+        });
+        let (profile, secret) = prepared.await?.with_secrets()?;
+        self.describe_seed(Seed::of_secret(&secret)?, &profile.email).await
+    }
+
+    /// Continues a login with the user's first passkey.
+    pub async fn enroll_passkey(
+        self,
+        context: &Context,
+        temp_token: &Secret,
+        attested: AttestationResponse,
+    ) -> Result<StepResult, RequestError> {
+        self.take_step(context, temp_token, async {
+            let temp_token = temp_token.hash();
+            let (login, purpose) =
+                (self.first_factor(&temp_token).await?, CeremonyPurpose::SetUp(temp_token));
+            let (challenge, passkey) = Passkeys::of(self.tenant)
+                .verify_registration(context, &purpose, login.user, attested)
+                .await?;
+            let factor = NewFactor::Passkey { challenge, passkey: Box::new(passkey) };
+            let (new, seed) = self.session_of(context, &login, &DeviceInfo::default()).await?;
+            Ok(PreparedCommand::new(&EnrollAtLogin { temp_token, factor, new })?.with_secrets(seed))
+        })
+        .await
+    }
+
+    /// Continues a login with the acceptance of the terms.
+    pub async fn accept_terms(
+        self,
+        context: &Context,
+        temp_token: &Secret,
+        version: String,
+    ) -> Result<StepResult, RequestError> {
+        let accepted = self.take_step(context, temp_token, async {
+            let temp_token = temp_token.hash();
+            let login = self.first_factor(&temp_token).await?;
+            let (new, seed) = self.session_of(context, &login, &DeviceInfo::default()).await?;
+            Ok(PreparedCommand::new(&AcceptTerms { temp_token, version, new })?.with_secrets(seed))
+        });
+        match accepted.await {
+            Err(RequestError::Rejected(Rejection::InvalidInput, _)) => {
+                Err(RequestError::field("version", "is not the current version of the terms"))
+            }
+            accepted => accepted,
+        }
+    }
+
+    /// Creates the session that a step may start. Without another device, it has that of the first factor.
+    pub(super) async fn session_of(
+        self,
+        context: &Context,
+        login: &Login,
+        device: &DeviceInfo,
+    ) -> Result<(NewSession, Secret), RequestError> {
+        let (mut new, seed) = self.tenant.new_session(context, device).await?;
+        if *device == DeviceInfo::default() {
+            new.fingerprint = login.fingerprint;
+            new.origin.user_agent.clone_from(&login.user_agent);
+        }
+        Ok((new, seed))
+    }
+
+    /// Proposes a step. Its secrets are the backup codes, if it has any, and then the seed of the session.
+    pub(super) async fn take_step(
+        self,
+        context: &Context,
+        temp_token: &Secret,
+        prepare: impl Future<Output = Result<PreparedCommand<LoginOutcome>, RequestError>>,
+    ) -> Result<StepResult, RequestError> {
+        let (outcome, secrets) =
+            self.tenant.propose_with(context, prepare).await?.with_secrets()?;
+        let mut backup_codes = split_codes(&secrets);
+        let seed = backup_codes.pop().unwrap_or(secrets);
+        let mut login = self.login_result(context, outcome, &seed).await?;
+        if let LoginResult::Unfinished(unfinished) = &mut login {
+            unfinished.temp_token = temp_token.clone();
+        }
+        Ok(StepResult { login, backup_codes })
+    }
+}

@@ -1,0 +1,69 @@
+//! The devices on which the current user has logged in.
+
+use janua_base::ids::DeviceId;
+use janua_base::timestamp::Timestamp;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Limit, delete, get};
+use janua_http::error::Error;
+use janua_http::input::Empty;
+use janua_http::output::{Data, Done};
+use janua_http::serialize;
+use janua_identity::sessions::Sessions;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+/// The endpoints for devices.
+pub fn capability() -> Capability {
+    Capability::new(vec![
+        get("/users/me/devices", Access::Session, Limit::Api, list)
+            .describes("List the devices of the current user"),
+        delete("/users/me/devices/{deviceId}", Access::Session, Limit::Revocation, remove)
+            .describes("End the token of a device; its sessions continue"),
+    ])
+    .with_path_example("deviceId", "dev_01jhmz5ajs9p9tbgc0n4d5x9xq")
+}
+
+async fn list(call: Call, _: Empty) -> Result<Data<DeviceList>, Error> {
+    let caller = call.session()?;
+    let devices = Sessions::of(&caller.tenant).devices(caller).await?;
+    let devices = devices.into_iter().map(|device| KnownDevice {
+        id: device.id,
+        user_agent: device.user_agent,
+        is_current: device.is_current,
+        last_login_at: device.last_login,
+        remembered_until: device.remembered_until,
+    });
+    Ok(Data(DeviceList { devices: devices.collect() }))
+}
+
+async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
+    let (caller, id) = (call.session()?, call.parameter("deviceId")?);
+    Sessions::of(&caller.tenant).remove_device(&call.context(), caller, id).await?;
+    Ok(Done("Device removed successfully"))
+}
+
+/// At most 20 devices, the most recent one first.
+#[derive(Serialize, ToSchema)]
+pub struct DeviceList {
+    devices: Vec<KnownDevice>,
+}
+
+/// A device with a token.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct KnownDevice {
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, example = "dev_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    id: DeviceId,
+    #[schema(example = "Mozilla/5.0 (X11; Linux x86_64) Firefox/140.0")]
+    user_agent: Option<String>,
+    is_current: bool,
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, format = DateTime)]
+    last_login_at: Timestamp,
+    /// Until then, the token replaces the second factor.
+    #[serde(serialize_with = "serialize::optional_as_text")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    remembered_until: Option<Timestamp>,
+}

@@ -1,0 +1,276 @@
+//! Hosted pages for the steps of a login: enrolment of a second factor, and the terms.
+
+use askama::Template;
+use garde::Validate;
+use http::StatusCode;
+use janua_actors::context::DeviceInfo;
+use janua_base::secret::Secret;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error, LOGIN_STEP};
+use janua_http::fields::{FieldValue, OneTimeCode};
+use janua_http::input::{Empty, Form};
+use janua_http::output::{Data, Raw};
+use janua_http::webauthn::{CreationOptions, Selection};
+use janua_identity::mfa::{Enrolment, Factor, LoginResult, Mfa, OpenLogin, StepResult};
+use janua_identity::passkeys::Passkeys;
+use janua_state::features::mfa::SecondFactor;
+use janua_state::identity::sessions::Step;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use super::account::BackupCodes;
+use super::cookies::Cookie;
+use super::frame::Frame;
+use super::page::{Page, see_other};
+use super::passkeys::{add_passkey_error, attested};
+use super::texts::fill;
+
+const ENROLL: &str = "/ui/mfa/enroll";
+const TERMS: &str = "/ui/terms";
+const EXPIRED: &str = "/ui/done/expired";
+
+/// The endpoints of the pages.
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        get(ENROLL, Access::Public, Limit::Api, show_enrolment)
+            .describes("Hosted page: choose the second factor that a login requires"),
+        post(ENROLL, Access::Public, Limit::Authentication, enroll)
+            .describes("Hosted page: continue a login with a new app or passkey")
+            .errors(LOGIN_STEP)
+            .errors(&[
+                Code::InsufficientPermissions,
+                Code::InvalidMfaCode,
+                Code::InvalidCredentials,
+            ]),
+        post("/ui/mfa/enroll/passkey", Access::Public, Limit::Authentication, begin_passkey)
+            .describes("Start to add a passkey during a hosted login")
+            .errors(&[Code::InsufficientPermissions, Code::LoginMethodDisabled]),
+        get(TERMS, Access::Public, Limit::Free, show_terms)
+            .describes("Hosted page: the terms that a login requires"),
+        post(TERMS, Access::Public, Limit::Authentication, accept_terms)
+            .describes("Hosted page: continue a login by accepting the terms")
+            .errors(LOGIN_STEP)
+            .errors(&[Code::InsufficientPermissions]),
+    ]
+}
+
+#[derive(Template)]
+#[template(path = "enroll.html")]
+struct EnrollPage<'a> {
+    page: &'a Frame,
+    /// The app that waits for its first code.
+    enrolment: Option<Enrolment>,
+    remember: Option<String>,
+}
+
+#[derive(Template)]
+#[template(path = "terms.html")]
+struct TermsPage<'a> {
+    page: &'a Frame,
+    version: &'a str,
+}
+
+/// Fields of the forms of the steps.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", default)]
+#[garde(allow_unvalidated)]
+pub struct StepForm {
+    form_token: String,
+    /// Action: `enroll` or `enable` for an app, or `passkey`.
+    action: String,
+    code: String,
+    /// New passkey, as JSON.
+    credential: String,
+    remember_device: String,
+    /// The version of the terms that the page has shown.
+    version: String,
+}
+
+/// The unfinished login of this browser.
+pub(super) struct Pending {
+    pub token: Secret,
+    /// The second factors of its user.
+    pub methods: Vec<SecondFactor>,
+    open: OpenLogin,
+}
+
+impl Pending {
+    /// Reads the login, if its next step has this page.
+    pub(super) async fn at(page: &Page, call: &Call, path: &str) -> Result<Option<Self>, Error> {
+        Ok(Self::of(page, call).await?.filter(|pending| next_page(&pending.open.steps) == path))
+    }
+
+    async fn of(page: &Page, call: &Call) -> Result<Option<Self>, Error> {
+        let Some(token) = Cookie::SecondFactor.of(&call.app, &call.headers) else {
+            return Ok(None);
+        };
+        let (token, mfa) = (Secret::given(&token), Mfa::of(&page.owner));
+        match mfa.open_login(&token.hash()).await.map_err(Error::from) {
+            Ok(open) => Ok(Some(Self {
+                token,
+                methods: mfa.available_factors(open.login.user).await?,
+                open,
+            })),
+            Err(error) if is_outdated(&error) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+}
+
+/// True if the login has ended, or has another step by now.
+fn is_outdated(error: &Error) -> bool {
+    matches!(error.code(), Code::InvalidToken | Code::TokenUsed | Code::MfaRequired)
+}
+
+/// Returns the page of the first open step.
+pub(super) fn next_page(steps: &[Step]) -> &'static str {
+    match steps.first() {
+        Some(Step::SecondFactor) => super::mfa::PATH,
+        Some(Step::EnrollMfa) => ENROLL,
+        Some(Step::AcceptTerms) => TERMS,
+        None => EXPIRED,
+    }
+}
+
+/// Leaves the page of a step that is not the next one.
+pub(super) async fn go_on(page: &Page, call: &Call) -> Result<Raw, Error> {
+    if let Some(pending) = Pending::of(page, call).await? {
+        return page.go_to(next_page(&pending.open.steps)).map(Raw);
+    }
+    // Another tab may have completed the login.
+    if page.frame.flow.pending.is_some() && page.session(call).await?.is_some() {
+        return see_other(&page.frame.flow.next_page()).map(Raw);
+    }
+    let mut response = page.go_to(EXPIRED)?;
+    Cookie::SecondFactor.clear(&call.app, &mut response);
+    Ok(Raw(response))
+}
+
+/// Returns the label of the option that remembers the device, if the tenant offers it.
+pub(super) async fn remember_label(page: &Page) -> Result<Option<String>, Error> {
+    let (days, t) = (page.owner.settings().await?.login.remember_mfa_days, &page.frame.t);
+    let text = if days == 1 { &t.mfa_remember_day } else { &t.mfa_remember_days };
+    Ok((days > 0).then(|| fill(text, "number", &days.to_string())))
+}
+
+async fn show_enrolment(call: Call, _: Empty) -> Result<Raw, Error> {
+    let page = Page::of(&call, ENROLL).await?;
+    let Some(pending) = Pending::at(&page, &call, ENROLL).await? else {
+        return go_on(&page, &call).await;
+    };
+    render_enrolment(&page, StatusCode::OK, &pending.open).await
+}
+
+async fn render_enrolment(page: &Page, status: StatusCode, open: &OpenLogin) -> Result<Raw, Error> {
+    let enrolment = match &open.login.seed {
+        Some(seed) => Some(Mfa::of(&page.owner).enrolment(seed, &open.profile.email).await?),
+        None => None,
+    };
+    let remember = remember_label(page).await?;
+    page.show(status, &EnrollPage { page: &page.frame, enrolment, remember })
+}
+
+async fn enroll(call: Call, Form(form): Form<StepForm>) -> Result<Raw, Error> {
+    let mut page = Page::posted(&call, ENROLL, &form.form_token).await?;
+    let Some(pending) = Pending::at(&page, &call, ENROLL).await? else {
+        return go_on(&page, &call).await;
+    };
+    let status = match add_factor(&mut page, &call, &pending.token, &form).await {
+        Ok(response) => return Ok(response),
+        Err(error) if is_outdated(&error) => return go_on(&page, &call).await,
+        Err(error) if form.action == "passkey" => add_passkey_error(&mut page, error)?,
+        Err(error) => page.add_error(error)?,
+    };
+    render_enrolment(&page, status, &pending.open).await
+}
+
+async fn add_factor(
+    page: &mut Page,
+    call: &Call,
+    token: &Secret,
+    form: &StepForm,
+) -> Result<Raw, Error> {
+    let (mfa, context) = (Mfa::of(&page.owner), page.login_context(call));
+    match form.action.as_str() {
+        "passkey" => {
+            let step =
+                mfa.enroll_passkey(&context, token, attested(call, &form.credential)?).await?;
+            page.continue_login(call, step.login).await
+        }
+        "enable" => {
+            let code = Factor::Totp(OneTimeCode::new(form.code.trim()).checked("code")?);
+            let remembers = !form.remember_device.is_empty();
+            let step = mfa.log_in(&context, token, code, &DeviceInfo::default(), remembers).await?;
+            // Another language would be another request, which cannot show the codes again.
+            page.frame.path = None;
+            show_backup_codes(page, call, step)
+        }
+        _ => {
+            mfa.prepare_app(&context, token).await?;
+            page.go_to(ENROLL).map(Raw)
+        }
+    }
+}
+
+fn show_backup_codes(page: &Page, call: &Call, step: StepResult) -> Result<Raw, Error> {
+    let (frame, flow) = (&page.frame, &page.frame.flow);
+    let (next, cookie) = match step.login {
+        LoginResult::Unfinished(login) => (Some(flow.to(next_page(&login.steps))), None),
+        LoginResult::LoggedIn(login) => {
+            let needs_password = login.password_removed && frame.offers.password;
+            (needs_password.then(|| flow.with("/ui/password", "removed=1")), login.cookie)
+        }
+    };
+    let Raw(response) =
+        page.show(StatusCode::OK, &BackupCodes { page: frame, codes: step.backup_codes, next })?;
+    Ok(match cookie {
+        Some(cookie) => page.keep_session(call, response, &cookie),
+        None => Raw(response),
+    })
+}
+
+async fn begin_passkey(
+    call: Call,
+    Form(form): Form<StepForm>,
+) -> Result<Data<CreationOptions>, Error> {
+    let page = Page::posted(&call, ENROLL, &form.form_token).await?;
+    let pending = Pending::of(&page, &call).await?.ok_or_else(Error::invalid_token)?;
+    let begun = Passkeys::of(&page.owner).begin_enrolment(&call.context(), &pending.token).await?;
+    Ok(Data(CreationOptions::of(begun, Selection::default())))
+}
+
+async fn show_terms(call: Call, _: Empty) -> Result<Raw, Error> {
+    let page = Page::of(&call, TERMS).await?;
+    if Pending::at(&page, &call, TERMS).await?.is_none() {
+        return go_on(&page, &call).await;
+    }
+    render_terms(&page, StatusCode::OK).await
+}
+
+async fn render_terms(page: &Page, status: StatusCode) -> Result<Raw, Error> {
+    let settings = page.owner.settings().await?;
+    page.show(
+        status,
+        &TermsPage { page: &page.frame, version: settings.terms.current().unwrap_or_default() },
+    )
+}
+
+async fn accept_terms(call: Call, Form(form): Form<StepForm>) -> Result<Raw, Error> {
+    let mut page = Page::posted(&call, TERMS, &form.form_token).await?;
+    let is_current = page.owner.settings().await?.terms.current() == Some(form.version.as_str());
+    let Some(pending) = Pending::at(&page, &call, TERMS).await?.filter(|_| is_current) else {
+        return go_on(&page, &call).await;
+    };
+    let accepted = Mfa::of(&page.owner)
+        .accept_terms(&page.login_context(&call), &pending.token, form.version)
+        .await;
+    match accepted.map_err(Error::from) {
+        Ok(step) => page.continue_login(&call, step.login).await,
+        Err(error) if is_outdated(&error) => go_on(&page, &call).await,
+        Err(error) => {
+            let status = page.add_error(error)?;
+            render_terms(&page, status).await
+        }
+    }
+}

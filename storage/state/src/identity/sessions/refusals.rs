@@ -1,0 +1,103 @@
+//! The rules that refuse a login whose proofs are valid, and the events of refused logins.
+
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+
+use super::{LOGIN_FAILED, LoginKind, Method};
+use crate::frame::command::{ApplyError, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::PendingEvent;
+use crate::frame::view::View;
+use crate::identity::login_policy::{LoginMethod, LoginPolicy};
+use crate::identity::organizations::access;
+use crate::identity::organizations::access::Authentication;
+use crate::identity::users::{Status, User};
+
+/// Returns all rules that refuse a login. Its response names the first one.
+pub(crate) fn refusals(
+    view: &View<'_>,
+    policy: &LoginPolicy,
+    user: &User,
+    login: Authentication<'_>,
+    kind: LoginKind,
+) -> Result<Vec<Rejection>, ApplyError> {
+    let method = login.methods.first().copied().and_then(LoginMethod::of);
+    let is_exempt = login.connection.is_some() || kind == LoginKind::Invitation;
+    let rules = [
+        (
+            !is_exempt && method.is_some_and(|method| !policy.allows(method)),
+            Rejection::LoginMethodDisabled,
+        ),
+        (user.status == Status::Suspended, Rejection::AccountSuspended),
+        (user.status == Status::Pending, Rejection::ApprovalRequired),
+        (policy.require_verified_email && !user.owner_verified, Rejection::EmailNotVerified),
+    ];
+    let mut found: Vec<_> =
+        rules.into_iter().filter_map(|(applies, rule)| applies.then_some(rule)).collect();
+    match access::accept_login(view, login) {
+        Err(ApplyError::Rejected(rejection)) => found.push(rejection),
+        accepted => accepted?,
+    }
+    Ok(found)
+}
+
+/// Creates the event of a login whose password, code or signature is wrong.
+pub(crate) fn wrong_proof(user: Option<UserId>, method: &str, reason: &str) -> PendingEvent {
+    failure(user, method, reason).with("rule", "credentials")
+}
+
+fn failure(user: Option<UserId>, method: &str, reason: &str) -> PendingEvent {
+    PendingEvent::new(LOGIN_FAILED, user)
+        .with("method", method)
+        .with("success", false)
+        .with("reason", reason)
+}
+
+/// Creates the event of a refused login; `None` if no rule has caused the rejection.
+pub(crate) fn refusal(
+    user: Option<UserId>,
+    method: &str,
+    rejection: &Rejection,
+) -> Option<PendingEvent> {
+    let (reason, rule) = match rejection {
+        Rejection::LoginMethodDisabled => ("login_method_disabled", "login.methods"),
+        Rejection::AccountLocked { .. } => ("account_locked", "lockout"),
+        Rejection::AccountSuspended => ("account_suspended", "status"),
+        Rejection::ApprovalRequired => ("approval_required", "registration"),
+        Rejection::InsufficientPermissions => ("insufficient_permissions", "registration"),
+        Rejection::RegistrationDomainNotAllowed => {
+            ("email_domain_not_allowed", "registrationDomains")
+        }
+        Rejection::EmailNotVerified => ("email_not_verified", "requireVerifiedEmail"),
+        Rejection::AccountLinkRequired => ("account_link_required", "credentials"),
+        Rejection::InvalidCode => ("invalid_code", "credentials"),
+        Rejection::MfaRequired => ("mfa_required", "login.mfa"),
+        Rejection::SsoRequired => ("sso_required", "ssoRequired"),
+        Rejection::IpNotAllowed => ("ip_not_allowed", "allowedIpRanges"),
+        Rejection::DeniedByHook(_) => ("denied_by_hook", "hooks"),
+        Rejection::HookFailed => ("hook_failed", "hooks"),
+        _ => return None,
+    };
+    Some(failure(user, method, reason).with("rule", rule))
+}
+
+impl ApplyContext<'_, '_> {
+    /// Marks the command as a login. If a rule rejects it from now on, an event remains.
+    pub(crate) fn attempt_login(&mut self, method: Method, user: Option<UserId>) {
+        self.login_attempt = Some((method.name(), user));
+    }
+
+    /// Writes the event of a refused login, if the command is a login.
+    pub(crate) fn record_refused_login(
+        &mut self,
+        rejection: &Rejection,
+    ) -> Result<(), StorageError> {
+        let Some((method, user)) = self.login_attempt else { return Ok(()) };
+        // The rejection may have discarded a new account.
+        let exists = user.map_or(Ok(false), |user| self.contains::<User>(user))?;
+        if let Some(event) = refusal(user.filter(|_| exists), method, rejection) {
+            self.record(event);
+        }
+        Ok(())
+    }
+}
