@@ -136,9 +136,9 @@ test('find out why a user cannot sign in', async () => {
   }
   const guess = ({ email }) => Promise.all([1, 2, 3, 4, 5].map(() => logIn(email, 'wrong')));
 
-  await set({ registration: 'approval' });
-  for (const [code, remedy, block] of [
-    ['approval_required', 'Approve', () => set({ registration: 'open' })],
+  for (const [code, remedy, block, atSignUp = {}] of [
+    ['approval_required', 'Approve', () => set({ registration: 'open' }), { registration: 'approval' }],
+    ['invalid_credentials', 'Send email', () => set({ hideExistingAccounts: false }), { hideExistingAccounts: true }],
     ['account_suspended', 'Reactivate', ({ id }) => api(`POST /users/${id}/suspend`)],
     ['account_locked', 'Unlock', guess],
     ['sso_required', 'View rule', (user) => manage(user, { ssoRequired: true })],
@@ -146,6 +146,7 @@ test('find out why a user cannot sign in', async () => {
     ['login_method_disabled', 'View rule', () => set({ requireVerifiedEmail: null, login: { methods: ['passkey'] } })],
   ]) {
     const email = `ada@${code.replaceAll('_', '-')}.example`;
+    await set(atSignUp);
     await register(email);
     const [user] = (await api(`GET /users?email=${email}`)).users;
     await block(user);

@@ -280,7 +280,12 @@ function providerActions({ settings, overrides }, { id, name, enabled, source, c
       },
       { name: `settings.oauth.${id}.issuer`, label: t('Issuer'), type: 'url', isShown: () => Boolean(own?.issuer) },
       { name: `settings.oauth.${id}.enabled`, label: t('Offer it on the sign-in page'), type: 'checkbox' },
-      { name: `settings.oauth.${id}.trustMfa`, ...TRUST_MFA },
+      // Another issuer does not inherit the trust.
+      {
+        name: `settings.oauth.${id}.trustMfa`,
+        ...TRUST_MFA,
+        isShown: (values) => !own?.issuer || values.settings.oauth[id].issuer === own.issuer,
+      },
     ],
     success: t('Saved {name}.', { name }),
   });

@@ -6,7 +6,7 @@ import { methodName } from '../audit/events.js';
 import { approveUser } from './list.js';
 
 /** @type {Record<string, string>} The page with the rule behind a code. */
-const RULES = { login_method_disabled: 'sign-in/methods', mfa_required: 'sign-in/security' };
+const RULES = { login_method_disabled: 'sign-in/methods' };
 
 /**
  * @param {Output<'GET /users/{userId}/login-check'>['blockers']} blockers
