@@ -97,11 +97,6 @@ pub(super) async fn step(interaction: Interaction<'_>, step: Step) -> Result<Raw
                 (t.passkey_title.as_str(), of_client(&t.passkey_lead));
             template.links = vec![link(frame.sign_in_again(), &t.mfa_passkey)];
         }
-        Step::SingleSignOn(name) => {
-            (template.title, template.lead) =
-                (t.sso_title.as_str(), fill(&t.sso_lead, "organization", &name));
-            template.links = vec![link(frame.flow.to("/ui/identities"), &frame.t.continue_)];
-        }
         _ => {
             let is_sent = parameter(&interaction.call.query, "sent").is_some();
             template.done = is_sent.then_some(t.verify_sent.as_str());
