@@ -18,7 +18,8 @@ use super::answers::LinkedIdentity;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/auth/oauth/{provider}/link", Access::Session, Limit::Api, link)
-            .describes("Start to link a provider account; requires a recent login").errors(&[Code::LoginMethodDisabled])
+            .describes("Start to link a provider account; requires a recent login")
+            .errors(&[Code::LoginMethodDisabled])
             .errors(REAUTHENTICATION),
         get("/users/me/identities", Access::Session, Limit::Api, list)
             .describes("List the linked provider accounts"),

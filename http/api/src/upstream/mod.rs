@@ -58,16 +58,19 @@ fn endpoints() -> Vec<Endpoint> {
         get("/auth/oauth/providers", Access::Public, Limit::Api, providers)
             .describes("List the identity providers"),
         get("/auth/oauth/{provider}", Access::Public, Limit::Authentication, start)
-            .describes("Start a login with an identity provider").errors(&[Code::LoginMethodDisabled]),
+            .describes("Start a login with an identity provider")
+            .errors(&[Code::LoginMethodDisabled]),
         post("/auth/oauth/{provider}/callback", Access::Public, Limit::Authentication, end)
-            .describes("Complete a login with an identity provider").errors(SIGN_UP)
+            .describes("Complete a login with an identity provider")
+            .errors(SIGN_UP)
             .tenant_from_body()
             .answers(StatusCode::FOUND)
             .errors(LOGIN_ERRORS),
         get("/auth/oauth/{provider}/callback", Access::Public, Limit::Authentication, redirect_callback)
             .describes(
                 "Redirect the browser from the provider to the application, with a single-use code or an error",
-            ).errors(SIGN_UP)
+            )
+            .errors(SIGN_UP)
             .consumes_token()
             .errors(&[Code::TokenUsed]),
     ];
