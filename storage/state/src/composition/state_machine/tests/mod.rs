@@ -19,6 +19,7 @@ mod hidden_accounts;
 mod hooks;
 mod key_management;
 mod lockouts;
+mod login_steps;
 mod mails;
 mod organizations;
 mod ownership;

@@ -187,3 +187,11 @@ fn a_restricted_session_does_not_use_up_the_budget_of_the_account() {
     assert!(matches!(second, Err(Rejection::LimitReached { .. })));
     world.act_in(acting(1), 2, change).expect("another budget");
 }
+
+#[test]
+fn the_provider_of_a_guest_enrols_no_factor() {
+    let mut world = World::with_linked_guest();
+    world.require_mfa(None, 0);
+    assert_eq!(world.enter(5, guest()), Err(Rejection::MfaRequired));
+    assert!(world.has_event("user.login_failed"));
+}

@@ -1,0 +1,157 @@
+//! The steps of a login under the policy of its tenant, and remembered devices.
+
+use super::fixtures::{enable, enroll, passkey};
+use super::*;
+use crate::features::mfa::{
+    Disown, EnrollAtLogin, GUESSES, NewFactor, PrepareAppAtLogin, Proof, VerifySecondFactor,
+};
+use crate::features::password_login::LogIn;
+use crate::identity::device_tokens::RemoveDevice;
+use crate::identity::login_policy::{LoginPolicy, MfaPolicy};
+use crate::identity::sessions::Step::{EnrollMfa, SecondFactor};
+use crate::identity::sessions::{AcceptTerms, LoginOutcome, Session, Step};
+
+const DAY: Duration = Duration::from_secs(86_400);
+
+fn steps(outcome: Result<LoginOutcome, Rejection>) -> Result<Vec<Step>, Rejection> {
+    match outcome? {
+        LoginOutcome::Unfinished { steps, .. } => Ok(steps),
+        other => other.into_session().map(|_| Vec::new()),
+    }
+}
+
+impl World {
+    pub(super) fn require_mfa(&mut self, terms: Option<&str>, remember_days: u32) {
+        let mut policy = LoginPolicy::default();
+        (policy.login.mfa, policy.login.remember_mfa_days) = (MfaPolicy::Required, remember_days);
+        policy.terms.version = terms.map(Into::into);
+        self.change(|context| Ok(context.put((), &policy)?));
+    }
+}
+
+fn world_with_rule(terms: Option<&str>) -> World {
+    let mut world = World::new();
+    world.register(1).expect("a session");
+    world.require_mfa(terms, 2);
+    world
+}
+
+fn prepare(world: &mut World, login: u8) -> Result<(), Rejection> {
+    world
+        .propose(PrepareAppAtLogin { temp_token: temporary(login), seed: encrypted(&[login]) })
+        .map(drop)
+}
+
+fn confirm(world: &mut World, login: u8, seed: u8) -> Result<Vec<Step>, Rejection> {
+    let factor =
+        NewFactor::App { seed: encrypted(&[seed]), time_step: Some(100), backup_codes: Vec::new() };
+    steps(world.propose(EnrollAtLogin {
+        temp_token: temporary(login),
+        factor,
+        new: new_session(login),
+    }))
+}
+
+fn accept(world: &mut World, login: u8, version: &str) -> Result<Vec<Step>, Rejection> {
+    steps(world.propose(AcceptTerms {
+        temp_token: temporary(login),
+        version: version.into(),
+        new: new_session(login),
+    }))
+}
+
+#[test]
+fn each_step_reads_the_current_factors_and_rules() {
+    let world = &mut world_with_rule(Some("1"));
+    assert_eq!(world.refresh(1, 9).err(), Some(Rejection::MfaRequired));
+    for login in [2, 3] {
+        assert_eq!(steps(world.log_in(1, login, 100)), Ok(vec![EnrollMfa, Step::AcceptTerms]));
+        assert_eq!(prepare(world, login), Ok(()));
+    }
+    assert_eq!(accept(world, 2, "1"), Ok(vec![EnrollMfa]));
+    world.require_mfa(Some("2"), 0);
+    assert_eq!(confirm(world, 2, 2), Ok(vec![Step::AcceptTerms]));
+    assert_eq!(prepare(world, 2), Err(Rejection::InvalidToken));
+    // The other login may belong to a thief of the password.
+    for rejection in
+        [prepare(world, 3).err(), confirm(world, 3, 3).err(), accept(world, 3, "2").err()]
+    {
+        assert_eq!(rejection, Some(Rejection::MfaRequired));
+    }
+    assert_eq!(accept(world, 2, "1"), Err(Rejection::InvalidInput));
+    assert_eq!(world.count::<Session>(), 1);
+    assert_eq!(accept(world, 2, "2"), Ok(vec![]));
+    assert_eq!(accept(world, 2, "2"), Err(Rejection::TokenUsed));
+    assert_eq!((world.count::<Session>(), world.count_events("user.terms_accepted")), (2, 2));
+}
+
+#[test]
+fn wrong_first_codes_use_up_the_login() {
+    let world = &mut world_with_rule(None);
+    world.log_in(1, 2, 100).expect("steps");
+    for _ in 0..GUESSES {
+        assert_eq!(prepare(world, 2), Ok(()));
+        assert_eq!(confirm(world, 2, 3), Err(Rejection::InvalidMfaCode));
+    }
+    assert_eq!(confirm(world, 2, 2), Err(Rejection::TokenUsed));
+}
+
+#[test]
+fn a_user_with_only_a_passkey_presents_it_and_keeps_it() {
+    let world = &mut world_with_rule(None);
+    world.change(|context| Ok(context.put((user(1), passkey().id), &passkey())?));
+    assert_eq!(steps(world.log_in(1, 2, 100)), Ok(vec![SecondFactor]));
+    assert_eq!(prepare(world, 2), Err(Rejection::MfaRequired));
+    let remove = crate::features::passkeys::Remove { id: passkey().id };
+    assert_eq!(world.propose_as(acting(1), remove), Err(Rejection::LastLoginMethod));
+}
+
+#[test]
+fn an_owner_who_disowns_an_app_enrols_another_one() {
+    let world = &mut world_with_rule(None);
+    world.must_all([enroll(), enable(100)]);
+    let factors = world.get(user(1)).expect("an app");
+    let factors = crate::features::mfa::Factors { unconfirmed: true, ..factors };
+    world.change(|context| Ok(context.put(user(1), &factors)?));
+    world.log_in(1, 2, 100).expect("steps");
+    let disown = Disown { temp_token: temporary(2), new: new_session(2) };
+    assert_eq!(steps(world.propose(disown)), Ok(vec![EnrollMfa]));
+    assert_eq!((prepare(world, 2), confirm(world, 2, 2)), (Ok(()), Ok(vec![])));
+}
+
+#[test]
+fn a_device_is_remembered_for_the_days_after_its_second_factor() {
+    let log_in = |world: &mut World, login: u8, device: u8| {
+        let mut new = new_session(login);
+        new.device_token.presented = Some(token(device));
+        steps(world.propose(LogIn { user: user(1), verified: 1, rehashed: None, new }))
+    };
+    let ends: [fn(&mut World); 4] = [
+        |world| world.pass(DAY),
+        |world| world.require_mfa(None, 0),
+        |world| {
+            world.require_mfa(None, 30);
+            world.pass(DAY);
+        },
+        |world| world.must(request(acting(1), &RemoveDevice { device: new_session(2).device })),
+    ];
+    for end in ends {
+        let world = &mut world_with_rule(None);
+        world.must_all([enroll(), enable(100)]);
+        for login in [2, 3] {
+            assert_eq!(log_in(world, login, 2), Ok(vec![SecondFactor]));
+            started(world.propose(VerifySecondFactor {
+                temp_token: temporary(login),
+                user: user(1),
+                proof: Proof::Totp { generation: 1, time_step: Some(100 + u64::from(login)) },
+                policy: POLICY,
+                new: NewSession { remembers_device: login == 3, ..new_session(login) },
+            }));
+        }
+        assert_eq!(log_in(world, 4, 2), Ok(vec![SecondFactor]), "a copy of the former token");
+        world.pass(DAY);
+        assert_eq!(log_in(world, 5, 3), Ok(vec![]));
+        end(world);
+        assert_eq!(log_in(world, 6, 5), Ok(vec![SecondFactor]));
+    }
+}
