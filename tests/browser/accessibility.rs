@@ -70,4 +70,17 @@ async fn the_pages_have_no_accessibility_violations() {
     browser.press("Remove it and sign in").await;
     browser.expect_heading("Choose a new password").await;
     has_no_barriers(&browser, "/ui/password").await;
+    node.configure(json!({ "terms": { "version": "1" } })).await;
+    for button in ["Accept and continue", "Set up an authenticator app"] {
+        browser.open("/ui/sign-in").await;
+        browser.fill("email", "bob@example.com").await;
+        browser.fill("password", PASSWORD).await;
+        browser.press("Sign in").await;
+        browser.expect_text(button).await;
+        has_no_barriers(&browser, button).await;
+        node.configure(json!({ "login": { "mfa": "required", "rememberMfaDays": 30 } })).await;
+    }
+    browser.press("Set up an authenticator app").await;
+    browser.expect_text("Remember this device").await;
+    has_no_barriers(&browser, "/ui/mfa/enroll with a secret").await;
 }

@@ -64,16 +64,26 @@ export class Auth extends Resource {
   }
 
   /**
-   * Signs in. If the result has `requiresMfa`, `completeMfa` completes the login.
+   * Signs in. If the result has `requiresMfa`, `completeMfa` continues the login. `requiresAction` lists other steps.
    * With the `deviceToken` of this device's last login, failed logins of strangers do not lock the user out.
    */
   login(credentials: Body<'POST /auth/login'>, options?: CallOptions) {
     return this.request('POST /auth/login', { body: credentials }, options);
   }
 
-  /** Completes a login with a second factor. */
+  /** Continues a login with a second factor, or with the first code after `enrollMfa`. */
   completeMfa(factor: Body<'POST /auth/login/mfa'>, options?: CallOptions) {
     return this.request('POST /auth/login/mfa', { body: factor }, options);
+  }
+
+  /** Returns the secret for an authenticator app, for the step `enroll_mfa`. */
+  enrollMfa(login: Body<'POST /auth/login/mfa/enroll'>, options?: CallOptions) {
+    return this.request('POST /auth/login/mfa/enroll', { body: login }, options);
+  }
+
+  /** Continues a login with the step `accept_terms`. */
+  acceptTerms(terms: Body<'POST /auth/login/terms'>, options?: CallOptions) {
+    return this.request('POST /auth/login/terms', { body: terms }, options);
   }
 
   /** Removes a second factor that somebody else has added before the owner of the address signed in. */

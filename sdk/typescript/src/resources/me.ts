@@ -7,6 +7,7 @@ import { Resource } from './resource.js';
 export class CurrentUser extends Resource {
   readonly mfa = new SecondFactors(this.client);
   readonly identities = new Identities(this.client);
+  readonly devices = new Devices(this.client);
   readonly grants = new OwnGrants(this.client);
 
   get(options?: CallOptions) {
@@ -99,6 +100,18 @@ export class Identities extends Resource {
   unlink(provider: string, confirmation?: Body<'DELETE /users/me/identities/{provider}'>, options?: CallOptions) {
     const path = { provider };
     return this.request('DELETE /users/me/identities/{provider}', { path, body: confirmation }, options);
+  }
+}
+
+/** Devices on which the user has signed in. */
+export class Devices extends Resource {
+  list(options?: CallOptions) {
+    return this.items('GET /users/me/devices', 'devices', {}, options);
+  }
+
+  /** Ends the token of a device. Its sessions continue. */
+  delete(deviceId: string, options?: CallOptions) {
+    return this.request('DELETE /users/me/devices/{deviceId}', { path: { deviceId } }, options);
   }
 }
 

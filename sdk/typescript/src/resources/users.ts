@@ -77,6 +77,11 @@ export class Users extends Resource {
     return this.request('GET /users/{userId}/overview', { path: { userId } }, options);
   }
 
+  /** Returns the rules that refuse a login of the user. */
+  checkLogin(userId: string, options?: CallOptions) {
+    return this.request('GET /users/{userId}/login-check', { path: { userId } }, options);
+  }
+
   mfa(userId: string, options?: CallOptions) {
     return this.request('GET /users/{userId}/mfa', { path: { userId } }, options);
   }

@@ -31,18 +31,30 @@ class AsyncAuth(AsyncResource):
         return await self._call(models.LogIn, "POST", "/auth/login", encode(params.LogInRequest, fields))
 
     async def complete_mfa(self, **fields: Unpack[params.SecondFactorRequest]) -> models.CompletedLogIn:
-        """Complete a login with a second factor."""
+        """Continue a login with a second factor, or with the first code after `enroll_mfa`."""
         return await self._call(
             models.CompletedLogIn, "POST", "/auth/login/mfa", encode(params.SecondFactorRequest, fields)
         )
 
-    async def disown_mfa(self, **fields: Unpack[params.DisownFactorRequest]) -> models.CompletedLogIn:
-        """Complete a login, and remove an authenticator app that somebody else has enabled.
+    async def enroll_mfa(self, **fields: Unpack[params.LoginStepRequest]) -> models.TotpEnrolment:
+        """Get the secret for an authenticator app, for the step `enroll_mfa`."""
+        return await self._call(
+            models.TotpEnrolment, "POST", "/auth/login/mfa/enroll", encode(params.LoginStepRequest, fields)
+        )
+
+    async def accept_terms(self, **fields: Unpack[params.AcceptTermsRequest]) -> models.CompletedLogIn:
+        """Continue a login with the step `accept_terms`."""
+        return await self._call(
+            models.CompletedLogIn, "POST", "/auth/login/terms", encode(params.AcceptTermsRequest, fields)
+        )
+
+    async def disown_mfa(self, **fields: Unpack[params.LoginStepRequest]) -> models.CompletedLogIn:
+        """Continue a login, and remove an authenticator app that somebody else has enabled.
 
         The app was enabled before the first login of the address's owner, and was not used since.
         """
         return await self._call(
-            models.CompletedLogIn, "POST", "/auth/login/mfa/disown", encode(params.DisownFactorRequest, fields)
+            models.CompletedLogIn, "POST", "/auth/login/mfa/disown", encode(params.LoginStepRequest, fields)
         )
 
     async def refresh(self, **fields: Unpack[params.RefreshTokenRequest]) -> models.SessionTokens:

@@ -20,6 +20,7 @@ class AsyncCurrentUser(AsyncResource):
 
     def __init__(self, transport: AsyncTransport) -> None:
         super().__init__(transport)
+        self.devices = AsyncDevices(transport)
         self.grants = AsyncOwnGrants(transport)
         self.identities = AsyncIdentities(transport)
         self.mfa = AsyncSecondFactors(transport)
@@ -73,6 +74,18 @@ class AsyncCurrentUser(AsyncResource):
     async def verify_phone(self, **fields: Unpack[params.ConfirmPhoneRequest]) -> None:
         """Verify the current user's phone number with a code."""
         await self._run("POST", "/users/me/verify-phone/confirm", encode(params.ConfirmPhoneRequest, fields))
+
+
+class AsyncDevices(AsyncResource):
+    """Devices on which the user has signed in."""
+
+    def list(self) -> AsyncList[models.DeviceList, models.KnownDevice]:
+        """List the devices, the most recent one first."""
+        return self._list(models.DeviceList, "devices", "/users/me/devices")
+
+    async def delete(self, device_id: str) -> None:
+        """End the token of a device; its sessions continue."""
+        await self._run("DELETE", f"/users/me/devices/{segment(device_id)}")
 
 
 class AsyncIdentities(AsyncResource):

@@ -75,6 +75,10 @@ class AsyncUsers(AsyncResource):
         """Revoke one session of a user."""
         await self._run("DELETE", f"/users/{segment(user_id)}/sessions/{segment(session_id)}")
 
+    async def check_login(self, user_id: str) -> models.LoginCheck:
+        """List the rules that refuse a login of the user."""
+        return await self._call(models.LoginCheck, "GET", f"/users/{segment(user_id)}/login-check")
+
     async def overview(self, user_id: str) -> models.UserOverview:
         """Get a user with login methods, sessions, organizations and the last failed login."""
         return await self._call(models.UserOverview, "GET", f"/users/{segment(user_id)}/overview")
