@@ -46,6 +46,9 @@ export function requestOf({ operation, path, pathOf, organization, fields, body 
   });
 }
 
+/** The key of the last action whose first request has succeeded. A repetition would fail its `If-Match`. */
+let halfDone = '';
+
 /**
  * Sends the request of an action, and saves the response if it is a download.
  * @param {Action} action
@@ -53,11 +56,16 @@ export function requestOf({ operation, path, pathOf, organization, fields, body 
  * @param {string} idempotencyKey
  */
 export async function perform(action, values, idempotencyKey) {
+  if (action.followUp) {
+    if (halfDone !== idempotencyKey) await send(requestOf(action, values), { idempotencyKey });
+    halfDone = idempotencyKey;
+    return send(action.followUp(values), { idempotencyKey: `${idempotencyKey}-2` });
+  }
   const result = await send(requestOf(action, values), { idempotencyKey });
   if (action.download && result instanceof Blob) {
     const href = URL.createObjectURL(result);
     Object.assign(document.createElement('a'), { href, download: action.download }).click();
     setTimeout(URL.revokeObjectURL, 60_000, href);
   }
-  return action.followUp ? send(action.followUp(values), { idempotencyKey: `${idempotencyKey}-2` }) : result;
+  return result;
 }
