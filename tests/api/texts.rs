@@ -71,6 +71,6 @@ async fn mails_and_notices_have_the_language_of_their_user() {
     alice.session.put("/users/me", json!({ "locale": "es_mx" })).await.expect_ok(200);
     assert_eq!(alice.session.me().await.data()["locale"], "es-MX");
     alice.enrol_app().await;
-    let notice = node.mail_to(&alice.email).await;
+    let notice = node.mails_to(&alice.email).await.remove(0);
     assert!(notice.text.starts_with("Hola:") && notice.text.contains("/ui/account"));
 }

@@ -39,6 +39,11 @@ impl Mail {
         self.text.lines().find(is_code).expect("a code")
     }
 
+    /// True for an English notice about a changed login method.
+    pub fn is_change_notice(&self) -> bool {
+        self.text.contains("secure your account and contact support")
+    }
+
     /// Returns the token in the link.
     #[track_caller]
     pub fn token(&self) -> String {
@@ -107,9 +112,9 @@ impl Node {
         mails.filter(|mail| mail.to == address).collect()
     }
 
-    /// Returns the newest mail to an address.
+    /// Returns the newest mail to an address, apart from notices about changed login methods.
     pub async fn mail_to(&self, address: &str) -> Mail {
-        let newest = self.mails_to(address).await.into_iter().next();
+        let newest = self.mails_to(address).await.into_iter().find(|mail| !mail.is_change_notice());
         newest.unwrap_or_else(|| panic!("there is no mail to {address}"))
     }
 }
