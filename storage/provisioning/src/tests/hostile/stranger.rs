@@ -98,7 +98,7 @@ fn register(model: &mut Model) -> Option<()> {
     };
     let started = model.send(Principal::Anonymous, register)?.session?;
     model.deliver(&address, token);
-    model.hostile.sessions.push(principal_of(&started));
+    model.hostile.sessions.push(principal_of(&started.into_session().expect("a session")));
     Some(())
 }
 

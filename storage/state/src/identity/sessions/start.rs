@@ -18,7 +18,7 @@ use crate::frame::notice::{Notice, NoticeKind};
 use crate::identity::decisions;
 use crate::identity::device_tokens::{self, DeviceTokenHashes};
 use crate::identity::login_policy::LoginPolicy;
-use crate::identity::organizations::access::{self, Authentication};
+use crate::identity::organizations::access::Authentication;
 use crate::identity::users::{AccountSource, Profile, User};
 
 /// A new session: the values that the proposer generates.
