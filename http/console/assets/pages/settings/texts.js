@@ -26,7 +26,13 @@ const ON_SIGN_IN =
   /^(sign_in(_title|_lead)?|email|password|forgot_password|passkey_sign_in|magic_link_ask|no_account|sign_up)$/;
 
 /** @param {PageProps} props */
-export function Texts({ tenant, params: { language = 'en', search = '', cursor } }) {
+export function Texts(props) {
+  // The key loads the list of languages again after one was added.
+  return html`<${TextsOfLanguage} key=${props.params.language ?? 'en'} ...${props} />`;
+}
+
+/** @param {PageProps} props */
+function TextsOfLanguage({ tenant, params: { language = 'en', search = '', cursor } }) {
   const languages = useQuery(request('GET /tenant/texts', {})).data?.languages ?? [];
   const query = useQuery(request('GET /tenant/texts/{language}', { path: { language } }));
   const saved = query.data ?? { language, texts: {}, defaults: {} };
