@@ -37,6 +37,7 @@ fn endpoints() -> Vec<Endpoint> {
             .errors(&[Code::MfaRequired]),
         post("/auth/passkeys/register/complete", Access::Session, Limit::Api, register)
             .describes("Complete the registration of a passkey")
+            .errors(&[Code::MfaRequired])
             .errors(&[Code::LoginMethodDisabled])
             .errors(&[Code::TokenUsed, Code::InvalidCredentials]),
         post(

@@ -194,6 +194,7 @@ async fn act(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error> {
             see_other(&page.frame.flow.next_page()).map(Raw)
         }
         Ok(()) => page.go_to_with(PATH, "done=1").map(Raw),
+        Err(error) if needs_login(&error) => page.sign_in_again(),
         Err(error) => {
             let status = add_passkey_error(&mut page, error)?;
             render(&page, &call, status, None).await

@@ -10,6 +10,7 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_state::frame::command::{ApplyError, Charge, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::PendingEvent;
+use janua_state::frame::snapshot::Snapshot;
 use janua_state::frame::view::View;
 use janua_state::identity::groups::{GroupId, ScimGroup, Scope};
 use janua_state::identity::organizations::access::allows_address;
@@ -126,7 +127,9 @@ impl MfaRule {
     pub fn is_met(self, methods: &[Method]) -> bool {
         match self {
             Self::Optional => true,
-            Self::Required => methods.iter().any(|method| method.is_second_factor()),
+            Self::Required => methods
+                .iter()
+                .any(|method| method.is_second_factor() || *method == Method::ProviderMfa),
             Self::Passkey => methods.contains(&Method::Passkey),
         }
     }
@@ -242,6 +245,7 @@ impl Client {
         PendingEvent::new(ACCESS_DENIED, user)
             .with("clientId", self.event_id().as_str())
             .with("reason", reason.name())
+            .with_snapshot(Snapshot::default().with("clientId", self.client_id()))
     }
 }
 

@@ -251,7 +251,7 @@ impl Client {
         view.get::<User>(user)?.map_or(Ok(None), |user| user.external_subject(view))
     }
 
-    /// The id by which events name the client. No other client ever has it.
+    /// The id of the client as the object of an event. No other client ever has it.
     pub(crate) fn event_id(&self) -> String {
         match &self.source {
             Source::Document(url) => url.clone(),

@@ -10,10 +10,13 @@ use janua_state::frame::view::View;
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
-use crate::{Client, ClientId, SubjectSource};
+use crate::{Client, ClientId, MfaRule, SubjectSource};
 
 /// Maximum number of clients that the page of a user's applications considers.
 const MAX_HOMES: usize = 1000;
+
+/// Number of clients that require a factor, from which every user counts as admitted by one.
+const MANY_WITH_MFA: usize = 50;
 
 /// The client with a chosen `client_id`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,6 +44,8 @@ impl ListedClient {
     const WITH_HOME: u8 = 0;
     /// The clients whose tokens end after some changes of a user or a membership.
     pub(crate) const SELECTIVE: u8 = 1;
+    /// The clients that require a factor.
+    const WITH_MFA: u8 = 2;
 }
 
 impl ClientId {
@@ -75,6 +80,7 @@ impl Client {
         for (list, is_listed) in [
             (ListedClient::WITH_HOME, settings.home_url.is_some()),
             (ListedClient::SELECTIVE, is_selective),
+            (ListedClient::WITH_MFA, settings.access.mfa != MfaRule::Optional),
         ] {
             if exists && is_listed {
                 context.put::<ListedClient>((list, self.id), &ListedClient(self.id))?;
@@ -101,4 +107,17 @@ impl Client {
         homes.sort_by_cached_key(|(name, _)| name.to_lowercase());
         Ok(homes)
     }
+}
+
+/// True if a client that admits a user requires a factor.
+pub(crate) fn relies_on_factor(view: &View<'_>, user: &User) -> Result<bool, StorageError> {
+    let listed = view.first::<ListedClient>(ListedClient::WITH_MFA, MANY_WITH_MFA)?;
+    for (_, ListedClient(id)) in &listed {
+        if let Some(client) = view.get::<Client>(*id)?
+            && client.check_user(view, user)?.is_granted()
+        {
+            return Ok(true);
+        }
+    }
+    Ok(listed.len() == MANY_WITH_MFA)
 }

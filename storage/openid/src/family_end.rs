@@ -130,7 +130,7 @@ fn end_and_announce(
         context.record(
             PendingEvent::new(TOKENS_REVOKED, user)
                 .with("sessionId", session.to_string().as_str())
-                .with("clientId", client.event_id().as_str()),
+                .with("clientId", client.client_id().as_str()),
         );
         if kept.iter().all(|family| family.authorization.browser != session) {
             Logout::enqueue(context, key, &[(client.clone(), subject)])?;

@@ -16,7 +16,7 @@ use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
 use crate::claims::ProfileUpdate;
-use crate::events::{GRANT_CREATED, GRANT_REVOKED, GRANT_UPDATED};
+use crate::events::{CLIENT_AUTHORIZED, GRANT_CREATED, GRANT_REVOKED, GRANT_UPDATED};
 use crate::{
     Access, Client, ClientId, Family, GrantId, ResourceServer, ResourceServerId, Source, scopes,
 };
@@ -280,9 +280,11 @@ impl Grant {
             .with("scopes", self.scopes())
             .with("createdAt", self.created.to_string())
             .with("lastUsedAt", self.last_used.to_string());
+        let is_about_client = event_type == CLIENT_AUTHORIZED;
+        let client_id = if is_about_client { client.event_id() } else { client.client_id() };
         PendingEvent::new(event_type, self.user)
             .with("grantId", self.id.to_string().as_str())
-            .with("clientId", client.event_id().as_str())
+            .with("clientId", client_id.as_str())
             .with_snapshot(snapshot)
     }
 }

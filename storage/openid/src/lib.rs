@@ -128,6 +128,7 @@ pub static CAPABILITY: Capability = Capability {
         revoke_access: Some(grant::revoke_access),
         object_name: Some(events::object_name),
         update_user: Some(claims::update_user),
+        relies_on_factor: Some(client_index::relies_on_factor),
         review_access: Some(admission_review::AdmissionReview::start),
         end_session: Some(logout::end_session),
         end_membership: Some(family::end_membership),

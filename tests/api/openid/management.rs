@@ -21,6 +21,9 @@ async fn a_client_has_defaults_and_its_secret_is_shown_once() {
         "introspects": [], "requirePkce": false, "requirePar": false, "requireDpop": false,
         "requireVerifiedEmail": true, "username": "email", "idTokenAlgorithm": "RS256",
         "claims": [], "accessTokenAlgorithm": "RS256",
+        "clientId": id, "homeUrl": null, "defaultScopes": [], "subject": "id",
+        "access": { "allow": null, "mfa": "optional", "allowedIpRanges": [] },
+        "audienceIncludesClient": false, "rotatesRefreshTokens": true,
         "accessTtl": null, "enabled": true, "createdAt": created.data()["createdAt"],
     });
     assert_eq!(shown.data(), &expected);

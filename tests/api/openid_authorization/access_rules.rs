@@ -142,4 +142,16 @@ async fn a_user_sets_up_the_required_factor_and_continues() {
     let credential = Authenticator::new().create_passkey(begun.data()).await;
     tab.submit("/ui/passkeys", &[("credential", &credential.to_string())]).await;
     assert!(vault.is_active(&vault.redeem(&tab).await).await);
+
+    // A password alone does not replace the passkey that protects an application.
+    let bob = node.register("bob").await.session;
+    let (_, passkey) = bob.register_passkey().await;
+    let other = Authenticator::new().create_passkey(&bob.begin_passkey_registration().await).await;
+    for refused in [
+        bob.complete_passkey_registration(other).await,
+        bob.delete(&format!("/passkeys/{passkey}")).await,
+        bob.post("/users/me/mfa/totp/enroll", json!({ "password": PASSWORD })).await,
+    ] {
+        refused.expect_error(403, "mfa_required");
+    }
 }

@@ -31,7 +31,9 @@ pub(super) fn step(
     let is_requested =
         login.wants_second_factor && (user.profile.mfa_enabled || !login.accepts_single_factor);
     let needed = if is_requested { rule.mfa.max(MfaRule::Required) } else { rule.mfa };
-    if needed.is_met(&session.methods) {
+    // A trusted provider meets the rule of a client, but does not change `acr`.
+    let has_acr = !is_requested || session.methods.iter().any(|method| method.is_second_factor());
+    if has_acr && needed.is_met(&session.methods) {
         return Ok(None);
     }
     let has_passkey = !view.first::<Passkey>(session.user, 1)?.is_empty();

@@ -32,6 +32,8 @@ pub struct Hooks {
     pub update_user: Option<UpdateUser>,
     /// Runs after a command, for each user who has lost an organization or a group of the tenant.
     pub review_access: Option<UpdateUser>,
+    /// Returns true if an application of the user requires a second factor or a passkey.
+    pub relies_on_factor: Option<ReliesOnFactor>,
     /// Returns the source whose decision a registration or login needs, if the tenant has one.
     pub decider: Option<FindDecider>,
     /// Runs after a session has ended, for any reason.
@@ -59,6 +61,7 @@ type EraseUser = fn(&mut ApplyContext<'_, '_>, &User) -> Result<(), ApplyError>;
 type RevokeAccess = fn(&mut ApplyContext<'_, '_>, &mut User) -> Result<(), ApplyError>;
 type UpdateUser = fn(&mut ApplyContext<'_, '_>, UserId) -> Result<(), StorageError>;
 type FindDecider = fn(&View<'_>, Occasion) -> Result<Option<Decider>, StorageError>;
+type ReliesOnFactor = fn(&View<'_>, &User) -> Result<bool, StorageError>;
 type EndSession = fn(&mut ApplyContext<'_, '_>, &Session, EndReason) -> Result<(), StorageError>;
 type EndMembership = fn(&mut ApplyContext<'_, '_>, &Member) -> Result<(), ApplyError>;
 type IsProvisioned = fn(&View<'_>, OrganizationId, UserId) -> Result<bool, StorageError>;
@@ -77,6 +80,7 @@ impl Hooks {
         revoke_access: None,
         update_user: None,
         review_access: None,
+        relies_on_factor: None,
         decider: None,
         end_session: None,
         end_membership: None,
@@ -192,6 +196,15 @@ impl View<'_> {
     /// The name of an object of an extension, such as a client.
     pub fn object_name(&self, id: &str) -> Result<Option<String>, StorageError> {
         declared(|hooks| hooks.object_name).find_map(|hook| hook(self, id).transpose()).transpose()
+    }
+
+    pub(crate) fn relies_on_factor(&self, user: &User) -> Result<bool, StorageError> {
+        for hook in declared(|hooks| hooks.relies_on_factor) {
+            if hook(self, user)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     pub(crate) fn is_provisioned(

@@ -68,6 +68,7 @@ impl Command for Enroll {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        context.require_protecting_passkey()?;
         let user = confirmed_user(context, self.verified)?.profile.id;
         let mut factors = context.get::<Factors>(user)?.unwrap_or_default();
         factors.generation += 1;
@@ -87,6 +88,7 @@ impl Command for Enable {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        context.require_protecting_passkey()?;
         let (id, session) = context.user_session()?;
         let mut factors = context.get::<Factors>(id)?.unwrap_or_default();
         let mut app = factors.pending.take().ok_or(Rejection::NotFound)?;

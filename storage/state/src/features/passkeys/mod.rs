@@ -207,6 +207,7 @@ impl Command for Register {
     type Reply = Passkey;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Passkey, ApplyError> {
+        context.require_protecting_passkey()?;
         context.view().require_method(LoginMethod::Passkey)?;
         let (user, session) = context.user_session()?;
         if self.passkey.user != user {
@@ -277,6 +278,7 @@ impl Command for Remove {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        context.require_protecting_passkey()?;
         let user = context.user()?;
         user.require_other_factor(&context.view())?;
         remove(context, &user, self.id)

@@ -11,7 +11,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{EndReason, Method, Session, end, start};
+use super::{EndReason, Session, end, start};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::priority::Priority;
@@ -353,18 +353,5 @@ impl Session {
         self.timed_out.extend(timeouts.newly_elapsed(self, seen));
         (self.last_active, self.expires) = (self.last_active.max(seen), self.expires.max(expires));
         true
-    }
-}
-
-impl ApplyContext<'_, '_> {
-    /// Adds a factor that the user has just set up and presented to the login of a browser. A request that waits for
-    /// it then continues without another login, which would prove nothing more.
-    pub(crate) fn add_factor_to_browser(&mut self, factor: Method) -> Result<(), ApplyError> {
-        let mut session = self.session()?;
-        if session.as_browser().is_some() && !session.methods.contains(&factor) {
-            session.methods.push(factor);
-            self.put::<Session>((session.user, session.id), &session)?;
-        }
-        Ok(())
     }
 }

@@ -2,6 +2,7 @@
 
 mod browser;
 mod end;
+mod factors;
 mod offline;
 mod providers;
 mod refresh;

@@ -1,0 +1,33 @@
+//! The current session, when its user changes a factor.
+
+use super::{Method, Session};
+use crate::frame::command::{ApplyError, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::identity::users::Passkey;
+
+impl ApplyContext<'_, '_> {
+    /// Rejects a login without a factor, if only a passkey protects an application of the user. The thief of a
+    /// password could otherwise enter it with a new factor.
+    pub(crate) fn require_protecting_passkey(&self) -> Result<(), ApplyError> {
+        let (session, user, view) = (self.session()?, self.user()?, self.view());
+        if !user.profile.mfa_enabled
+            && !session.methods.iter().any(|method| method.is_second_factor())
+            && !view.first::<Passkey>(session.user, 1)?.is_empty()
+            && view.relies_on_factor(&user)?
+        {
+            return Err(Rejection::MfaRequired.into());
+        }
+        Ok(())
+    }
+
+    /// Adds a factor that the user has just set up and presented to the login of a browser. A request that waits for
+    /// it then continues without another login, which would prove nothing more.
+    pub(crate) fn add_factor_to_browser(&mut self, factor: Method) -> Result<(), ApplyError> {
+        let mut session = self.session()?;
+        if session.as_browser().is_some() && !session.methods.contains(&factor) {
+            session.methods.push(factor);
+            self.put::<Session>((session.user, session.id), &session)?;
+        }
+        Ok(())
+    }
+}
