@@ -177,7 +177,7 @@ catalogue! {
         "An account of this provider is linked already; unlink it there first");
     /// The login method is the last one of the user.
     LastLoginMethod(LastLoginMethod) = row(S::CONFLICT, "last_login_method",
-        "This is the last way to sign in; add another one before you remove it")
+        "This is the last way to sign in, or a required factor; add another one first")
         .form(None);
     /// The idempotency key was used for another request.
     IdempotencyConflict(IdempotencyConflict) = row(S::CONFLICT, "idempotency_conflict",
