@@ -25,7 +25,7 @@ async fn a_server_resets_a_lost_second_factor() {
     alice.session.expect_revoked().await;
     assert_eq!(node.api.send_backup_code(&waiting, &lost.backup_codes[0]).await.status, 401);
     let mails = node.mails_to(&alice.email).await;
-    assert_eq!(mails.iter().filter(|mail| mail.subject.contains("second factor")).count(), 1);
+    assert_eq!(mails.iter().filter(|mail| mail.subject.contains("factor was removed")).count(), 1);
     let events = answer(node.server(Method::GET, "/events?types=user.mfa_disabled")).await;
     assert_eq!(events.data()["events"].as_array().map(Vec::len), Some(1), "{}", events.text);
 

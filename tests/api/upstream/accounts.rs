@@ -194,7 +194,7 @@ async fn add_everything(node: &Node, issuer: &Issuer, mallory: &User) -> Authent
     let profile = json!({ "firstName": "Mallory", "phoneNumber": "+14155550123" });
     mallory.session.put("/users/me", profile).await.expect_ok(200);
     let (passkey, _) = mallory.session.register_passkey().await;
-    assert_eq!(node.mails_to(&mallory.email).await.len(), 1);
+    assert_eq!(node.mails_to(&mallory.email).await.len(), 3, "the verification, and two notices");
     passkey
 }
 

@@ -100,6 +100,7 @@ impl<'a> Client<'a> {
             "{orgId}" => &self.organization,
             "{userId}" => &self.user,
             "{tenantId}" => "default",
+            "{language}" => "en",
             _ if segment.starts_with('{') => "unknown",
             _ => segment,
         });

@@ -91,7 +91,7 @@ export function plainTable(rows, columns, details) {
  * @param {{ target: Element, currentTarget: Element }} event
  */
 function followRow({ target, currentTarget }) {
-  if (target.closest('a, button, [tabindex]') || !getSelection()?.isCollapsed) return;
+  if (target.closest('a, button, td [tabindex]') || !getSelection()?.isCollapsed) return;
   const control = currentTarget.querySelector('.expander button') ?? currentTarget.querySelector('.person a');
   if (control instanceof HTMLElement) control.click();
 }
