@@ -12,7 +12,7 @@ use reqwest::{Method, Url};
 use serde_json::json;
 
 /// Pages without a session.
-const PAGES: [&str; 12] = [
+const PAGES: [&str; 13] = [
     "/ui/sign-in",
     "/ui/sign-up",
     "/ui/magic-link",
