@@ -51,11 +51,14 @@ async fn only_a_server_trusts_the_mfa_of_an_issuer() {
     let scene = Scene::start().await;
     let Scene { node, customer, connection, .. } = &scene;
     let (path, trust) = (format!("/connections/{connection}"), json!({ "trustMfa": true }));
-    customer.send(Method::PATCH, &path, trust.clone()).await.expect_status(403);
+    customer
+        .send(Method::PATCH, &path, trust.clone())
+        .await
+        .expect_error(403, "insufficient_permissions");
     customer
         .send(Method::POST, "/connections", json!({ "trustMfa": true, "enabled": false }))
         .await
-        .expect_status(403);
+        .expect_error(403, "insufficient_permissions");
     send(node, Method::PATCH, &format!("/organizations/{}{path}", customer.id), trust)
         .await
         .expect_ok(200);
