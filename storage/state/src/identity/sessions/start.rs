@@ -113,6 +113,9 @@ pub fn start(
     // The rules read the address of the account, which may be new.
     user.save(context)?;
     let (view, policy) = (context.view(), context.view().login_policy()?);
+    if let Some(provider) = &login.provider {
+        super::ProviderEnd::require_none(&view, login.user, provider)?;
+    }
     let connection = view.connection_key(login.connection())?;
     let first = Authentication { user: login.user, methods: &[login.first_factor], connection };
     if let Some(rejection) = refusals(&view, &policy, user, first, login.kind)?.into_iter().next() {
