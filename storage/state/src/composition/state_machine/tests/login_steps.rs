@@ -10,6 +10,7 @@ use crate::identity::device_tokens::RemoveDevice;
 use crate::identity::login_policy::{LoginPolicy, MfaPolicy};
 use crate::identity::sessions::Step::{EnrollMfa, SecondFactor};
 use crate::identity::sessions::{AcceptTerms, LoginOutcome, Session, Step};
+use crate::identity::{growth, statistics};
 
 const DAY: Duration = Duration::from_secs(86_400);
 
@@ -21,6 +22,18 @@ fn steps(outcome: Result<LoginOutcome, Rejection>) -> Result<Vec<Step>, Rejectio
 }
 
 impl World {
+    /// The records that a refused login must not change: all but its event, with the counters and their expiry.
+    pub(super) fn records_without_events(&self) -> BTreeMap<Vec<u8>, Vec<u8>> {
+        let of_events =
+            [&audit::CAPABILITY, &statistics::CAPABILITY, &growth::CAPABILITY, &expiry::CAPABILITY];
+        let kinds: Vec<_> =
+            of_events.iter().flat_map(|one| one.records).map(|one| one.kind).collect();
+        let mut records = self.records.clone();
+        records
+            .retain(|key, _| record::type_of(key).is_none_or(|(_, kind)| !kinds.contains(&kind)));
+        records
+    }
+
     pub(super) fn require_mfa(&mut self, terms: Option<&str>, remember_days: u32) {
         let mut policy = LoginPolicy::default();
         (policy.login.mfa, policy.login.remember_mfa_days) = (MfaPolicy::Required, remember_days);

@@ -21,7 +21,6 @@ use crate::identity::email_verification::{Confirm, RequestChange};
 use crate::identity::linked_accounts::{Identity, IdentityOwner};
 use crate::identity::sessions::{LoginOutcome, Session};
 use crate::identity::users::Passkey;
-use crate::identity::{growth, statistics};
 use crate::testing::fixtures::accounts::{account_of_owner, provider_login, update_account};
 use crate::testing::fixtures::email_changes::{confirm_as, limit, mail, outgoing};
 
@@ -282,18 +281,10 @@ fn an_app_that_the_owner_has_presented_remains() {
 #[test]
 fn a_provider_signs_nobody_in_to_an_account_whose_address_was_never_verified() {
     let mut world = World::with_stranger();
-    let mut before = world.records.clone();
+    let before = world.records_without_events();
     assert_eq!(world.send(log_in_with_provider()), Err(Rejection::AccountLinkRequired));
     assert_eq!(world.count_events("user.login_failed"), 1);
-    // Only that event remains, with its counters and their expiry.
-    let of_event =
-        [&audit::CAPABILITY, &statistics::CAPABILITY, &growth::CAPABILITY, &expiry::CAPABILITY];
-    let kinds: Vec<_> = of_event.iter().flat_map(|one| one.records).map(|one| one.kind).collect();
-    for records in [&mut before, &mut world.records] {
-        records
-            .retain(|key, _| record::type_of(key).is_none_or(|(_, kind)| !kinds.contains(&kind)));
-    }
-    assert_eq!(world.records, before, "its owner still links it in a session");
+    assert_eq!(world.records_without_events(), before, "its owner still links it in a session");
 }
 
 #[test]

@@ -133,11 +133,12 @@ fn a_managed_user_accepts_no_invitation_to_single_sign_on_with_a_password() {
     configure(&mut world, |settings| settings.sso_required = Some(true));
     world.act(Principal::Operator, invite(2, MEMBER, 50)).expect("an invitation");
     world.act(Principal::Operator, invite(9, MEMBER, 51)).expect("an invitation");
-    let records = world.records.clone();
+    let records = world.records_without_events();
     let registration = world.propose_as(Principal::Anonymous, register_by(9, 51, 9));
     assert_eq!(registration.err(), Some(Rejection::SsoRequired));
     assert_eq!(world.propose_as(acting(2), accept(2, 50)).err(), Some(Rejection::SsoRequired));
-    assert_eq!(world.records, records, "nothing remains");
+    assert_eq!(world.records_without_events(), records, "nothing else remains");
+    assert_eq!(world.count_events("user.login_failed"), 1);
 }
 
 #[test]
