@@ -238,9 +238,7 @@ async fn calls_are_signed_and_only_strong_keys_manage_hooks() {
     for (path, status) in [("/hooks/login", 200), ("/hooks/password", 403)] {
         for method in [Method::PUT, Method::DELETE] {
             let request = node.api.request(method, path).header("X-API-Key", &key);
-            answer(request.json(&json!({ "url": scene.backend.url() })))
-                .await
-                .expect_status(status);
+            answer(request.json(&json!({ "url": scene.backend.url() }))).await.expect_http(status);
         }
     }
 }

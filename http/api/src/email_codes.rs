@@ -28,13 +28,7 @@ pub fn capability() -> Capability {
             .describes("Sign in with a code by email")
             .tenant_from_body()
             .errors(SIGN_UP)
-            .errors(&[
-                Code::InvalidCode,
-                Code::AccountSuspended,
-                Code::SsoRequired,
-                Code::DeniedByHook,
-                Code::HookFailed,
-            ]),
+            .errors(&[Code::InvalidCode, Code::AccountSuspended, Code::SsoRequired]),
     ])
 }
 

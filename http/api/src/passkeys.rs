@@ -53,6 +53,7 @@ fn endpoints() -> Vec<Endpoint> {
         post("/auth/passkeys/authenticate/complete", Access::Public, Limit::Authentication, log_in)
             .describes("Complete a login with a passkey")
             .errors(&[Code::LoginMethodDisabled, Code::ApprovalRequired])
+            .errors(&[Code::DeniedByHook, Code::HookFailed])
             .errors(&[
                 Code::TokenUsed,
                 Code::InvalidCredentials,

@@ -57,10 +57,12 @@ fn endpoints() -> Vec<Endpoint> {
                 Code::ChallengeRequired,
             ])
             .errors(NEW_PASSWORD)
+            .errors(&[Code::DeniedByHook, Code::HookFailed])
             .errors(&[Code::EmailAlreadyExists, Code::InsufficientPermissions]),
         post("/auth/login", Access::Public, Limit::Authentication, log_in)
             .describes("Authenticate with email and password")
             .errors(&[Code::LoginMethodDisabled, Code::ApprovalRequired])
+            .errors(&[Code::DeniedByHook, Code::HookFailed])
             .errors(&[
                 Code::InvalidCredentials,
                 Code::AccountLocked,

@@ -342,8 +342,13 @@ pub const LOGIN_STEP: &[Code] = &[
 ];
 
 /// Codes of endpoints that may create an account and log in to it.
-pub const SIGN_UP: &[Code] =
-    &[Code::LoginMethodDisabled, Code::RegistrationDomainNotAllowed, Code::ApprovalRequired];
+pub const SIGN_UP: &[Code] = &[
+    Code::LoginMethodDisabled,
+    Code::RegistrationDomainNotAllowed,
+    Code::ApprovalRequired,
+    Code::DeniedByHook,
+    Code::HookFailed,
+];
 
 /// Codes of endpoints at which anybody requests the mail of a login method.
 pub const LOGIN_MAIL: &[Code] = &[Code::LoginMethodDisabled, Code::ChallengeRequired];

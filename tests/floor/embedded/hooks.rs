@@ -10,16 +10,19 @@ async fn rust_handlers_decide_at_each_point() {
     let application = Application::with(|builder| {
         let points =
             [(Point::Registration, "eve"), (Point::Login, "bob"), (Point::Password, "eve")];
-        points.into_iter().fold(builder, |builder, (point, denied)| {
-            builder.hook(point, move |request| async move {
-                match request.user.email.trim_end_matches("@example.com") {
-                    "error" => Err("the database is down".into()),
-                    "panic" => panic!("a bug"),
-                    name if name == denied => Ok(Response::deny("No")),
-                    _ => Ok(Response::allow()),
-                }
-            })
-        })
+        points.into_iter().fold(
+            builder.set("limits.authentication", 0),
+            |builder, (point, denied)| {
+                builder.hook(point, move |request| async move {
+                    match request.user.email.trim_end_matches("@example.com") {
+                        "error" => Err("the database is down".into()),
+                        "panic" => panic!("a bug"),
+                        name if name == denied => Ok(Response::deny("No")),
+                        _ => Ok(Response::allow()),
+                    }
+                })
+            },
+        )
     })
     .await;
     let api = &application.api;

@@ -56,6 +56,7 @@ pub(super) fn invitation_endpoints() -> Vec<Endpoint> {
         post("/organizations/invites/accept", Access::Public, Limit::Authentication, accept)
             .describes("Accept an invitation as the current user, or register by it")
             .errors(&[Code::RegistrationDomainNotAllowed])
+            .errors(&[Code::DeniedByHook, Code::HookFailed])
             .tenant_from_body()
             .errors(NEW_PASSWORD)
             .errors(&[

@@ -32,6 +32,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 Code::SessionRevoked,
                 Code::IdentityAlreadyLinked,
             ])
+            .errors(&[Code::DeniedByHook, Code::HookFailed])
             .errors(RESTRICTED_SESSION),
     ]
 }

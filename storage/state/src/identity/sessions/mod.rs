@@ -183,6 +183,8 @@ pub struct Session {
     pub methods: Vec<Method>,
     /// The connection with its organization, if the login was a single sign-on.
     pub connection: Option<(OrganizationId, ConnectionId)>,
+    /// The name of the provider or connection with which the session ends, and the time of that login.
+    pub provider: Option<(String, Timestamp)>,
     /// The organization in which the session acts, if the user has selected one.
     pub organization: Option<OrganizationId>,
     /// True if its tokens name no organization until the user selects one, not even the only one.

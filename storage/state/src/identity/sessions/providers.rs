@@ -91,6 +91,10 @@ impl ProviderEnd {
         }
     }
 
+    fn ends(&self, session: &Session) -> bool {
+        session.provider.as_ref().is_some_and(|(_, login)| self.covers(*login))
+    }
+
     fn covers(&self, login: Timestamp) -> bool {
         !self.is_enabled_again || login < self.at
     }
@@ -108,7 +112,7 @@ impl ProviderEnd {
                 break;
             };
             let session = context.get::<Session>((user, id))?;
-            if let Some(session) = session.filter(|session| self.covers(session.authenticated)) {
+            if let Some(session) = session.filter(|session| self.ends(session)) {
                 session.revoke(context, EndReason::Revoked)?;
             }
             context.reads += 1;
@@ -122,7 +126,7 @@ impl Session {
     /// True if the session has ended with its provider or connection, although its record remains.
     pub fn has_lost_provider(&self, view: &View<'_>) -> Result<bool, StorageError> {
         let Some(provider) = self.provider_key() else { return Ok(false) };
-        Ok(view.get::<ProviderEnd>(provider)?.is_some_and(|end| end.covers(self.authenticated)))
+        Ok(view.get::<ProviderEnd>(provider)?.is_some_and(|end| end.ends(self)))
     }
 
     pub(super) fn add_to_provider(
@@ -140,6 +144,6 @@ impl Session {
     }
 
     fn provider_key(&self) -> Option<SecretHash> {
-        self.connection.map(|(_, connection)| SecretHash::of(&connection.to_string()))
+        self.provider.as_ref().map(|(name, _)| SecretHash::of(name))
     }
 }

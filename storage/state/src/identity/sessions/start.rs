@@ -213,6 +213,7 @@ fn create(
         origin: new.origin,
         methods,
         connection,
+        provider: login.provider.clone().map(|name| (name, context.now)),
         organization: connection.map(|(organization, _)| organization),
         is_personal: false,
         timed_out: Vec::new(),

@@ -57,7 +57,10 @@ impl User {
     ) -> Result<Vec<Option<LoginMethod>>, StorageError> {
         let id = self.profile.id;
         let mut methods = vec![Some(LoginMethod::Passkey); context.list::<Passkey>(id)?.len()];
-        methods.extend(self.password.is_some().then_some(Some(LoginMethod::Password)));
+        methods.extend(
+            (self.password.is_some() || self.password_migration)
+                .then_some(Some(LoginMethod::Password)),
+        );
         for identity in context.view().identities_of(id)? {
             methods.push(LoginMethod::of_provider(&identity.account.provider));
         }

@@ -13,7 +13,7 @@ use crate::frame::notice::{Notice, NoticeKind};
 use crate::identity::impact::Impact;
 use crate::identity::organizations::{suspensions, withdrawal};
 use crate::identity::sessions::EndReason;
-use crate::identity::{proofs, sessions};
+use crate::identity::{device_tokens, proofs, sessions};
 
 /// The author of a suspension.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -45,6 +45,7 @@ pub fn suspend(
         suspensions::record_for_account(context, user.profile.id, author, true)?;
     }
     sessions::end_all(context, user, None, EndReason::Suspended)?;
+    device_tokens::end_all(context, user.profile.id);
     Ok(withdrawal::after_suspension(context, user.profile.id)?)
 }
 
