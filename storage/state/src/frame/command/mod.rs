@@ -1,0 +1,207 @@
+//! Commands: the operations that a shard replicates, and their replies.
+
+mod rejection;
+
+use janua_base::codec;
+use janua_base::encryption::Encrypted;
+use janua_base::error::StorageError;
+use janua_base::ids::{TenantNumber, UserId};
+use janua_base::rate::Rate;
+use janua_base::timestamp::Timestamp;
+use janua_base::version::OLDEST;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+pub use self::rejection::Rejection;
+use crate::frame::authorization::Authorization;
+use crate::frame::context::ApplyContext;
+use crate::frame::decision::Decisions;
+use crate::frame::event::Origin;
+use crate::frame::feature_set::Features;
+use crate::frame::idempotency::IdempotencyKey;
+use crate::frame::outbox::Channel;
+use crate::frame::priority::Priority;
+use crate::frame::proof_of_work::SolvedChallenge;
+
+/// One operation on the records of a tenant. Its capability registers it.
+pub trait Command: Serialize + DeserializeOwned {
+    /// Name of the command in the log: `capability.operation`.
+    const NAME: &'static str;
+
+    /// The data version that introduced the command.
+    const SINCE: u16 = OLDEST;
+
+    /// The priority of the command, if it is not the [derived](Priority::of) one.
+    const PRIORITY: Option<Priority> = None;
+
+    /// True if a restricted session may propose the command outside its organization.
+    const ALLOWS_RESTRICTED_SESSION: bool = false;
+
+    /// The budget in which the command counts, unless a server proposes it.
+    const CHARGE: Charge = Charge::Shared;
+
+    /// A test of the encoded command, if only some contents end access and may use the last space of the log.
+    const IS_URGENT: Option<fn(&[u8]) -> bool> = None;
+
+    /// The result of an accepted command.
+    type Reply: Reply;
+
+    /// Changes the records: a pure function of the command and the records. Time, ids and randomness are
+    /// part of the command. After a release it changes only with a new [version](ApplyContext::version).
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Self::Reply, ApplyError>;
+}
+
+/// The way in which [budgets](crate::identity::budget) and the storage quota apply to a command.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Charge {
+    /// The command counts in the common budget of its payer. The quota may reject it.
+    Shared,
+    /// The command belongs to a login, or protects an account, and can be repeated at will. It has a budget of its own.
+    /// The quota rejects it only if it adds a member.
+    Separate,
+    /// No limit rejects the command. It only ends or continues things that another command has paid for.
+    Exempt,
+}
+
+/// The result of an accepted command.
+pub trait Reply: Serialize + DeserializeOwned {
+    /// The user whose data the reply contains. It is removed from idempotency records with the account.
+    fn user(&self) -> Option<UserId>;
+}
+
+impl Reply for () {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+/// The number of records that a command has changed.
+impl Reply for u32 {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+impl Reply for bool {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+impl Reply for Vec<bool> {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+impl Reply for Timestamp {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+impl Reply for TenantNumber {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+/// A command as the log contains it.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EncodedCommand {
+    pub name: String,
+    /// The data version that it requires.
+    pub since: u16,
+    #[serde(with = "codec::bytes")]
+    pub content: Vec<u8>,
+}
+
+impl EncodedCommand {
+    /// Encodes a command.
+    pub fn new<C: Command>(command: &C) -> Result<Self, StorageError> {
+        Ok(Self { name: C::NAME.into(), since: C::SINCE, content: codec::encode(command)? })
+    }
+}
+
+impl std::fmt::Debug for EncodedCommand {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.name)
+    }
+}
+
+/// A command with everything that `apply` needs.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Proposal {
+    /// The tenant whose records the command changes.
+    pub tenant: TenantNumber,
+    /// Time of the proposer.
+    pub proposed: Timestamp,
+    /// Randomness for the ids and salts of events.
+    pub seed: [u8; 32],
+    /// The way of mails at the proposer, for those that `apply` writes itself.
+    pub mail_channel: Channel,
+    /// The proposer's `tenancy.organization_self_service`. `apply` reads no configuration.
+    pub default_self_service: Features,
+    /// The setting `limits.account_changes` of the proposer.
+    pub account_changes: Rate,
+    /// True if a voter of the shard has only its reserve of disk space. The leader sets it.
+    pub is_space_low: bool,
+    /// The proof of work that an accepted command spends.
+    pub proof_of_work: Option<SolvedChallenge>,
+    /// The decisions about a registration or login that the proposer has obtained.
+    pub decisions: Decisions,
+    /// Address and program of the client, for events.
+    pub origin: Origin,
+    /// The principal, and the permission that it needs.
+    pub authorization: Authorization,
+    /// The keys under which the outcome is recorded, so that a repeated request changes nothing.
+    pub idempotency_keys: Vec<IdempotencyKey>,
+    /// The secrets that the response will contain, encrypted with the tenant's key. They are recorded with the
+    /// outcome.
+    pub secrets: Option<Encrypted>,
+    pub command: EncodedCommand,
+}
+
+/// The result of a proposal, as nodes send and record it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Outcome {
+    /// The encoded reply, or the reason of the rejection.
+    pub result: Result<Vec<u8>, Rejection>,
+    /// The secrets of the first response, if the request was answered before.
+    pub secrets: Option<Encrypted>,
+}
+
+impl Outcome {
+    /// The first outcome of a request.
+    pub fn new(result: Result<Vec<u8>, Rejection>) -> Self {
+        Self { result, secrets: None }
+    }
+
+    /// Decodes the reply of a command, or returns its rejection.
+    pub fn reply<R: Reply>(self) -> Result<R, ApplyError> {
+        Ok(codec::decode(&self.result?)?)
+    }
+}
+
+/// The reason for which a command ends early.
+#[derive(Debug, Clone)]
+pub enum ApplyError {
+    /// A rule rejects the command. None of its changes remain.
+    Rejected(Rejection),
+    /// The command records a failed attempt, such as a wrong password. Its changes remain.
+    FailedAttempt(Rejection),
+    /// Storage has failed.
+    Storage(StorageError),
+}
+
+impl From<Rejection> for ApplyError {
+    fn from(rejection: Rejection) -> Self {
+        Self::Rejected(rejection)
+    }
+}
+
+impl From<StorageError> for ApplyError {
+    fn from(error: StorageError) -> Self {
+        Self::Storage(error)
+    }
+}
