@@ -25,9 +25,9 @@ pub(crate) const fn compare(bytes: u64) -> u64 {
     bytes / 16
 }
 
-/// Cost of a new text.
+/// Cost of a new text. A large one also needs new pages of memory.
 pub(crate) const fn copy(bytes: u64) -> u64 {
-    ALLOCATION + bytes / 2
+    ALLOCATION + bytes / 2 + bytes.saturating_sub(64 * 1024)
 }
 
 /// Cost of reading a text character by character.

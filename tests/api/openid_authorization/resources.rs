@@ -44,6 +44,8 @@ async fn a_scope_or_an_audience_selects_the_resource() {
     tab.expect_error("invalid_target");
 
     let agent = Application::register(&node).await;
+    let change = json!({ "requireVerifiedEmail": false });
+    node.manage(Method::PATCH, &format!("/clients/{}", agent.id), change).await.expect_ok(200);
     tab.open(&agent.address(&[("scope", "read mail")])).await;
     tab.decide("allow").await;
     assert_eq!(agent.redeem(&tab).await.claim_of("access_token", "aud"), FILES);
