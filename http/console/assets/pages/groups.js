@@ -31,7 +31,7 @@ const COLUMNS = [
   { label: t('Source'), cell: (group) => (group.source === 'api' ? t('Console or API') : t('Directory sync')) },
 ];
 
-/** @type {FieldOf<'POST /groups'>[]} */
+/** @type {Field<'name' | 'description'>[]} */
 const FIELDS = [
   { name: 'name', label: t('Name'), isRequired: true, hint: t('Applications receive it in the claim "groups".') },
   { name: 'description', label: t('Description') },
@@ -208,6 +208,8 @@ function Settings({ group, tenant }) {
     success: t('Deleted {name}.', { name }),
     next: () => link('groups'),
   });
+  // GitHub has no OpenID Connect for users, and therefore no claims.
+  const providers = Object.entries(tenant.settings.oauth).filter(([id]) => id !== 'github');
   const description = t(
     'At each login, a user joins this group if the provider sends one of these names, and else leaves it.',
   );
@@ -216,7 +218,7 @@ function Settings({ group, tenant }) {
     <${Card} title=${t('Members from providers')} description=${description}>
       ${table({
         query: { data: tenant },
-        rows: Object.entries(tenant.settings.oauth).map(([id, provider]) => mappingOf(groupId, id, provider)),
+        rows: providers.map(([id, provider]) => mappingOf(groupId, id, provider)),
         cursor: false,
         columns: [
           { label: t('Provider'), cell: ({ edit }) => edit.title },
