@@ -197,9 +197,8 @@ impl Shape {
                 let claims = ArrayBuilder::new().items(Ref::from_schema_name("CustomClaim"));
                 claims.schema_type(self.kind(Type::Array)).build().into()
             }
-            // These values may be absent, as in a patch.
             Value::Object(_) if at == "registrationDomains" => {
-                Self { is_patch: true }.object(at, &fields(&json!({ "allow": [], "deny": [] })))
+                self.object(at, &fields(&json!({ "allow": [], "deny": [] })))
             }
             Value::Null => Self { is_patch: true }.of(at, &json!("")),
             Value::Object(fields) => self.object(at, fields),
@@ -233,7 +232,7 @@ impl Shape {
         for (name, value) in fields {
             let path = if at.is_empty() { name.clone() } else { format!("{at}.{name}") };
             object = object.property(name, self.of(&path, value));
-            if !self.is_patch {
+            if !self.is_patch && at != "registrationDomains" {
                 object = object.required(name);
             }
         }

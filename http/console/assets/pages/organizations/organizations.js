@@ -257,7 +257,11 @@ function Members({ organization: { id: orgId }, params: { search, role, cursor }
           {
             label: t('Status'),
             cell: (member) =>
-              member.status === 'active' ? status('good', t('Active')) : status('bad', t('Suspended'), 'ban'),
+              ({
+                active: status('good', t('Active')),
+                pending: status('warn', t('Awaiting approval'), 'clock'),
+                suspended: status('bad', t('Suspended'), 'ban'),
+              })[member.status],
           },
           { label: t('Joined'), cell: (member) => time(member.joinedAt) },
           { label: t('Actions'), isActions: true, cell: (member) => memberActions(orgId, member, roles) },

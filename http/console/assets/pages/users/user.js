@@ -97,7 +97,7 @@ export function User({ id }) {
         })}
       <//>
       <${Card} title=${t('Latest events')} actions=${allEvents}>${eventTable(events, { cursor: false })}<//>
-      ${actionCard(t('Danger zone'), [user.status === 'active' && actions.suspend, actions.remove])}
+      ${actionCard(t('Danger zone'), [user.status !== 'suspended' && actions.suspend, actions.remove])}
     <//>`;
 }
 
