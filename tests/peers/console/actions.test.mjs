@@ -264,7 +264,8 @@ test('sign-in and branding', async () => {
 
 test('hook', async () => {
   await open('hooks');
-  assert.match(await act('Send test'), /Failed/);
+  await visitor.button('Send test').click();
+  assert.match(await outcome(), /Failed/);
   await act('Edit', { Timeout: '900' });
   assert.match(await act('Rotate secret'), /whsec_/);
   await act('Delete');
