@@ -15,6 +15,8 @@ const visitor = await Visitor.signIn(browser, node);
 const { page, dialog } = visitor;
 const { tenant, user, organization, connection, client, webhook } = await seed(node, 'acme');
 const { api } = tenant;
+/** A user whom no test deletes. */
+const OWNER = 'noah@globex.example';
 const open = (name) => visitor.open(`${tenant.id}/${name}`);
 
 afterEach(async () => {
@@ -174,11 +176,11 @@ test('organization', async () => {
 
 test('access to an application', async () => {
   await open(`applications/${client.id}/access`);
-  await page.getByRole('searchbox', { name: 'Check a user' }).fill(user.email);
+  await page.getByRole('searchbox', { name: 'Check a user' }).fill(OWNER);
   await save('Access rule', { 'Only selected people': true });
   await page.getByText('Refused: not selected').waitFor();
-  await page.getByRole('searchbox', { name: 'Users' }).fill(user.email);
-  await save('Access rule', { [user.email]: true });
+  await page.getByRole('searchbox', { name: 'Users' }).fill(OWNER);
+  await save('Access rule', { [OWNER]: true });
   await page.getByText('Admitted as a selected user').waitFor();
   await save('Access rule', { 'Every user': true });
   await page.getByText('Admitted like every user').waitFor();
@@ -188,7 +190,7 @@ test('custom claims', async () => {
   for (const path of [`applications/${client.id}/claims`, 'sign-in/tokens']) {
     await open(path);
     await act('Add claim', { Name: 'answer', 'CEL expression': '6 * 7' });
-    await page.getByRole('searchbox', { name: 'Check a user' }).fill(user.email);
+    await page.getByRole('searchbox', { name: 'Check a user' }).fill(OWNER);
     await page.getByText('"answer": 42').waitFor();
   }
   await act('Remove');

@@ -3,6 +3,7 @@
 import { actionButton, Card, facts, Id, loaded, Page, Secret, status } from '../components/index.js';
 import { action, html, request, t, useQuery } from '../lib/index.js';
 
+/** @type {[string, string, string][]} */
 const POINTS = [
   ['registration', t('Registration'), t('Allow or deny a new account, and set its app metadata.')],
   ['login', t('Sign-in'), t('Allow or deny a sign-in after all its factors.')],
