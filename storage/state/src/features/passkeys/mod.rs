@@ -278,9 +278,9 @@ impl Command for Remove {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        context.require_protecting_passkey()?;
         let user = context.user()?;
         user.require_other_factor(&context.view())?;
+        context.require_protecting_passkey()?;
         remove(context, &user, self.id)
     }
 }

@@ -3,18 +3,25 @@
 use super::{Method, Session};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
+use crate::identity::organizations::access::has_second_factor;
 use crate::identity::users::Passkey;
 
 impl ApplyContext<'_, '_> {
-    /// Rejects a login without a factor, if only a passkey protects an application of the user. The thief of a
-    /// password could otherwise enter it with a new factor.
+    /// Rejects a login without a factor, if the user meets a rule of the tenant, an organization or an application only
+    /// by a passkey. The thief of a password could otherwise meet it with a new factor.
     pub(crate) fn require_protecting_passkey(&self) -> Result<(), ApplyError> {
         let (session, user, view) = (self.session()?, self.user()?, self.view());
-        if !user.profile.mfa_enabled
-            && !session.methods.iter().any(|method| method.is_second_factor())
-            && !view.first::<Passkey>(session.user, 1)?.is_empty()
-            && view.relies_on_factor(&user)?
+        if user.profile.mfa_enabled
+            || session.methods.iter().any(|method| method.is_second_factor())
+            || view.first::<Passkey>(session.user, 1)?.is_empty()
         {
+            return Ok(());
+        }
+        session.require_mfa_rule(&view)?;
+        let is_excluded = view.rules_of(session.user)?.iter().any(|(organization, _)| {
+            organization.settings.mfa_required && !has_second_factor(organization.id, &session)
+        });
+        if is_excluded || view.relies_on_factor(&user)? {
             return Err(Rejection::MfaRequired.into());
         }
         Ok(())

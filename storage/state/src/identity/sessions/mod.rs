@@ -126,7 +126,7 @@ pub enum Method {
     Federated,
     /// `email`: a code that was sent to their address.
     EmailCode,
-    /// The provider has `trustMfa`. It meets only the rules of the tenant.
+    /// The provider has `trustMfa`. It meets the rules of the tenant and of its clients.
     ProviderMfa,
     /// A device token has replaced the second factor. It meets only the rules of the tenant.
     RememberedDevice,

@@ -115,6 +115,7 @@ fn a_user_with_only_a_passkey_presents_it_and_keeps_it() {
     world.change(|context| Ok(context.put((user(1), passkey().id), &passkey())?));
     assert_eq!(steps(world.log_in(1, 2, 100)), Ok(vec![SecondFactor]));
     assert_eq!(prepare(world, 2), Err(Rejection::MfaRequired));
+    assert_eq!(world.send(enroll()), Err(Rejection::MfaRequired), "a session from before the rule");
     let remove = crate::features::passkeys::Remove { id: passkey().id };
     assert_eq!(world.propose_as(acting(1), remove), Err(Rejection::LastLoginMethod));
 }
