@@ -1,4 +1,4 @@
-//! CPU time of session checks and refreshes, against another build.
+//! CPU time of session checks, refreshes and logins, against another build.
 //!
 //! Decision: both nodes run at once and take short turns. The speed of a machine changes too quickly for a difference of
 //! a few percent to show between two runs.
@@ -6,10 +6,10 @@
 use std::path::Path;
 use std::time::Duration;
 
-use janua_tests::{Node, program};
+use janua_tests::{Node, User, program};
 
-use super::clients::{Me, Refresh};
-use super::{CONNECTIONS, cheap_logins, run_at, sessions};
+use super::clients::{Login, Me, Refresh};
+use super::{CONNECTIONS, cheap_logins, run_at, users};
 use crate::Effort;
 use crate::load::Client;
 use crate::table::{Table, median, spread};
@@ -23,14 +23,17 @@ pub async fn measure(effort: Effort, baseline: Option<&'static Path>, table: &mu
     let old = cheap_logins().start().await;
     program::substitute(None);
     let nodes = [old, cheap_logins().start().await];
-    let sessions = [sessions(&nodes[0], CONNECTIONS).await, sessions(&nodes[1], CONNECTIONS).await];
-    let checks = sessions
-        .each_ref()
-        .map(|all| all.iter().map(|one| Me::with(vec![one.access_token.clone()])).collect());
+    let users = [users(&nodes[0], CONNECTIONS).await, users(&nodes[1], CONNECTIONS).await];
+    let checks = clients(&users, |user| Me::with(vec![user.session.access_token.clone()]));
     compare("`GET /users/me`", &nodes, checks, effort, table).await;
-    let refreshes = sessions
-        .map(|all| all.into_iter().map(|one| Refresh::with(vec![one.refresh_token])).collect());
+    let refreshes = clients(&users, |user| Refresh::with(vec![user.session.refresh_token.clone()]));
     compare("`POST /auth/refresh`", &nodes, refreshes, effort, table).await;
+    let logins = clients(&users, |user| Login::new(vec![(user.email.clone(), user.password.clone())], 0));
+    compare("`POST /auth/login` with the cheapest hash", &nodes, logins, effort, table).await;
+}
+
+fn clients<C>(users: &[Vec<User>; 2], create: fn(&User) -> C) -> [Vec<C>; 2] {
+    users.each_ref().map(|all| all.iter().map(create).collect())
 }
 
 async fn compare<C: Client>(
