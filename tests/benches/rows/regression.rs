@@ -28,7 +28,8 @@ pub async fn measure(effort: Effort, baseline: Option<&'static Path>, table: &mu
     compare("`GET /users/me`", &nodes, checks, effort, table).await;
     let refreshes = clients(&users, |user| Refresh::with(vec![user.session.refresh_token.clone()]));
     compare("`POST /auth/refresh`", &nodes, refreshes, effort, table).await;
-    let logins = clients(&users, |user| Login::new(vec![(user.email.clone(), user.password.clone())], 0));
+    let logins =
+        clients(&users, |user| Login::new(vec![(user.email.clone(), user.password.clone())], 0));
     compare("`POST /auth/login` with the cheapest hash", &nodes, logins, effort, table).await;
 }
 
