@@ -9,6 +9,7 @@ use janua_tests::smtp::{self, MailServer};
 use janua_tests::{Node, WebhookReceiver};
 use reqwest::Method;
 use serde_json::{Value, json};
+use tokio::io::AsyncWriteExt;
 
 const SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 
@@ -76,6 +77,20 @@ async fn the_mail_server_of_a_tenant_replaces_that_of_the_cluster() {
     set(json!({ "smtpUrl": "", "from": null })).await.expect_ok(200);
     let mail = shared.mail_to(&node.register("bob").await.email).await;
     assert_eq!(mail.header("From"), "Acme <no-reply@localhost>");
+}
+
+#[tokio::test]
+async fn an_endless_reply_of_a_mail_server_ends_the_connection() {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("smtp://{}", listener.local_addr().unwrap());
+    tokio::spawn(async move {
+        let (mut stream, _) = listener.accept().await.unwrap();
+        stream.write_all(&vec![b'2'; 1 << 20]).await
+    });
+    let node = Node::with("webhooks.allowed_networks", "127.0.0.1/32").start().await;
+    node.configure(json!({ "mail": { "smtpUrl": url } })).await;
+    let result = test_mail(&node).await.to_string();
+    assert!(result.contains("the replies are too long"), "{result}");
 }
 
 #[tokio::test]

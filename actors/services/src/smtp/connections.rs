@@ -12,6 +12,7 @@ use lettre::{AsyncSmtpTransport, AsyncTransport, Tokio1Executor};
 use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout};
 
+use super::bounded_stream::BoundedStream;
 use super::{Mail, Relay, SmtpError, compose, replies};
 
 /// Timeout for one step of the protocol.
@@ -56,14 +57,9 @@ impl Relay {
     async fn connect(&self, addresses: &[IpAddr]) -> Result<AsyncSmtpConnection, Error> {
         let sockets: Vec<_> = addresses.iter().map(|ip| SocketAddr::new(*ip, self.port)).collect();
         let wrapper = if let Tls::Wrapper(tls) = &self.tls { Some(tls.clone()) } else { None };
-        let mut connection = AsyncSmtpConnection::connect_tokio1(
-            &*sockets,
-            Some(CONNECT),
-            &self.hello,
-            wrapper,
-            None,
-        )
-        .await?;
+        let stream = Box::new(BoundedStream::connect(&sockets, CONNECT, wrapper).await?);
+        let mut connection =
+            AsyncSmtpConnection::connect_with_transport(stream, &self.hello).await?;
         if let Tls::Required(tls) | Tls::Opportunistic(tls) = &self.tls
             && (self.requires_tls() || connection.can_starttls())
         {

@@ -1,5 +1,6 @@
 //! Client of the mail server that accepts outgoing mail (RFC 6409).
 
+mod bounded_stream;
 mod connections;
 mod oauth;
 mod replies;
