@@ -283,6 +283,8 @@ impl<'a> EmailVerification<'a> {
             let permit = Reauthentication::of(self.tenant)
                 .require_recent_login(context, caller, password)
                 .await?;
+            // A second change mails its undo link to this address, and that link ends all factors.
+            Reauthentication::of(self.tenant).require_second_factor(caller).await?;
             let (to, name) = (email.as_str(), caller.active.user.profile.first_name.as_deref());
             let redirect = PostLoginRedirect::default();
             let change = RequestChange {

@@ -105,6 +105,8 @@ async fn a_remembered_device_meets_only_the_rule_of_the_tenant() {
         .post("/users/me/mfa/backup-codes", json!({ "password": PASSWORD }))
         .await
         .expect_error(403, "mfa_required");
+    let change = json!({ "email": "thief@example.org" });
+    session.put("/users/me", change).await.expect_error(403, "mfa_required");
     let listed = session.get("/users/me/devices").await.data()["devices"][0].clone();
     assert!(listed["isCurrent"] == true && listed["rememberedUntil"].is_string(), "{listed}");
     session

@@ -52,7 +52,7 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Update the current user's profile")
             .errors(&[Code::RegistrationDomainNotAllowed])
             .errors(REAUTHENTICATION)
-            .errors(&[Code::MemberProvisioned]),
+            .errors(&[Code::MemberProvisioned, Code::MfaRequired]),
         delete("/users/me", Access::Session, Limit::Api, remove)
             .describes("Delete the current user's account")
             .errors(REAUTHENTICATION)

@@ -13,6 +13,7 @@ use crate::frame::one_time_token::{CODE_TTL_MS, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
 use crate::identity::linked_accounts::{Identity, IdentityOwner};
 use crate::identity::login_policy::LoginMethod;
+use crate::identity::sessions::Method;
 use crate::identity::users::{Profile, Status, User};
 use crate::identity::{proofs, single_sign_on};
 
@@ -104,8 +105,17 @@ fn link(
 ) -> Result<FlowOutcome, ApplyError> {
     context.view().require_provider(&account.provider)?;
     let mut user = context.user()?;
+    let mut trusts_mfa = context.view().login_policy()?.mfa_providers.contains(&account.provider);
     if let Some(connection) = single_sign_on::enabled_connection(context, &mut account)? {
         connection.require_linkable(&context.view(), user.profile.id)?;
+        trusts_mfa = connection.trusts_mfa;
+    }
+    // Such an account meets rules like a new factor.
+    if trusts_mfa {
+        context.require_protecting_passkey()?;
+        if context.session()?.methods.contains(&Method::RememberedDevice) {
+            return Err(Rejection::MfaRequired.into());
+        }
     }
     if user.status == Status::Suspended {
         return Err(Rejection::AccountSuspended.into());

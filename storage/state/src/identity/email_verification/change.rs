@@ -61,6 +61,7 @@ impl Command for RequestChange {
         }
         context.view().require_no_directory(&user.profile)?;
         context.view().require_domain_of(&self.email)?;
+        context.require_protecting_passkey()?;
         self.limit.take(context, &self.email)?;
         outbox::require_space(context)?;
         let expires = Timestamp(context.now.0.saturating_add(self.mail.mail.ttl_ms));

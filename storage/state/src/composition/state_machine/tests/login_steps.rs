@@ -6,11 +6,14 @@ use crate::features::mfa::{
     Disown, EnrollAtLogin, GUESSES, NewFactor, PrepareAppAtLogin, Proof, VerifySecondFactor,
 };
 use crate::features::password_login::LogIn;
+use crate::features::upstream::LinkIdentity;
 use crate::identity::device_tokens::RemoveDevice;
 use crate::identity::login_policy::{LoginPolicy, MfaPolicy};
 use crate::identity::sessions::Step::{EnrollMfa, SecondFactor};
 use crate::identity::sessions::{AcceptTerms, LoginOutcome, Session, Step};
 use crate::identity::{growth, statistics};
+use crate::testing::fixtures::accounts::account;
+use crate::testing::fixtures::email_changes::request_change;
 
 const DAY: Duration = Duration::from_secs(86_400);
 
@@ -118,6 +121,18 @@ fn a_user_with_only_a_passkey_presents_it_and_keeps_it() {
     assert_eq!(world.send(enroll()), Err(Rejection::MfaRequired), "a session from before the rule");
     let remove = crate::features::passkeys::Remove { id: passkey().id };
     assert_eq!(world.propose_as(acting(1), remove), Err(Rejection::LastLoginMethod));
+}
+
+#[test]
+fn a_password_bypasses_no_passkey_by_another_address_or_a_trusted_provider() {
+    let world = &mut world_with_rule(None);
+    let mut policy: LoginPolicy = world.get(()).expect("a policy");
+    policy.mfa_providers.push("acme".into());
+    world.change(|context| Ok(context.put((), &policy)?));
+    world.change(|context| Ok(context.put((user(1), passkey().id), &passkey())?));
+    assert_eq!(world.propose_as(acting(1), request_change(10)).err(), Some(Rejection::MfaRequired));
+    let link = LinkIdentity { account: account() };
+    assert_eq!(world.propose_as(acting(1), link).err(), Some(Rejection::MfaRequired));
 }
 
 #[test]
