@@ -38,6 +38,7 @@ const LOGIN_ERRORS: &[Code] = &[
     Code::InsufficientPermissions,
     Code::AccountSuspended,
     Code::SsoRequired,
+    Code::MfaRequired,
     Code::EmailNotVerified,
     Code::IpNotAllowed,
     Code::AccountLinkRequired,
