@@ -7,6 +7,14 @@ from pydantic import AwareDatetime, Field
 from janua._model import Model, Refreshable
 
 
+class AccessCheck(Model):
+    """The access of a user. Each login must also meet `mfa` and `allowedIpRanges`."""
+
+    granted: bool
+    reason: str
+    """`everyone`, `user`, `group`, `organization`; `not_allowed`, `not_member`, `user_inactive`, `client_disabled`."""
+
+
 class AdministratorGrant(Model):
     """A role of an administrator."""
 
@@ -112,6 +120,35 @@ class CheckedPermissions(Model):
     results: list[CheckedPermission]
 
 
+class ClaimError(Model):
+    """An error that omits a claim."""
+
+    message: str
+    name: str
+
+
+class ClaimFailure(Model):
+    """The last error that has omitted a claim. Requests do not change it."""
+
+    at: AwareDatetime
+    message: str
+
+
+class ClaimsPreview(Model):
+    """The values of custom claims."""
+
+    claims: dict[str, Any]
+    errors: list[ClaimError]
+
+
+class ClientAllowList(Model):
+    """One match admits. A missing list is empty, and empty lists admit nobody."""
+
+    group_ids: list[str] | None = Field(None, alias="groupIds")
+    organization_ids: list[str] | None = Field(None, alias="organizationIds")
+    user_ids: list[str] | None = Field(None, alias="userIds")
+
+
 class ClientResource(Model):
     """A resource server that a client may use."""
 
@@ -180,6 +217,21 @@ class ConsistencyProof(Model):
     """The hashes of the proof, base64url."""
     to: int
     to_root_hash: str = Field(..., alias="toRootHash")
+
+
+class CustomClaim(Model):
+    """A custom claim."""
+
+    in_: list[str] | None = Field(None, alias="in")
+    """Some of `accessToken`, `idToken` and `userinfo`; all by default."""
+    last_failure: ClaimFailure | None = Field(None, alias="lastFailure")
+    name: str
+    scope: str | None = None
+    """The scope without which the claim is absent."""
+    user_input: bool | None = Field(None, alias="userInput")
+    """True if the expression may read `user.metadata`."""
+    value: str
+    """A CEL expression."""
 
 
 class DayStats(Model):
@@ -293,6 +345,7 @@ class Event(Model):
             "session.created",
             "session.revoked",
             "session.reuse_detected",
+            "user.terms_accepted",
             "auth.mfa_enabled",
             "auth.mfa_disabled",
             "organization.created",
@@ -348,6 +401,7 @@ class Event(Model):
             "client.updated",
             "client.deleted",
             "client.authorized",
+            "client.access_denied",
             "resource_server.created",
             "resource_server.updated",
             "resource_server.deleted",
@@ -355,6 +409,9 @@ class Event(Model):
             "grant.updated",
             "grant.revoked",
             "session.tokens_revoked",
+            "hook.created",
+            "hook.updated",
+            "hook.deleted",
         ]
         | str
     )
@@ -435,10 +492,47 @@ class Grant(Model):
     """Present in the list of a client's grants."""
 
 
+class Group(Model):
+    """A group of the tenant."""
+
+    created_at: AwareDatetime = Field(..., alias="createdAt")
+    description: str | None = Field(...)
+    external_id: str | None = Field(..., alias="externalId")
+    id: str
+    member_count: int = Field(..., alias="memberCount")
+    name: str
+    source: str
+    """The route that has created it: `api` or `scim`."""
+
+
+class GroupMember(Model):
+    """A member of a group. Email address and names need `users:read`."""
+
+    effective: bool
+    """False until a self-registered user has verified the email address."""
+    email: str | None = Field(...)
+    first_name: str | None = Field(..., alias="firstName")
+    id: str
+    """Id of the user."""
+    last_name: str | None = Field(..., alias="lastName")
+
+
 class Health(Model):
     """Liveness of the process."""
 
     status: str
+
+
+class HookTest(Model):
+    """The result of a test."""
+
+    decision: Literal["deny", "allow"] | str | None = Field(...)
+    """A decision of a hook."""
+    duration_ms: int = Field(..., alias="durationMs")
+    message: str | None = Field(...)
+    """The message of a denial, or the reason of a failure."""
+    ok: bool
+    """True if the response was valid."""
 
 
 class ImportError(Model):
@@ -473,10 +567,30 @@ class InvitingOrganization(Model):
 
 
 class KnownDevice(Model):
-    """A device that a user has signed in from."""
+    """A device with a token."""
 
     id: str
-    last_seen_at: AwareDatetime = Field(..., alias="lastSeenAt")
+    is_current: bool = Field(..., alias="isCurrent")
+    last_login_at: AwareDatetime = Field(..., alias="lastLoginAt")
+    remembered_until: AwareDatetime | None = Field(..., alias="rememberedUntil")
+    """Until then, the token replaces the second factor."""
+    user_agent: str | None = Field(..., alias="userAgent")
+
+
+class Language(Model):
+    """A language."""
+
+    built_in: bool = Field(..., alias="builtIn")
+    language: str
+    name: str
+    needs_review: bool = Field(..., alias="needsReview")
+    """True if no native speaker has reviewed the built-in texts."""
+
+
+class LanguageList(Model):
+    """The languages of pages and mails."""
+
+    languages: list[Language]
 
 
 class LinkUser(Model):
@@ -532,6 +646,43 @@ class LoggedInUser(Model):
     mfa_enabled: bool = Field(..., alias="mfaEnabled")
 
 
+class LoginBlocker(Model):
+    """A rule that refuses a login."""
+
+    code: str
+    """The error code of the login."""
+    message: str
+    organization_id: str | None = Field(..., alias="organizationId")
+
+
+class LoginCheck(Model):
+    """The result of the checks of a login."""
+
+    blockers: list[LoginBlocker]
+
+
+class LoginProgress(Model):
+    """The open steps of a login, or the additions to its session."""
+
+    device_token: str | None = Field(None, alias="deviceToken")
+    """Token for the next login of this device."""
+    mfa_methods: list[str] | None = Field(None, alias="mfaMethods")
+    """Accepted second factors: `totp`, `backup_code`, `passkey`."""
+    password_removed: bool | None = Field(None, alias="passwordRemoved")
+    """
+    Present and true if the password was removed because it was set before the address was
+    verified. `POST /users/me/change-password` sets a new one.
+    """
+    requires_action: list[str] | None = Field(None, alias="requiresAction")
+    """The open steps after the second factor: `enroll_mfa`, `accept_terms`."""
+    requires_mfa: bool | None = Field(None, alias="requiresMfa")
+    """True if a second factor is required. Continue with `POST /auth/login/mfa`."""
+    temp_token: str | None = Field(None, alias="tempToken")
+    """Token for the steps of this login."""
+    terms_version: str | None = Field(None, alias="termsVersion")
+    """The version for `accept_terms`."""
+
+
 class MailDelivery(Model):
     """State of mail delivery."""
 
@@ -561,7 +712,7 @@ class Member(Model):
     """Every permission that a role grants or that was granted directly."""
     role: str
     """Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role."""
-    status: Literal["active", "suspended"] | str
+    status: Literal["active", "suspended", "pending"] | str
     """Status of an account."""
 
 
@@ -591,66 +742,12 @@ class NewScimToken(Model):
     """The token itself, returned only in this response."""
 
 
-class NewUser(Model):
-    """A newly registered user."""
-
-    created_at: AwareDatetime = Field(..., alias="createdAt")
-    email: str
-    email_verified: bool = Field(..., alias="emailVerified")
-    first_name: str | None = Field(..., alias="firstName")
-    id: str
-    last_active_at: AwareDatetime = Field(..., alias="lastActiveAt")
-    last_name: str | None = Field(..., alias="lastName")
-
-
 class NodeMetrics(Model):
     """Load of one node."""
 
     id: int
     points: list[MetricsPoint]
     """Points since the start of the node, oldest first; none if it does not respond."""
-
-
-class OAuthClient(Model):
-    """An OAuth client."""
-
-    access_ttl: int | None = Field(..., alias="accessTtl")
-    """Lifetime of access tokens in seconds; `null` for that of the tenant."""
-    auth_method: Literal["client_secret_basic", "client_secret_post", "private_key_jwt", "none"] | str = Field(
-        ..., alias="authMethod"
-    )
-    """Authentication method of a client. The two methods with a secret accept each other."""
-    backchannel_logout_uri: str | None = Field(..., alias="backchannelLogoutUri")
-    created_at: AwareDatetime = Field(..., alias="createdAt")
-    enabled: bool
-    first_party: bool = Field(..., alias="firstParty")
-    grant_types: list[
-        Literal[
-            "authorization_code", "refresh_token", "client_credentials", "urn:ietf:params:oauth:grant-type:device_code"
-        ]
-        | str
-    ] = Field(..., alias="grantTypes")
-    id: str
-    """The `client_id`."""
-    id_token_algorithm: Literal["RS256", "ES256"] | str = Field(..., alias="idTokenAlgorithm")
-    """Signature algorithm of ID tokens and logout tokens."""
-    introspects: list[str]
-    jwks: dict[str, Any] | None = Field(...)
-    jwks_uri: str | None = Field(..., alias="jwksUri")
-    logo_url: str | None = Field(..., alias="logoUrl")
-    name: str
-    organization_id: str | None = Field(..., alias="organizationId")
-    post_logout_redirect_uris: list[str] = Field(..., alias="postLogoutRedirectUris")
-    redirect_uris: list[str] = Field(..., alias="redirectUris")
-    require_dpop: bool = Field(..., alias="requireDpop")
-    require_par: bool = Field(..., alias="requirePar")
-    require_pkce: bool = Field(..., alias="requirePkce")
-    require_verified_email: bool = Field(..., alias="requireVerifiedEmail")
-    resources: list[ClientResource]
-    source: Literal["api", "registration"] | str
-    """Origin of a client."""
-    username: Literal["email", "id", "localPart"] | str
-    """Source of the claim `preferred_username`. `localPart` is not unique across domains."""
 
 
 class ObservedNode(Model):
@@ -778,6 +875,8 @@ class Profile(Model):
     id: str
     last_active_at: AwareDatetime = Field(..., alias="lastActiveAt")
     last_name: str | None = Field(..., alias="lastName")
+    locale: str | None = None
+    """Language of mails."""
     metadata: dict[str, Any]
     mfa_enabled: bool = Field(..., alias="mfaEnabled")
     pending_email: str | None = Field(None, alias="pendingEmail")
@@ -826,7 +925,7 @@ class RemainingAccess(Model):
     """Id of the resource; for a SCIM token, a setup link or an invitation, that of its organization."""
     tenant_id: str = Field(..., alias="tenantId")
     type: str
-    """`api_key`, `scim_token`, `setup_link`, `invitation`, `client`, `webhook` or `connection`."""
+    """`api_key`, `scim_token`, `setup_link`, `invitation`, `client`, `webhook`, `hook` or `connection`."""
 
 
 class RemovedAdministrator(Model):
@@ -854,8 +953,11 @@ class ResourceScope(Model):
 class ResourceServer(Model):
     """An API for which clients request access tokens."""
 
+    access_token_algorithm: Literal["RS256", "ES256"] | str | None = Field(..., alias="accessTokenAlgorithm")
+    """Signature algorithm of tokens."""
     access_ttl: int | None = Field(..., alias="accessTtl")
     allows_self_registered: bool = Field(..., alias="allowsSelfRegistered")
+    claims: list[CustomClaim]
     created_at: AwareDatetime = Field(..., alias="createdAt")
     id: str
     identifier: str
@@ -914,6 +1016,13 @@ class ScimState(Model):
     """URL of the SCIM service, for the configuration of the directory."""
     users: int
     """Number of members that were provisioned by SCIM."""
+
+
+class SentEmailCode(Model):
+    """A requested code. The response is the same if no mail was sent."""
+
+    challenge: str
+    expires_at: AwareDatetime = Field(..., alias="expiresAt")
 
 
 class SentInvitation(Model):
@@ -1049,18 +1158,35 @@ class Lockout(Model):
     window: int
 
 
+class Login(Model):
+    methods: list[Literal["password", "magicLink", "emailCode", "passkey", "provider"] | str]
+    mfa: Literal["optional", "required"] | str
+    mfa_group_ids: list[str] = Field(..., alias="mfaGroupIds")
+    notify_new_device: bool = Field(..., alias="notifyNewDevice")
+    remember_mfa_days: int = Field(..., alias="rememberMfaDays")
+
+
 class Mail(Model):
     brand: str
     from_: str = Field(..., alias="from")
     locale: str
+    webhook_url: str = Field(..., alias="webhookUrl")
+
+
+class GroupMappingItem(Model):
+    group: str
+    group_id: str = Field(..., alias="groupId")
 
 
 class Oauth(Model):
     client_id: str = Field(..., alias="clientId")
     enabled: bool
+    group_mapping: list[GroupMappingItem] = Field(..., alias="groupMapping")
+    groups_claim: str = Field(..., alias="groupsClaim")
     issuer: str
     require_nonce: bool = Field(..., alias="requireNonce")
     trust_email: bool = Field(..., alias="trustEmail")
+    trust_mfa: bool = Field(..., alias="trustMfa")
     trusted_audiences: list[str] = Field(..., alias="trustedAudiences")
 
 
@@ -1082,13 +1208,23 @@ class Passwords(Model):
     min_score: int = Field(..., alias="minScore")
 
 
+class RegistrationDomains(Model):
+    allow: list[str] | None = None
+    deny: list[str] | None = None
+
+
 class Sms(Model):
     webhook_url: str = Field(..., alias="webhookUrl")
+
+
+class Terms(Model):
+    version: str | None = Field(...)
 
 
 class Tokens(Model):
     access_ttl: int = Field(..., alias="accessTtl")
     audience: str
+    claims: list[CustomClaim]
     session_ttl: int = Field(..., alias="sessionTtl")
     signing_algorithm: Literal["ES256", "EdDSA", "RS256", "HS256"] | str = Field(..., alias="signingAlgorithm")
     sliding_session: bool = Field(..., alias="slidingSession")
@@ -1104,9 +1240,11 @@ class TenantSettings(Model):
     allowed_origins: list[str] = Field(..., alias="allowedOrigins")
     application_url: str = Field(..., alias="applicationUrl")
     audit_retention_days: int = Field(..., alias="auditRetentionDays")
+    bot_protection: Literal["off", "adaptive", "always"] | str = Field(..., alias="botProtection")
     branding: Branding
     hide_existing_accounts: bool = Field(..., alias="hideExistingAccounts")
     lockout: Lockout
+    login: Login
     magic_link_signup: bool = Field(..., alias="magicLinkSignup")
     mail: Mail
     oauth: dict[str, Oauth]
@@ -1114,9 +1252,11 @@ class TenantSettings(Model):
     organizations: Organizations1
     passwords: Passwords
     redirect_urls: list[str] = Field(..., alias="redirectUrls")
-    registration: Literal["open", "invite", "closed"] | str
+    registration: Literal["open", "approval", "invite", "closed"] | str
+    registration_domains: RegistrationDomains = Field(..., alias="registrationDomains")
     require_verified_email: bool = Field(..., alias="requireVerifiedEmail")
     sms: Sms
+    terms: Terms
     tokens: Tokens
     webauthn: Webauthn
 
@@ -1156,6 +1296,14 @@ class TestMailResult(Model):
     """Reply of the mail server, or the reason why there is none."""
 
 
+class Texts(Model):
+    """The texts of a language, by their keys."""
+
+    defaults: dict[str, str]
+    language: str
+    texts: dict[str, str]
+
+
 class TotpEnrolment(Model):
     """TOTP secret for an authenticator app, in three forms."""
 
@@ -1185,6 +1333,14 @@ class UpdatedProfile(Model):
     pending_email: str | None = Field(None, alias="pendingEmail")
     """Requested address that its reader has not confirmed yet."""
     phone_number: str | None = Field(..., alias="phoneNumber")
+
+
+class UserGroups(PageInfo):
+    """One page of a user's groups."""
+
+    effective: bool
+    """False until a self-registered user has verified the email address. The groups then grant nothing."""
+    groups: list[Group]
 
 
 class Verified(Model):
@@ -1288,17 +1444,14 @@ class Backups(PageInfo):
     schedule: BackupSchedule | None = Field(...)
 
 
-class ClientWithSecret(OAuthClient):
-    """A client with its new secret."""
+class ClientAccess(Model):
+    """The rule for the users of a client. In a change, absent fields stay."""
 
-    secret: str | None = None
-    """Returned only once, when the client receives a method with a secret."""
-
-
-class Clients(PageInfo):
-    """One page of clients."""
-
-    clients: list[OAuthClient]
+    allow: ClientAllowList | None = None
+    allowed_ip_ranges: list[str] | None = Field(None, alias="allowedIpRanges")
+    """An empty list allows every IP address."""
+    mfa: Literal["optional", "required", "passkey"] | str | None = None
+    """The factor that a login needs."""
 
 
 class ClusterElection(Model):
@@ -1396,17 +1549,12 @@ class ClusterView(Model):
     """Shards of which the node reaches no majority of voters."""
 
 
-class CompletedLogIn(Model):
-    """A login that its second factor completed."""
+class CompletedLogIn(LoginProgress):
+    """Result of a step: the session, or the remaining steps."""
 
-    device_token: str | None = Field(None, alias="deviceToken")
-    """Token for the next login of this device, which then has its own lockout counter."""
-    password_removed: bool | None = Field(None, alias="passwordRemoved")
-    """
-    Present and true if the password was removed because it was set before the address was
-    verified. `POST /users/me/change-password` sets a new one.
-    """
-    session: SessionTokens
+    backup_codes: list[str] | None = Field(None, alias="backupCodes")
+    """Backup codes of a new authenticator app, returned only here."""
+    session: SessionTokens | None = None
 
 
 class Connection(Model):
@@ -1442,6 +1590,7 @@ class Connection(Model):
     """SAML: URL of the service provider's metadata."""
     sso_url: str | None = Field(..., alias="ssoUrl")
     """SAML: login URL of the identity provider."""
+    trust_mfa: bool = Field(..., alias="trustMfa")
     trusted_audiences: list[str] = Field(..., alias="trustedAudiences")
     type: Literal["oidc", "saml"] | str
     """Protocol of a connection."""
@@ -1516,6 +1665,12 @@ class DescribedType(Model):
     """Name in webhooks, `/events` and event streams."""
 
 
+class DeviceList(Model):
+    """At most 20 devices, the most recent one first."""
+
+    devices: list[KnownDevice]
+
+
 class DeviceSession(SessionTokens):
     """A new session and its device."""
 
@@ -1534,30 +1689,17 @@ class EventTypes(Model):
     event_types: list[DescribedType] = Field(..., alias="eventTypes")
 
 
-class FederatedLogIn(Model):
+class FederatedLogIn(LoginProgress):
     """
     Result of a login through an identity provider. It contains a session, a token for the second
     factor, or the linked identity.
     """
 
-    device_token: str | None = Field(None, alias="deviceToken")
-    """Token for the next login of this device, which then has its own lockout counter."""
     identity: LinkedIdentity | None = None
     """The linked identity, if the flow linked one."""
     is_new_user: bool = Field(..., alias="isNewUser")
     """True if this login created the account."""
-    mfa_methods: list[str] | None = Field(None, alias="mfaMethods")
-    """Accepted second factors: `totp`, `backup_code`, `passkey`."""
-    password_removed: bool | None = Field(None, alias="passwordRemoved")
-    """
-    Present and true if the password was removed because it was set before the address was
-    verified. `POST /users/me/change-password` sets a new one.
-    """
-    requires_mfa: bool | None = Field(None, alias="requiresMfa")
-    """Present and true if a second factor is required. Continue with `POST /auth/login/mfa`."""
     session: SessionTokens | None = None
-    temp_token: str | None = Field(None, alias="tempToken")
-    """Single-use token that represents the first factor for five minutes."""
     user: FederatedUser
 
 
@@ -1565,6 +1707,38 @@ class Grants(PageInfo):
     """One page of grants."""
 
     grants: list[Grant]
+
+
+class GroupList(PageInfo):
+    """One page of groups."""
+
+    groups: list[Group]
+
+
+class GroupMembers(PageInfo):
+    """One page of a group's members."""
+
+    members: list[GroupMember]
+
+
+class Hook(Model):
+    """A hook."""
+
+    created_at: AwareDatetime = Field(..., alias="createdAt")
+    enabled: bool
+    on_failure: Literal["deny", "allow"] | str = Field(..., alias="onFailure")
+    """A decision of a hook."""
+    point: str
+    secret: str | None = None
+    """Returned once, after creation or rotation."""
+    timeout_ms: int = Field(..., alias="timeoutMs")
+    url: str
+
+
+class Hooks(PageInfo):
+    """A page of hooks."""
+
+    hooks: list[Hook]
 
 
 class IdentityList(Model):
@@ -1615,65 +1789,28 @@ class InvitedAdministrator(Administrator):
     """The mailed link of a new account. Only an operator receives it."""
 
 
-class JoinedOrganization(Model):
-    """Result of an accepted invitation."""
-
-    device_token: str | None = Field(None, alias="deviceToken")
-    """Token for the next login of this device, which then has its own lockout counter."""
-    organization: CreatedOrganization
-    session: SessionTokens | None = None
-    """Tokens of a new account. A user who was signed in keeps the session."""
-    user: NewUser
-
-
-class LinkLogIn(Model):
+class LinkLogIn(LoginProgress):
     """
     Result of a magic link. It contains one of these:
 
     - a session
-    - a token for the second factor, if one is required
+    - the open steps
     - only `redirectTo`, if the login continues at a page of the tenant
     """
 
-    device_token: str | None = Field(None, alias="deviceToken")
-    """Token for the next login of this device, which then has its own lockout counter."""
-    mfa_methods: list[str] | None = Field(None, alias="mfaMethods")
-    """Accepted second factors: `totp`, `backup_code`, `passkey`."""
-    password_removed: bool | None = Field(None, alias="passwordRemoved")
-    """
-    Present and true if the password was removed because it was set before the address was
-    verified. `POST /users/me/change-password` sets a new one.
-    """
     redirect_to: str | None = Field(None, alias="redirectTo")
     """
     URL where the login continues. The page exchanges the `code` in it for a session, by `POST
     /auth/oauth/exchange`.
     """
-    requires_mfa: bool | None = Field(None, alias="requiresMfa")
-    """Present and true if a second factor is required. Continue with `POST /auth/login/mfa`."""
     session: SessionTokens | None = None
-    temp_token: str | None = Field(None, alias="tempToken")
-    """Single-use token that represents the redeemed link for five minutes."""
     user: LinkUser | None = None
 
 
-class LogIn(Model):
-    """Result of a login: a session, or a token for the second factor if one is required."""
+class LogIn(LoginProgress):
+    """Result of a login: a session, or its open steps."""
 
-    device_token: str | None = Field(None, alias="deviceToken")
-    """Token for the next login of this device, which then has its own lockout counter."""
-    mfa_methods: list[str] | None = Field(None, alias="mfaMethods")
-    """Accepted second factors: `totp`, `backup_code`, `passkey`."""
-    password_removed: bool | None = Field(None, alias="passwordRemoved")
-    """
-    Present and true if the password was removed because it was set before the address was
-    verified. `POST /users/me/change-password` sets a new one.
-    """
-    requires_mfa: bool = Field(..., alias="requiresMfa")
-    """True if a second factor is required. Continue with `POST /auth/login/mfa`."""
     session: DeviceSession | None = None
-    temp_token: str | None = Field(None, alias="tempToken")
-    """Single-use token that represents the first factor for five minutes."""
     user: LoggedInUser
 
 
@@ -1687,10 +1824,12 @@ class ManagedUser(Profile):
     locked_until: AwareDatetime | None = Field(..., alias="lockedUntil")
     """End of the lockout after too many wrong passwords. Until then every password is rejected."""
     passkey_count: int = Field(..., alias="passkeyCount")
+    password_migration: bool = Field(..., alias="passwordMigration")
+    """True if the hook `password` verifies the next password."""
     providers: list[str]
     """The providers and connections at which an account is linked."""
     session_count: int = Field(..., alias="sessionCount")
-    status: Literal["active", "suspended"] | str
+    status: Literal["active", "suspended", "pending"] | str
     """Status of an account."""
 
 
@@ -1705,6 +1844,73 @@ class NewKey(ApiKey):
 
     key: str
     """The key itself, returned only in this response."""
+
+
+class NewUser(Model):
+    """A newly registered user."""
+
+    created_at: AwareDatetime = Field(..., alias="createdAt")
+    email: str
+    email_verified: bool = Field(..., alias="emailVerified")
+    first_name: str | None = Field(..., alias="firstName")
+    id: str
+    last_active_at: AwareDatetime = Field(..., alias="lastActiveAt")
+    last_name: str | None = Field(..., alias="lastName")
+    status: Literal["active", "suspended", "pending"] | str | None = None
+    """Present only as `pending`."""
+
+
+class OAuthClient(Model):
+    """An OAuth client."""
+
+    access: ClientAccess
+    access_token_algorithm: Literal["RS256", "ES256"] | str = Field(..., alias="accessTokenAlgorithm")
+    """Signature algorithm of tokens."""
+    access_ttl: int | None = Field(..., alias="accessTtl")
+    """Lifetime of access tokens in seconds; `null` for that of the tenant."""
+    audience_includes_client: bool = Field(..., alias="audienceIncludesClient")
+    auth_method: Literal["client_secret_basic", "client_secret_post", "private_key_jwt", "none"] | str = Field(
+        ..., alias="authMethod"
+    )
+    """Authentication method of a client. The two methods with a secret accept each other."""
+    backchannel_logout_uri: str | None = Field(..., alias="backchannelLogoutUri")
+    claims: list[CustomClaim]
+    client_id: str = Field(..., alias="clientId")
+    """The `client_id`."""
+    created_at: AwareDatetime = Field(..., alias="createdAt")
+    default_scopes: list[str] = Field(..., alias="defaultScopes")
+    enabled: bool
+    first_party: bool = Field(..., alias="firstParty")
+    grant_types: list[
+        Literal[
+            "authorization_code", "refresh_token", "client_credentials", "urn:ietf:params:oauth:grant-type:device_code"
+        ]
+        | str
+    ] = Field(..., alias="grantTypes")
+    home_url: str | None = Field(..., alias="homeUrl")
+    id: str
+    id_token_algorithm: Literal["RS256", "ES256"] | str = Field(..., alias="idTokenAlgorithm")
+    """Signature algorithm of tokens."""
+    introspects: list[str]
+    jwks: dict[str, Any] | None = Field(...)
+    jwks_uri: str | None = Field(..., alias="jwksUri")
+    logo_url: str | None = Field(..., alias="logoUrl")
+    name: str
+    organization_id: str | None = Field(..., alias="organizationId")
+    post_logout_redirect_uris: list[str] = Field(..., alias="postLogoutRedirectUris")
+    redirect_uris: list[str] = Field(..., alias="redirectUris")
+    require_dpop: bool = Field(..., alias="requireDpop")
+    require_par: bool = Field(..., alias="requirePar")
+    require_pkce: bool = Field(..., alias="requirePkce")
+    require_verified_email: bool = Field(..., alias="requireVerifiedEmail")
+    resources: list[ClientResource]
+    rotates_refresh_tokens: bool = Field(..., alias="rotatesRefreshTokens")
+    source: Literal["api", "registration"] | str
+    """Origin of a client."""
+    subject: Literal["id", "externalId"] | str
+    """Source of the claim `sub`. A user without an `externalId` has the id."""
+    username: Literal["email", "id", "localPart"] | str
+    """Source of the claim `preferred_username`. `localPart` is not unique across domains."""
 
 
 class Organization(ServerFields):
@@ -1773,20 +1979,16 @@ class OwnSessions(Model):
     """Sessions, oldest first."""
 
 
-class PasskeyLogIn(Model):
+class PasskeyLogIn(LoginProgress):
     """Result of a login with a passkey."""
 
-    device_token: str | None = Field(None, alias="deviceToken")
-    """Token for the next login of this device, which then has its own lockout counter."""
-    session: SessionTokens
+    session: SessionTokens | None = None
     user: PasskeyUser
 
 
-class Registration(Model):
+class Registration(LoginProgress):
     """A new account. It includes a session unless the tenant's settings prevent one at registration."""
 
-    device_token: str | None = Field(None, alias="deviceToken")
-    """Token for the next login of this device, which then has its own lockout counter."""
     session: SessionTokens | None = None
     user: NewUser
 
@@ -1897,6 +2099,19 @@ class Webhooks(PageInfo):
     webhooks: list[Webhook]
 
 
+class ClientWithSecret(OAuthClient):
+    """A client with its new secret."""
+
+    secret: str | None = None
+    """Returned only once, when the client receives a method with a secret."""
+
+
+class Clients(PageInfo):
+    """One page of clients."""
+
+    clients: list[OAuthClient]
+
+
 class Cluster(Model):
     """The cluster."""
 
@@ -1941,7 +2156,7 @@ class CurrentTenant(Tenant):
     """The tenant of the request, with the context of its settings."""
 
     defaults: TenantSettings
-    mail_server: Literal["none", "working", "failing"] | str = Field(..., alias="mailServer")
+    mail_server: Literal["none", "working", "failing", "own"] | str = Field(..., alias="mailServer")
     """State of the deployment's mail server."""
     overrides: list[str]
     """Paths of the settings that the tenant has set, including secrets. All others have their default."""
@@ -1987,3 +2202,12 @@ class Exported(Model):
     passkeys: list[Passkey]
     sessions: list[Session]
     user: ManagedUser
+
+
+class JoinedOrganization(LoginProgress):
+    """Result of an accepted invitation."""
+
+    organization: CreatedOrganization
+    session: SessionTokens | None = None
+    """Tokens of a new account. A user who was signed in keeps the session."""
+    user: NewUser

@@ -26,7 +26,7 @@ class Member(TypedDict):
     """Every permission that a role grants or that was granted directly."""
     role: str
     """Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role."""
-    status: Literal["active", "suspended"] | str
+    status: Literal["active", "suspended", "pending"] | str
     """Status of an account."""
     previousRole: NotRequired[str]
     roles: list[str]
@@ -60,6 +60,8 @@ class Profile(TypedDict):
     id: str
     lastActiveAt: str
     lastName: str | None
+    locale: NotRequired[str]
+    """Language of mails."""
     metadata: dict[str, Any]
     mfaEnabled: bool
     pendingEmail: NotRequired[str]
@@ -135,10 +137,12 @@ class ManagedUser(Profile):
     lockedUntil: str | None
     """End of the lockout after too many wrong passwords. Until then every password is rejected."""
     passkeyCount: int
+    passwordMigration: bool
+    """True if the hook `password` verifies the next password."""
     providers: list[str]
     """The providers and connections at which an account is linked."""
     sessionCount: int
-    status: Literal["active", "suspended"] | str
+    status: Literal["active", "suspended", "pending"] | str
     """Status of an account."""
     method: NotRequired[str]
     provider: NotRequired[str]

@@ -9,11 +9,26 @@ from typing_extensions import NotRequired, TypedDict
 class AcceptInvitationRequest(TypedDict):
     """Request to accept an invitation. The names and the password are for a new account."""
 
+    accepted_terms: NotRequired[str | None]
+    """The `terms.version` that the person has accepted."""
     first_name: NotRequired[str | None]
     last_name: NotRequired[str | None]
     password: NotRequired[str | None]
     """Password of the new account. The tenant's password policy applies too: 8 to 256 characters by default."""
     token: str
+
+
+class AcceptTermsRequest(TypedDict):
+    """Request to accept the terms."""
+
+    temp_token: str
+    version: str
+
+
+class AccessCheckRequest(TypedDict):
+    """The user whose access is checked."""
+
+    user_id: str
 
 
 class AddMemberRequest(TypedDict):
@@ -103,6 +118,8 @@ class CallbackRequest(TypedDict):
     PKCE code verifier (RFC 7636). Required if the login was started with a code challenge, and
     forbidden otherwise. A wrong verifier consumes `state`.
     """
+    device_token: NotRequired[str | None]
+    """The `deviceToken` of an earlier login."""
     iss: NotRequired[str | None]
     """Issuer identifier, if the provider sends one (RFC 9207)."""
     state: str
@@ -147,6 +164,21 @@ class CheckPermissionsRequest(TypedDict):
 
     context: NotRequired[CheckContext | None]
     permissions: list[str]
+
+
+class ClaimFailure(TypedDict):
+    """The last error that has omitted a claim. Requests do not change it."""
+
+    at: datetime
+    message: str
+
+
+class ClientAllowList(TypedDict):
+    """One match admits. A missing list is empty, and empty lists admit nobody."""
+
+    group_ids: NotRequired[list[str] | None]
+    organization_ids: NotRequired[list[str] | None]
+    user_ids: NotRequired[list[str] | None]
 
 
 class ClientResource(TypedDict):
@@ -201,6 +233,8 @@ class ConnectionRequest(TypedDict):
     Role by the group that the provider sends, or by the name or `externalId` of a SCIM group. The first entry that
     applies counts.
     """
+    trust_mfa: NotRequired[bool | None]
+    """True if its logins meet `login.mfa`. Only a server sets it."""
     trusted_audiences: NotRequired[list[str] | None]
     """OIDC: audiences that an ID token may have beside the client id."""
     type: NotRequired[Literal["oidc", "saml"] | str | None]
@@ -232,6 +266,7 @@ class CreateApiKeyRequest(TypedDict):
                 "campaigns:*",
                 "clients:*",
                 "content:*",
+                "groups:*",
                 "invites:*",
                 "members:*",
                 "organizations:*",
@@ -253,6 +288,8 @@ class CreateApiKeyRequest(TypedDict):
                 "clients:write",
                 "content:read",
                 "content:write",
+                "groups:read",
+                "groups:write",
                 "invites:read",
                 "invites:write",
                 "members:read",
@@ -284,6 +321,15 @@ class CreateApiKeyRequest(TypedDict):
     """Type of an API key."""
 
 
+class CreateGroupRequest(TypedDict):
+    """Request to create a group."""
+
+    description: NotRequired[str | None]
+    external_id: NotRequired[str | None]
+    name: str
+    """Unique, ignoring case. It must not begin with `org_`."""
+
+
 class CreateRoleRequest(TypedDict):
     """Request to create a role."""
 
@@ -306,10 +352,13 @@ class CreateUserRequest(TypedDict):
     """Id in another system."""
     first_name: NotRequired[str | None]
     last_name: NotRequired[str | None]
+    locale: NotRequired[str | None]
     metadata: NotRequired[dict[str, Any] | None]
     """Custom data; at most 16 KiB as JSON."""
     password: NotRequired[str | None]
     """Password. Absent for users who log in by other methods."""
+    password_migration: NotRequired[bool | None]
+    """True if the hook `password` verifies the next password."""
     phone_number: NotRequired[str | None]
     phone_verified: NotRequired[bool | None]
     """True if the phone number is already verified."""
@@ -330,6 +379,7 @@ class CreateWebhookRequest(TypedDict):
             "client.*",
             "grant.*",
             "group.*",
+            "hook.*",
             "organization.*",
             "permission.*",
             "resource_server.*",
@@ -356,6 +406,7 @@ class CreateWebhookRequest(TypedDict):
             "session.created",
             "session.revoked",
             "session.reuse_detected",
+            "user.terms_accepted",
             "auth.mfa_enabled",
             "auth.mfa_disabled",
             "organization.created",
@@ -411,6 +462,7 @@ class CreateWebhookRequest(TypedDict):
             "client.updated",
             "client.deleted",
             "client.authorized",
+            "client.access_denied",
             "resource_server.created",
             "resource_server.updated",
             "resource_server.deleted",
@@ -418,6 +470,9 @@ class CreateWebhookRequest(TypedDict):
             "grant.updated",
             "grant.revoked",
             "session.tokens_revoked",
+            "hook.created",
+            "hook.updated",
+            "hook.deleted",
         ]
         | str
     ]
@@ -430,6 +485,21 @@ class CreateWebhookRequest(TypedDict):
     """The secret that signs deliveries: 8 to 256 printable characters. If it is absent, one is generated."""
     url: str
     """URL of the endpoint: `https` with a public address. A server may also set one in `webhooks.allowed_networks`."""
+
+
+class CustomClaim(TypedDict):
+    """A custom claim."""
+
+    in_: NotRequired[list[str]]
+    """Some of `accessToken`, `idToken` and `userinfo`; all by default."""
+    last_failure: NotRequired[ClaimFailure | None]
+    name: str
+    scope: NotRequired[str | None]
+    """The scope without which the claim is absent."""
+    user_input: NotRequired[bool]
+    """True if the expression may read `user.metadata`."""
+    value: str
+    """A CEL expression."""
 
 
 class DefinePermissionRequest(TypedDict):
@@ -475,12 +545,6 @@ class DiscoverRequest(TypedDict):
     """Email address"""
 
 
-class DisownFactorRequest(TypedDict):
-    """Request to complete a login whose second factor was not enrolled by the account owner."""
-
-    temp_token: str
-
-
 class DomainRequest(TypedDict):
     """Request to add a domain."""
 
@@ -499,6 +563,8 @@ class ExchangeRequest(TypedDict):
     forbidden otherwise. A wrong verifier consumes the code and ends the session that belongs to
     it.
     """
+    device_token: NotRequired[str | None]
+    """The `deviceToken` of an earlier login."""
 
 
 class ForgotPasswordRequest(TypedDict):
@@ -602,6 +668,12 @@ class LogOutRequest(TypedDict):
     refresh_token: NotRequired[str | None]
 
 
+class LoginStepRequest(TypedDict):
+    """Request that names an unfinished login."""
+
+    temp_token: str
+
+
 class MemberRoleRequest(TypedDict):
     """Changes to the role of a member: absent fields stay unchanged."""
 
@@ -633,6 +705,17 @@ class PasswordRequest(TypedDict):
     """
 
 
+class PreviewClaimsRequest(TypedDict):
+    """The claims to evaluate, and their inputs."""
+
+    claims: NotRequired[list[CustomClaim] | None]
+    """The saved claims by default."""
+    client_id: NotRequired[str | None]
+    """Absent for a session token."""
+    organization_id: NotRequired[str | None]
+    user_id: str
+
+
 class RefreshTokenRequest(TypedDict):
     """Request with a refresh token."""
 
@@ -642,10 +725,14 @@ class RefreshTokenRequest(TypedDict):
 class RegisterRequest(TypedDict):
     """Request to register a user. It has no fields that only the server may set."""
 
+    accepted_terms: NotRequired[str | None]
+    """The `terms.version` that the person has accepted."""
     email: str
     """Email address"""
     first_name: NotRequired[str | None]
     last_name: NotRequired[str | None]
+    locale: NotRequired[str | None]
+    """Default: from `Accept-Language`."""
     metadata: NotRequired[dict[str, Any] | None]
     """Custom data; at most 16 KiB as JSON."""
     password: str
@@ -712,6 +799,13 @@ class Selection(TypedDict):
     """Level of a requirement."""
 
 
+class SendEmailCodeRequest(TypedDict):
+    """Request for a code."""
+
+    email: str
+    """Email address"""
+
+
 class SendLinkRequest(TypedDict):
     """Request for a magic link."""
 
@@ -730,6 +824,18 @@ class SendVerificationRequest(TypedDict):
     """Email address"""
 
 
+class SetHookRequest(TypedDict):
+    """Settings of a hook. Absent fields have their defaults."""
+
+    enabled: NotRequired[bool | None]
+    """True by default."""
+    on_failure: NotRequired[Literal["deny", "allow"] | str | None]
+    """A decision of a hook."""
+    timeout_ms: NotRequired[int | None]
+    """2000 by default."""
+    url: str
+
+
 class SetRecoveryKeyRequest(TypedDict):
     """Request to set the recovery key of the cluster."""
 
@@ -742,6 +848,12 @@ class SetRecoveryKeyRequest(TypedDict):
     """Public key: 32 bytes (RFC 7748), base64url without padding."""
     replace: NotRequired[bool | None]
     """True if the request may replace a different recovery key."""
+
+
+class SetTextsRequest(TypedDict):
+    """All own texts of a language."""
+
+    texts: dict[str, str]
 
 
 class SettingsRequest(TypedDict):
@@ -799,19 +911,38 @@ class Lockout(TypedDict):
     window: NotRequired[int | None]
 
 
+class Login(TypedDict):
+    methods: NotRequired[list[Literal["password", "magicLink", "emailCode", "passkey", "provider"] | str] | None]
+    mfa: NotRequired[Literal["optional", "required"] | str | None]
+    mfa_group_ids: NotRequired[list[str] | None]
+    notify_new_device: NotRequired[bool | None]
+    remember_mfa_days: NotRequired[int | None]
+
+
 class Mail(TypedDict):
     brand: NotRequired[str | None]
     from_: NotRequired[str | None]
     locale: NotRequired[str | None]
+    secret: NotRequired[str | None]
+    smtp_url: NotRequired[str | None]
+    webhook_url: NotRequired[str | None]
+
+
+class GroupMappingItem(TypedDict):
+    group: str
+    group_id: str
 
 
 class Oauth(TypedDict):
     client_id: NotRequired[str | None]
     client_secret: NotRequired[str | None]
     enabled: NotRequired[bool | None]
+    group_mapping: NotRequired[list[GroupMappingItem] | None]
+    groups_claim: NotRequired[str | None]
     issuer: NotRequired[str | None]
     require_nonce: NotRequired[bool | None]
     trust_email: NotRequired[bool | None]
+    trust_mfa: NotRequired[bool | None]
     trusted_audiences: NotRequired[list[str] | None]
 
 
@@ -833,14 +964,24 @@ class Passwords(TypedDict):
     min_score: NotRequired[int | None]
 
 
+class RegistrationDomains(TypedDict):
+    allow: NotRequired[list[str] | None]
+    deny: NotRequired[list[str] | None]
+
+
 class Sms(TypedDict):
     secret: NotRequired[str | None]
     webhook_url: NotRequired[str | None]
 
 
+class Terms(TypedDict):
+    version: NotRequired[str | None]
+
+
 class Tokens(TypedDict):
     access_ttl: NotRequired[int | None]
     audience: NotRequired[str | None]
+    claims: NotRequired[list[CustomClaim] | None]
     session_ttl: NotRequired[int | None]
     signing_algorithm: NotRequired[Literal["ES256", "EdDSA", "RS256", "HS256"] | str | None]
     sliding_session: NotRequired[bool | None]
@@ -856,9 +997,11 @@ class TenantSettingsRequest(TypedDict):
     allowed_origins: NotRequired[list[str] | None]
     application_url: NotRequired[str | None]
     audit_retention_days: NotRequired[int | None]
+    bot_protection: NotRequired[Literal["off", "adaptive", "always"] | str | None]
     branding: NotRequired[Branding | None]
     hide_existing_accounts: NotRequired[bool | None]
     lockout: NotRequired[Lockout | None]
+    login: NotRequired[Login | None]
     magic_link_signup: NotRequired[bool | None]
     mail: NotRequired[Mail | None]
     oauth: NotRequired[dict[str, Oauth | None] | None]
@@ -866,9 +1009,11 @@ class TenantSettingsRequest(TypedDict):
     organizations: NotRequired[Organizations | None]
     passwords: NotRequired[Passwords | None]
     redirect_urls: NotRequired[list[str] | None]
-    registration: NotRequired[Literal["open", "invite", "closed"] | str | None]
+    registration: NotRequired[Literal["open", "approval", "invite", "closed"] | str | None]
+    registration_domains: NotRequired[RegistrationDomains | None]
     require_verified_email: NotRequired[bool | None]
     sms: NotRequired[Sms | None]
+    terms: NotRequired[Terms | None]
     tokens: NotRequired[Tokens | None]
     webauthn: NotRequired[Webauthn | None]
 
@@ -917,6 +1062,7 @@ class UpdateApiKeyRequest(TypedDict):
                 "campaigns:*",
                 "clients:*",
                 "content:*",
+                "groups:*",
                 "invites:*",
                 "members:*",
                 "organizations:*",
@@ -938,6 +1084,8 @@ class UpdateApiKeyRequest(TypedDict):
                 "clients:write",
                 "content:read",
                 "content:write",
+                "groups:read",
+                "groups:write",
                 "invites:read",
                 "invites:write",
                 "members:read",
@@ -964,6 +1112,14 @@ class UpdateApiKeyRequest(TypedDict):
         ]
         | None
     ]
+
+
+class UpdateGroupRequest(TypedDict):
+    """Changes of a group: absent fields stay unchanged."""
+
+    description: NotRequired[str | None]
+    external_id: NotRequired[str | None]
+    name: NotRequired[str | None]
 
 
 class UpdateOrganizationRequest(TypedDict):
@@ -1016,6 +1172,7 @@ class UpdateRequest(TypedDict):
     """
     first_name: NotRequired[str | None]
     last_name: NotRequired[str | None]
+    locale: NotRequired[str | None]
     metadata: NotRequired[dict[str, Any] | None]
     """Custom data; at most 16 KiB as JSON."""
     phone_number: NotRequired[str | None]
@@ -1024,9 +1181,12 @@ class UpdateRequest(TypedDict):
 class UpdateResourceServerRequest(TypedDict):
     """Changes of a resource server: absent fields stay unchanged."""
 
+    access_token_algorithm: NotRequired[Literal["RS256", "ES256"] | str | None]
+    """Signature algorithm of tokens."""
     access_ttl: NotRequired[int | None]
     """Lifetime of its access tokens in seconds; `null` for that of the client or the tenant."""
     allows_self_registered: NotRequired[bool | None]
+    claims: NotRequired[list[CustomClaim] | None]
     identifier: NotRequired[str | None]
     """Only the present identifier is accepted."""
     name: NotRequired[str | None]
@@ -1056,10 +1216,13 @@ class UpdateUserRequest(TypedDict):
     """Id in another system."""
     first_name: NotRequired[str | None]
     last_name: NotRequired[str | None]
+    locale: NotRequired[str | None]
     metadata: NotRequired[dict[str, Any] | None]
     """Custom data; at most 16 KiB as JSON."""
     password: NotRequired[str | None]
     """New password. Setting it revokes all sessions."""
+    password_migration: NotRequired[bool | None]
+    """True if the hook `password` verifies the next password."""
     phone_number: NotRequired[str | None]
     """Phone number. A new number is unverified unless `phoneVerified` is true."""
     phone_verified: NotRequired[bool | None]
@@ -1081,6 +1244,7 @@ class UpdateWebhookRequest(TypedDict):
                 "client.*",
                 "grant.*",
                 "group.*",
+                "hook.*",
                 "organization.*",
                 "permission.*",
                 "resource_server.*",
@@ -1107,6 +1271,7 @@ class UpdateWebhookRequest(TypedDict):
                 "session.created",
                 "session.revoked",
                 "session.reuse_detected",
+                "user.terms_accepted",
                 "auth.mfa_enabled",
                 "auth.mfa_disabled",
                 "organization.created",
@@ -1162,6 +1327,7 @@ class UpdateWebhookRequest(TypedDict):
                 "client.updated",
                 "client.deleted",
                 "client.authorized",
+                "client.access_denied",
                 "resource_server.created",
                 "resource_server.updated",
                 "resource_server.deleted",
@@ -1169,6 +1335,9 @@ class UpdateWebhookRequest(TypedDict):
                 "grant.updated",
                 "grant.revoked",
                 "session.tokens_revoked",
+                "hook.created",
+                "hook.updated",
+                "hook.deleted",
             ]
             | str
         ]
@@ -1183,6 +1352,15 @@ class UpdateWebhookRequest(TypedDict):
     """A new secret, which replaces the old one at once."""
     url: NotRequired[str | None]
     """URL of the endpoint. Another URL removes the headers, unless the request contains them."""
+
+
+class VerifyEmailCodeRequest(TypedDict):
+    """Request to log in with a code."""
+
+    challenge: str
+    code: str
+    device_token: NotRequired[str | None]
+    """The `deviceToken` of an earlier login on this device."""
 
 
 class VerifyEmailLinkRequest(TypedDict):
@@ -1206,6 +1384,8 @@ class VerifyLinkRequest(TypedDict):
     """PKCE code challenge for the exchange of the code (RFC 7636)"""
     code_challenge_method: NotRequired[str | None]
     """`S256`; required with a challenge"""
+    device_token: NotRequired[str | None]
+    """The `deviceToken` of an earlier login."""
     redirect_uri: NotRequired[str | None]
     """One of the tenant's `redirectUrls`. It replaces the one from the request for the link."""
     token: str
@@ -1400,6 +1580,8 @@ class ClientsQuery(TypedDict):
     """Maximum number of items; 50 by default."""
     offset: NotRequired[int]
     """Number of items to skip."""
+    search: NotRequired[str]
+    """Part of the name, or the `clientId`."""
 
 
 class GrantsQuery(TypedDict):
@@ -1434,6 +1616,50 @@ class StreamQuery(TypedDict):
     types: NotRequired[str]
 
 
+class GroupsQuery(TypedDict):
+    """Parameters of `GET /groups`."""
+
+    cursor: NotRequired[str]
+    """
+    The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+    added or removed in the meantime.
+    """
+    limit: NotRequired[int]
+    """Maximum number of items; 50 by default."""
+    offset: NotRequired[int]
+    """Number of items to skip."""
+    search: NotRequired[str]
+    """A part of the name, ignoring case."""
+
+
+class GroupMembersQuery(TypedDict):
+    """Parameters of `GET /groups/{groupId}/members`."""
+
+    cursor: NotRequired[str]
+    """
+    The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+    added or removed in the meantime.
+    """
+    limit: NotRequired[int]
+    """Maximum number of items; 50 by default."""
+    offset: NotRequired[int]
+    """Number of items to skip."""
+
+
+class HooksQuery(TypedDict):
+    """Parameters of `GET /hooks`."""
+
+    cursor: NotRequired[str]
+    """
+    The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+    added or removed in the meantime.
+    """
+    limit: NotRequired[int]
+    """Maximum number of items; 50 by default."""
+    offset: NotRequired[int]
+    """Number of items to skip."""
+
+
 class OrganizationsQuery(TypedDict):
     """Parameters of `GET /organizations`."""
 
@@ -1451,7 +1677,7 @@ class OrganizationsQuery(TypedDict):
     role: NotRequired[str]
     """Role of the current user or of `userId`: `owner`, `admin`, `member`, `viewer` or the id of a custom role."""
     search: NotRequired[str]
-    """The beginning of a name or slug, regardless of case, or the id of an organization."""
+    """Part of a name or slug, regardless of case, or the id of an organization."""
     user_id: NotRequired[str]
     """A user whose organizations a server lists."""
 
@@ -1499,7 +1725,7 @@ class InvitesQuery(TypedDict):
     role: NotRequired[str]
     """Role of the member or of the invited person: `owner`, `admin`, `member`, `viewer` or the id of a custom role."""
     search: NotRequired[str]
-    """The beginning of a name or email address, regardless of case, or the id of a member."""
+    """Part of a name or email address, regardless of case, or the id of a member."""
 
 
 class MembersQuery(TypedDict):
@@ -1517,7 +1743,7 @@ class MembersQuery(TypedDict):
     role: NotRequired[str]
     """Role of the member or of the invited person: `owner`, `admin`, `member`, `viewer` or the id of a custom role."""
     search: NotRequired[str]
-    """The beginning of a name or email address, regardless of case, or the id of a member."""
+    """Part of a name or email address, regardless of case, or the id of a member."""
 
 
 class ResourcesQuery(TypedDict):
@@ -1620,7 +1846,7 @@ class UsersQuery(TypedDict):
     """Beginning of the email address, first name or last name, regardless of case, or the user's id. Unlike `search`, it uses an index."""
     search: NotRequired[str]
     """Part of the email address, name or phone number, regardless of case, or the user's id. A user's whole address finds only that user."""
-    status: NotRequired[Literal["active", "suspended"] | str]
+    status: NotRequired[Literal["active", "suspended", "pending"] | str]
     """Status of the account."""
 
 
@@ -1643,6 +1869,20 @@ class ExportQuery(TypedDict):
     """
     limit: NotRequired[int]
     """Maximum number of events."""
+
+
+class UserGroupsQuery(TypedDict):
+    """Parameters of `GET /users/me/groups`."""
+
+    cursor: NotRequired[str]
+    """
+    The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+    added or removed in the meantime.
+    """
+    limit: NotRequired[int]
+    """Maximum number of items; 50 by default."""
+    offset: NotRequired[int]
+    """Number of items to skip."""
 
 
 class InvitationsQuery(TypedDict):
@@ -1714,17 +1954,37 @@ class BeginRegistrationRequest(TypedDict):
     """Current password, for a session without a recent login and without a second factor."""
 
 
+class ClientAccess(TypedDict):
+    """The rule for the users of a client. In a change, absent fields stay."""
+
+    allow: NotRequired[ClientAllowList | None]
+    allowed_ip_ranges: NotRequired[list[str] | None]
+    """An empty list allows every IP address."""
+    mfa: NotRequired[Literal["optional", "required", "passkey"] | str | None]
+    """The factor that a login needs."""
+
+
 class ClientRequest(TypedDict):
     """The fields of a client. A new client needs `name`; in a change, absent fields stay unchanged."""
 
+    access: NotRequired[ClientAccess | None]
+    access_token_algorithm: NotRequired[Literal["RS256", "ES256"] | str | None]
+    """Signature algorithm of tokens."""
     access_ttl: NotRequired[int | None]
     """Lifetime of access tokens in seconds; `null` for that of the tenant."""
+    audience_includes_client: NotRequired[bool | None]
+    """True if the `aud` of access tokens also names the client."""
     auth_method: NotRequired[
         Literal["client_secret_basic", "client_secret_post", "private_key_jwt", "none"] | str | None
     ]
     """Authentication method of a client. The two methods with a secret accept each other."""
     backchannel_logout_uri: NotRequired[str | None]
     """URL that receives a logout token when a session ends."""
+    claims: NotRequired[list[CustomClaim] | None]
+    client_id: NotRequired[str | None]
+    """The `client_id` of a new client; `id` by default."""
+    default_scopes: NotRequired[list[str] | None]
+    """Scopes that are added to every request."""
     enabled: NotRequired[bool | None]
     """True by default. Disabling a client ends all its tokens."""
     first_party: NotRequired[bool | None]
@@ -1742,8 +2002,10 @@ class ClientRequest(TypedDict):
         | None
     ]
     """`authorization_code` and `refresh_token` by default."""
+    home_url: NotRequired[str | None]
+    """The link on the page of a user's applications."""
     id_token_algorithm: NotRequired[Literal["RS256", "ES256"] | str | None]
-    """Signature algorithm of ID tokens and logout tokens."""
+    """Signature algorithm of tokens."""
     introspects: NotRequired[list[str] | None]
     """Identifiers of the resource servers whose access tokens the client may introspect."""
     jwks: NotRequired[dict[str, Any] | None]
@@ -1764,6 +2026,12 @@ class ClientRequest(TypedDict):
     require_verified_email: NotRequired[bool | None]
     """True by default: users verify their address before the client receives a code."""
     resources: NotRequired[list[ClientResource] | None]
+    rotates_refresh_tokens: NotRequired[bool | None]
+    """True by default, and for every public client."""
+    secret: NotRequired[str | None]
+    """The secret of a new client; generated by default."""
+    subject: NotRequired[Literal["id", "externalId"] | str | None]
+    """Source of the claim `sub`. A user without an `externalId` has the id."""
     username: NotRequired[Literal["email", "id", "localPart"] | str | None]
     """Source of the claim `preferred_username`. `localPart` is not unique across domains."""
 
@@ -1808,10 +2076,13 @@ class CreateOrganizationRequest(TypedDict):
 class CreateResourceServerRequest(TypedDict):
     """Request to create a resource server."""
 
+    access_token_algorithm: NotRequired[Literal["RS256", "ES256"] | str | None]
+    """Signature algorithm of tokens."""
     access_ttl: NotRequired[int | None]
     """Lifetime of its access tokens in seconds, instead of that of the client or the tenant."""
     allows_self_registered: NotRequired[bool | None]
     """True if self-registered clients may use it, with all its scopes."""
+    claims: NotRequired[list[CustomClaim] | None]
     identifier: str
     """The `aud` of its access tokens: an absolute URI without a fragment. It cannot be changed."""
     name: str
@@ -1848,6 +2119,7 @@ class ImportLine(TypedDict):
     identities: NotRequired[list[ImportedIdentity] | None]
     """Accounts at providers with which the user signs in; at most one for each provider."""
     last_name: NotRequired[str | None]
+    locale: NotRequired[str | None]
     metadata: NotRequired[dict[str, Any] | None]
     """Custom data; at most 16 KiB as JSON."""
     organization_ids: NotRequired[list[str] | None]
@@ -1877,6 +2149,8 @@ class SendMailRequest(TypedDict):
 class SignedCredential(TypedDict):
     """Assertion that a passkey has signed."""
 
+    device_token: NotRequired[str | None]
+    """The `deviceToken` of an earlier login."""
     id: str
     raw_id: str
     """Same value as `id`, base64url."""
@@ -1894,4 +2168,6 @@ class SecondFactorRequest(TypedDict):
     device_info: NotRequired[DeviceInfo | None]
     method: Literal["totp", "backup_code", "passkey"] | str
     """Method of a second factor."""
+    remember_device: NotRequired[bool | None]
+    """Lets the new `deviceToken` replace the second factor for `login.rememberMfaDays`."""
     temp_token: str

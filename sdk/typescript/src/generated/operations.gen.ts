@@ -11,6 +11,9 @@ export interface Operations {
   'DELETE /admin/tenants/{tenantId}': { input: types.DeleteAdminTenantsTenantIdData; output: types.DeleteAdminTenantsTenantIdResponse };
   'DELETE /api-keys/{keyId}': { input: types.DeleteApiKeysKeyIdData; output: types.DeleteApiKeysKeyIdResponse };
   'DELETE /clients/{clientId}': { input: types.DeleteClientsClientIdData; output: types.DeleteClientsClientIdResponse };
+  'DELETE /groups/{groupId}': { input: types.DeleteGroupsGroupIdData; output: types.DeleteGroupsGroupIdResponse };
+  'DELETE /groups/{groupId}/members/{userId}': { input: types.DeleteGroupsGroupIdMembersUserIdData; output: types.DeleteGroupsGroupIdMembersUserIdResponse };
+  'DELETE /hooks/{point}': { input: types.DeleteHooksPointData; output: types.DeleteHooksPointResponse };
   'DELETE /organizations/{orgId}': { input: types.DeleteOrganizationsOrgIdData; output: types.DeleteOrganizationsOrgIdResponse };
   'DELETE /organizations/{orgId}/connections/{connectionId}': { input: types.DeleteOrganizationsOrgIdConnectionsConnectionIdData; output: types.DeleteOrganizationsOrgIdConnectionsConnectionIdResponse };
   'DELETE /organizations/{orgId}/domains/{domain}': { input: types.DeleteOrganizationsOrgIdDomainsDomainData; output: types.DeleteOrganizationsOrgIdDomainsDomainResponse };
@@ -28,7 +31,9 @@ export interface Operations {
   'DELETE /scim/v2/Users/{userId}': { input: types.DeleteScimV2UsersUserIdData; output: types.DeleteScimV2UsersUserIdResponse };
   'DELETE /sessions': { input: types.DeleteSessionsData; output: types.DeleteSessionsResponse };
   'DELETE /sessions/{sessionId}': { input: types.DeleteSessionsSessionIdData; output: types.DeleteSessionsSessionIdResponse };
+  'DELETE /tenant/texts/{language}': { input: types.DeleteTenantTextsLanguageData; output: types.DeleteTenantTextsLanguageResponse };
   'DELETE /users/me': { input: types.DeleteUsersMeData; output: types.DeleteUsersMeResponse };
+  'DELETE /users/me/devices/{deviceId}': { input: types.DeleteUsersMeDevicesDeviceIdData; output: types.DeleteUsersMeDevicesDeviceIdResponse };
   'DELETE /users/me/grants/{grantId}': { input: types.DeleteUsersMeGrantsGrantIdData; output: types.DeleteUsersMeGrantsGrantIdResponse };
   'DELETE /users/me/identities/{provider}': { input: types.DeleteUsersMeIdentitiesProviderData; output: types.DeleteUsersMeIdentitiesProviderResponse };
   'DELETE /users/me/mfa/totp': { input: types.DeleteUsersMeMfaTotpData; output: types.DeleteUsersMeMfaTotpResponse };
@@ -75,9 +80,13 @@ export interface Operations {
   'GET /docs/{file}': { input: types.GetDocsFileData; output: types.GetDocsFileResponse };
   'GET /events': { input: types.GetEventsData; output: types.GetEventsResponse };
   'GET /events/stream': { input: types.GetEventsStreamData; output: types.GetEventsStreamResponse };
+  'GET /groups': { input: types.GetGroupsData; output: types.GetGroupsResponse };
+  'GET /groups/{groupId}': { input: types.GetGroupsGroupIdData; output: types.GetGroupsGroupIdResponse };
+  'GET /groups/{groupId}/members': { input: types.GetGroupsGroupIdMembersData; output: types.GetGroupsGroupIdMembersResponse };
   'GET /health/cluster': { input: types.GetHealthClusterData; output: types.GetHealthClusterResponse };
   'GET /health/live': { input: types.GetHealthLiveData; output: types.GetHealthLiveResponse };
   'GET /health/ready': { input: types.GetHealthReadyData; output: types.GetHealthReadyResponse };
+  'GET /hooks': { input: types.GetHooksData; output: types.GetHooksResponse };
   'GET /metrics': { input: types.GetMetricsData; output: types.GetMetricsResponse };
   'GET /openapi.json': { input: types.GetOpenapiJsonData; output: types.GetOpenapiJsonResponse };
   'GET /openapi.yaml': { input: types.GetOpenapiYamlData; output: types.GetOpenapiYamlResponse };
@@ -112,17 +121,23 @@ export interface Operations {
   'GET /sessions/current/stream': { input: types.GetSessionsCurrentStreamData; output: types.GetSessionsCurrentStreamResponse };
   'GET /tenant': { input: types.GetTenantData; output: types.GetTenantResponse };
   'GET /tenant/stats': { input: types.GetTenantStatsData; output: types.GetTenantStatsResponse };
+  'GET /tenant/texts': { input: types.GetTenantTextsData; output: types.GetTenantTextsResponse };
+  'GET /tenant/texts/{language}': { input: types.GetTenantTextsLanguageData; output: types.GetTenantTextsLanguageResponse };
   'GET /tenants/{tenantId}/.well-known/jwks.json': { input: types.GetTenantsTenantIdWellKnownJwksJsonData; output: types.GetTenantsTenantIdWellKnownJwksJsonResponse };
   'GET /users': { input: types.GetUsersData; output: types.GetUsersResponse };
   'GET /users/me': { input: types.GetUsersMeData; output: types.GetUsersMeResponse };
+  'GET /users/me/devices': { input: types.GetUsersMeDevicesData; output: types.GetUsersMeDevicesResponse };
   'GET /users/me/export': { input: types.GetUsersMeExportData; output: types.GetUsersMeExportResponse };
   'GET /users/me/grants': { input: types.GetUsersMeGrantsData; output: types.GetUsersMeGrantsResponse };
+  'GET /users/me/groups': { input: types.GetUsersMeGroupsData; output: types.GetUsersMeGroupsResponse };
   'GET /users/me/identities': { input: types.GetUsersMeIdentitiesData; output: types.GetUsersMeIdentitiesResponse };
   'GET /users/me/invitations': { input: types.GetUsersMeInvitationsData; output: types.GetUsersMeInvitationsResponse };
   'GET /users/me/mfa': { input: types.GetUsersMeMfaData; output: types.GetUsersMeMfaResponse };
   'GET /users/{userId}': { input: types.GetUsersUserIdData; output: types.GetUsersUserIdResponse };
   'GET /users/{userId}/grants': { input: types.GetUsersUserIdGrantsData; output: types.GetUsersUserIdGrantsResponse };
+  'GET /users/{userId}/groups': { input: types.GetUsersUserIdGroupsData; output: types.GetUsersUserIdGroupsResponse };
   'GET /users/{userId}/identities': { input: types.GetUsersUserIdIdentitiesData; output: types.GetUsersUserIdIdentitiesResponse };
+  'GET /users/{userId}/login-check': { input: types.GetUsersUserIdLoginCheckData; output: types.GetUsersUserIdLoginCheckResponse };
   'GET /users/{userId}/mfa': { input: types.GetUsersUserIdMfaData; output: types.GetUsersUserIdMfaResponse };
   'GET /users/{userId}/organizations': { input: types.GetUsersUserIdOrganizationsData; output: types.GetUsersUserIdOrganizationsResponse };
   'GET /users/{userId}/overview': { input: types.GetUsersUserIdOverviewData; output: types.GetUsersUserIdOverviewResponse };
@@ -137,6 +152,7 @@ export interface Operations {
   'PATCH /admin/tenants/{tenantId}': { input: types.PatchAdminTenantsTenantIdData; output: types.PatchAdminTenantsTenantIdResponse };
   'PATCH /api-keys/{keyId}': { input: types.PatchApiKeysKeyIdData; output: types.PatchApiKeysKeyIdResponse };
   'PATCH /clients/{clientId}': { input: types.PatchClientsClientIdData; output: types.PatchClientsClientIdResponse };
+  'PATCH /groups/{groupId}': { input: types.PatchGroupsGroupIdData; output: types.PatchGroupsGroupIdResponse };
   'PATCH /organizations/{orgId}': { input: types.PatchOrganizationsOrgIdData; output: types.PatchOrganizationsOrgIdResponse };
   'PATCH /organizations/{orgId}/connections/{connectionId}': { input: types.PatchOrganizationsOrgIdConnectionsConnectionIdData; output: types.PatchOrganizationsOrgIdConnectionsConnectionIdResponse };
   'PATCH /passkeys/{credentialId}': { input: types.PatchPasskeysCredentialIdData; output: types.PatchPasskeysCredentialIdResponse };
@@ -161,9 +177,13 @@ export interface Operations {
   'POST /api-keys': { input: types.PostApiKeysData; output: types.PostApiKeysResponse };
   'POST /api-keys/{keyId}/rotate': { input: types.PostApiKeysKeyIdRotateData; output: types.PostApiKeysKeyIdRotateResponse };
   'POST /audit/events': { input: types.PostAuditEventsData; output: types.PostAuditEventsResponse };
+  'POST /auth/email-code/send': { input: types.PostAuthEmailCodeSendData; output: types.PostAuthEmailCodeSendResponse };
+  'POST /auth/email-code/verify': { input: types.PostAuthEmailCodeVerifyData; output: types.PostAuthEmailCodeVerifyResponse };
   'POST /auth/login': { input: types.PostAuthLoginData; output: types.PostAuthLoginResponse };
   'POST /auth/login/mfa': { input: types.PostAuthLoginMfaData; output: types.PostAuthLoginMfaResponse };
   'POST /auth/login/mfa/disown': { input: types.PostAuthLoginMfaDisownData; output: types.PostAuthLoginMfaDisownResponse };
+  'POST /auth/login/mfa/enroll': { input: types.PostAuthLoginMfaEnrollData; output: types.PostAuthLoginMfaEnrollResponse };
+  'POST /auth/login/terms': { input: types.PostAuthLoginTermsData; output: types.PostAuthLoginTermsResponse };
   'POST /auth/logout': { input: types.PostAuthLogoutData; output: types.PostAuthLogoutResponse };
   'POST /auth/magic-link/send': { input: types.PostAuthMagicLinkSendData; output: types.PostAuthMagicLinkSendResponse };
   'POST /auth/magic-link/verify': { input: types.PostAuthMagicLinkVerifyData; output: types.PostAuthMagicLinkVerifyResponse };
@@ -182,8 +202,13 @@ export interface Operations {
   'POST /auth/sso/discover': { input: types.PostAuthSsoDiscoverData; output: types.PostAuthSsoDiscoverResponse };
   'POST /auth/verify-email': { input: types.PostAuthVerifyEmailData; output: types.PostAuthVerifyEmailResponse };
   'POST /auth/verify-email/send': { input: types.PostAuthVerifyEmailSendData; output: types.PostAuthVerifyEmailSendResponse };
+  'POST /claims/preview': { input: types.PostClaimsPreviewData; output: types.PostClaimsPreviewResponse };
   'POST /clients': { input: types.PostClientsData; output: types.PostClientsResponse };
+  'POST /clients/{clientId}/access/check': { input: types.PostClientsClientIdAccessCheckData; output: types.PostClientsClientIdAccessCheckResponse };
   'POST /clients/{clientId}/rotate-secret': { input: types.PostClientsClientIdRotateSecretData; output: types.PostClientsClientIdRotateSecretResponse };
+  'POST /groups': { input: types.PostGroupsData; output: types.PostGroupsResponse };
+  'POST /hooks/{point}/rotate-secret': { input: types.PostHooksPointRotateSecretData; output: types.PostHooksPointRotateSecretResponse };
+  'POST /hooks/{point}/test': { input: types.PostHooksPointTestData; output: types.PostHooksPointTestResponse };
   'POST /organizations': { input: types.PostOrganizationsData; output: types.PostOrganizationsResponse };
   'POST /organizations/invites/accept': { input: types.PostOrganizationsInvitesAcceptData; output: types.PostOrganizationsInvitesAcceptResponse };
   'POST /organizations/{orgId}/connections': { input: types.PostOrganizationsOrgIdConnectionsData; output: types.PostOrganizationsOrgIdConnectionsResponse };
@@ -208,6 +233,7 @@ export interface Operations {
   'POST /scim/v2/Groups/.search': { input: types.PostScimV2GroupsSearchData; output: types.PostScimV2GroupsSearchResponse };
   'POST /scim/v2/Users': { input: types.PostScimV2UsersData; output: types.PostScimV2UsersResponse };
   'POST /scim/v2/Users/.search': { input: types.PostScimV2UsersSearchData; output: types.PostScimV2UsersSearchResponse };
+  'POST /tenant/mail/test': { input: types.PostTenantMailTestData; output: types.PostTenantMailTestResponse };
   'POST /tenant/signing-keys/rotate': { input: types.PostTenantSigningKeysRotateData; output: types.PostTenantSigningKeysRotateResponse };
   'POST /users': { input: types.PostUsersData; output: types.PostUsersResponse };
   'POST /users/import': { input: types.PostUsersImportData; output: types.PostUsersImportResponse };
@@ -232,10 +258,13 @@ export interface Operations {
   'POST /webhooks/{webhookId}/rotate-secret': { input: types.PostWebhooksWebhookIdRotateSecretData; output: types.PostWebhooksWebhookIdRotateSecretResponse };
   'POST /webhooks/{webhookId}/test': { input: types.PostWebhooksWebhookIdTestData; output: types.PostWebhooksWebhookIdTestResponse };
   'PUT /admin/backup/recovery-key': { input: types.PutAdminBackupRecoveryKeyData; output: types.PutAdminBackupRecoveryKeyResponse };
+  'PUT /groups/{groupId}/members/{userId}': { input: types.PutGroupsGroupIdMembersUserIdData; output: types.PutGroupsGroupIdMembersUserIdResponse };
+  'PUT /hooks/{point}': { input: types.PutHooksPointData; output: types.PutHooksPointResponse };
   'PUT /organizations/{orgId}': { input: types.PutOrganizationsOrgIdData; output: types.PutOrganizationsOrgIdResponse };
   'PUT /organizations/{orgId}/members/{userId}/resources/{resourceId}': { input: types.PutOrganizationsOrgIdMembersUserIdResourcesResourceIdData; output: types.PutOrganizationsOrgIdMembersUserIdResourcesResourceIdResponse };
   'PUT /scim/v2/Groups/{groupId}': { input: types.PutScimV2GroupsGroupIdData; output: types.PutScimV2GroupsGroupIdResponse };
   'PUT /scim/v2/Users/{userId}': { input: types.PutScimV2UsersUserIdData; output: types.PutScimV2UsersUserIdResponse };
+  'PUT /tenant/texts/{language}': { input: types.PutTenantTextsLanguageData; output: types.PutTenantTextsLanguageResponse };
   'PUT /users/me': { input: types.PutUsersMeData; output: types.PutUsersMeResponse };
   'PUT /webhooks/{webhookId}': { input: types.PutWebhooksWebhookIdData; output: types.PutWebhooksWebhookIdResponse };
 }
@@ -245,7 +274,10 @@ export type ErrorCode =
   | 'account_link_required'
   | 'account_locked'
   | 'account_suspended'
+  | 'approval_required'
   | 'authentication_required'
+  | 'challenge_required'
+  | 'denied_by_hook'
   | 'domain_not_verified'
   | 'domain_taken'
   | 'email_already_exists'
@@ -255,23 +287,27 @@ export type ErrorCode =
   | 'external_id_taken'
   | 'feature_not_enabled'
   | 'headers_too_large'
+  | 'hook_failed'
   | 'idempotency_conflict'
   | 'identifier_taken'
   | 'identity_already_linked'
   | 'insufficient_permissions'
   | 'insufficient_storage'
   | 'internal_error'
+  | 'invalid_code'
   | 'invalid_credentials'
   | 'invalid_mfa_code'
   | 'invalid_token'
   | 'ip_not_allowed'
   | 'last_login_method'
   | 'last_owner'
+  | 'login_method_disabled'
   | 'member_already_exists'
   | 'member_limit_reached'
   | 'member_provisioned'
   | 'method_not_allowed'
   | 'mfa_required'
+  | 'name_taken'
   | 'organization_not_found'
   | 'password_breached'
   | 'payload_too_large'

@@ -8,6 +8,10 @@ export type ClientOptions = {
  * Request to accept an invitation. The names and the password are for a new account.
  */
 export type AcceptInvitationRequest = {
+    /**
+     * The `terms.version` that the person has accepted.
+     */
+    acceptedTerms?: string | null;
     firstName?: string | null;
     lastName?: string | null;
     /**
@@ -15,6 +19,32 @@ export type AcceptInvitationRequest = {
      */
     password?: string | null;
     token: string;
+};
+
+/**
+ * Request to accept the terms.
+ */
+export type AcceptTermsRequest = {
+    tempToken: string;
+    version: string;
+};
+
+/**
+ * The access of a user. Each login must also meet `mfa` and `allowedIpRanges`.
+ */
+export type AccessCheck = {
+    granted: boolean;
+    /**
+     * `everyone`, `user`, `group`, `organization`; `not_allowed`, `not_member`, `user_inactive`, `client_disabled`.
+     */
+    reason: string;
+};
+
+/**
+ * The user whose access is checked.
+ */
+export type AccessCheckRequest = {
+    userId: string;
 };
 
 /**
@@ -436,6 +466,10 @@ export type CallbackRequest = {
      */
     codeVerifier?: string | null;
     /**
+     * The `deviceToken` of an earlier login.
+     */
+    deviceToken?: string | null;
+    /**
      * Issuer identifier, if the provider sends one (RFC 9207).
      */
     iss?: string | null;
@@ -537,6 +571,63 @@ export type CheckedPermissions = {
 };
 
 /**
+ * An error that omits a claim.
+ */
+export type ClaimError = {
+    message: string;
+    name: string;
+};
+
+/**
+ * The last error that has omitted a claim. Requests do not change it.
+ */
+export type ClaimFailure = {
+    at: string;
+    message: string;
+};
+
+/**
+ * The values of custom claims.
+ */
+export type ClaimsPreview = {
+    claims: {
+        [key: string]: unknown;
+    };
+    errors: Array<ClaimError>;
+};
+
+/**
+ * The rule for the users of a client. In a change, absent fields stay.
+ */
+export type ClientAccess = {
+    /**
+     * One match admits. A missing list is empty, and empty lists admit nobody.
+     */
+    allow?: {
+        groupIds?: Array<string> | null;
+        organizationIds?: Array<string> | null;
+        userIds?: Array<string> | null;
+    } | null;
+    /**
+     * An empty list allows every IP address.
+     */
+    allowedIpRanges?: Array<string> | null;
+    /**
+     * The factor that a login needs.
+     */
+    mfa?: 'optional' | 'required' | 'passkey' | null;
+};
+
+/**
+ * One match admits. A missing list is empty, and empty lists admit nobody.
+ */
+export type ClientAllowList = {
+    groupIds?: Array<string> | null;
+    organizationIds?: Array<string> | null;
+    userIds?: Array<string> | null;
+};
+
+/**
  * Authentication method of a client. The two methods with a secret accept each other.
  */
 export type ClientAuthMethod = 'client_secret_basic' | 'client_secret_post' | 'private_key_jwt' | 'none';
@@ -547,13 +638,47 @@ export type ClientAuthMethod = 'client_secret_basic' | 'client_secret_post' | 'p
 export type ClientGrantType = 'authorization_code' | 'refresh_token' | 'client_credentials' | 'urn:ietf:params:oauth:grant-type:device_code';
 
 /**
+ * The factor that a login needs.
+ */
+export type ClientMfa = 'optional' | 'required' | 'passkey';
+
+/**
  * The fields of a client. A new client needs `name`; in a change, absent fields stay unchanged.
  */
 export type ClientRequest = {
     /**
+     * The rule for the users of a client. In a change, absent fields stay.
+     */
+    access?: {
+        /**
+         * One match admits. A missing list is empty, and empty lists admit nobody.
+         */
+        allow?: {
+            groupIds?: Array<string> | null;
+            organizationIds?: Array<string> | null;
+            userIds?: Array<string> | null;
+        } | null;
+        /**
+         * An empty list allows every IP address.
+         */
+        allowedIpRanges?: Array<string> | null;
+        /**
+         * The factor that a login needs.
+         */
+        mfa?: 'optional' | 'required' | 'passkey' | null;
+    } | null;
+    /**
+     * Signature algorithm of tokens.
+     */
+    accessTokenAlgorithm?: 'RS256' | 'ES256' | null;
+    /**
      * Lifetime of access tokens in seconds; `null` for that of the tenant.
      */
     accessTtl?: number | null;
+    /**
+     * True if the `aud` of access tokens also names the client.
+     */
+    audienceIncludesClient?: boolean | null;
     /**
      * Authentication method of a client. The two methods with a secret accept each other.
      */
@@ -562,6 +687,15 @@ export type ClientRequest = {
      * URL that receives a logout token when a session ends.
      */
     backchannelLogoutUri?: string | null;
+    claims?: Array<CustomClaim> | null;
+    /**
+     * The `client_id` of a new client; `id` by default.
+     */
+    clientId?: string | null;
+    /**
+     * Scopes that are added to every request.
+     */
+    defaultScopes?: Array<string> | null;
     /**
      * True by default. Disabling a client ends all its tokens.
      */
@@ -575,7 +709,11 @@ export type ClientRequest = {
      */
     grantTypes?: Array<ClientGrantType> | null;
     /**
-     * Signature algorithm of ID tokens and logout tokens.
+     * The link on the page of a user's applications.
+     */
+    homeUrl?: string | null;
+    /**
+     * Signature algorithm of tokens.
      */
     idTokenAlgorithm?: 'RS256' | 'ES256' | null;
     /**
@@ -615,6 +753,18 @@ export type ClientRequest = {
     requireVerifiedEmail?: boolean | null;
     resources?: Array<ClientResource> | null;
     /**
+     * True by default, and for every public client.
+     */
+    rotatesRefreshTokens?: boolean | null;
+    /**
+     * The secret of a new client; generated by default.
+     */
+    secret?: string | null;
+    /**
+     * Source of the claim `sub`. A user without an `externalId` has the id.
+     */
+    subject?: 'id' | 'externalId' | null;
+    /**
      * Source of the claim `preferred_username`. `localPart` is not unique across domains.
      */
     username?: 'email' | 'id' | 'localPart' | null;
@@ -642,6 +792,11 @@ export type ClientSecret = {
  * Origin of a client.
  */
 export type ClientSource = 'api' | 'registration';
+
+/**
+ * Source of the claim `sub`. A user without an `externalId` has the id.
+ */
+export type ClientSubject = 'id' | 'externalId';
 
 /**
  * Source of the claim `preferred_username`. `localPart` is not unique across domains.
@@ -906,19 +1061,14 @@ export type CodeRequest = {
 };
 
 /**
- * A login that its second factor completed.
+ * Result of a step: the session, or the remaining steps.
  */
-export type CompletedLogIn = {
+export type CompletedLogIn = LoginProgress & {
     /**
-     * Token for the next login of this device, which then has its own lockout counter.
+     * Backup codes of a new authenticator app, returned only here.
      */
-    deviceToken?: string;
-    /**
-     * Present and true if the password was removed because it was set before the address was
-     * verified. `POST /users/me/change-password` sets a new one.
-     */
-    passwordRemoved?: boolean;
-    session: SessionTokens;
+    backupCodes?: Array<string>;
+    session?: SessionTokens;
 };
 
 /**
@@ -930,6 +1080,7 @@ export type ConfigureRequest = {
         allowedOrigins?: Array<string> | null;
         applicationUrl?: string | null;
         auditRetentionDays?: number | null;
+        botProtection?: 'off' | 'adaptive' | 'always' | null;
         branding?: {
             darkLogoUrl?: string | null;
             faviconUrl?: string | null;
@@ -944,19 +1095,33 @@ export type ConfigureRequest = {
             duration?: number | null;
             window?: number | null;
         } | null;
+        login?: {
+            methods?: Array<'password' | 'magicLink' | 'emailCode' | 'passkey' | 'provider'> | null;
+            mfa?: 'optional' | 'required' | null;
+            mfaGroupIds?: Array<string> | null;
+            notifyNewDevice?: boolean | null;
+            rememberMfaDays?: number | null;
+        } | null;
         magicLinkSignup?: boolean | null;
         mail?: {
             brand?: string | null;
             from?: string | null;
             locale?: string | null;
+            webhookUrl?: string | null;
         } | null;
         oauth?: {
             [key: string]: {
                 clientId?: string | null;
                 enabled?: boolean | null;
+                groupMapping?: Array<{
+                    group: string;
+                    groupId: string;
+                }> | null;
+                groupsClaim?: string | null;
                 issuer?: string | null;
                 requireNonce?: boolean | null;
                 trustEmail?: boolean | null;
+                trustMfa?: boolean | null;
                 trustedAudiences?: Array<string> | null;
             } | null;
         } | null;
@@ -976,14 +1141,22 @@ export type ConfigureRequest = {
             minScore?: number | null;
         } | null;
         redirectUrls?: Array<string> | null;
-        registration?: 'open' | 'invite' | 'closed' | null;
+        registration?: 'open' | 'approval' | 'invite' | 'closed' | null;
+        registrationDomains?: {
+            allow?: Array<string> | null;
+            deny?: Array<string> | null;
+        } | null;
         requireVerifiedEmail?: boolean | null;
         sms?: {
             webhookUrl?: string | null;
         } | null;
+        terms?: {
+            version?: string | null;
+        } | null;
         tokens?: {
             accessTtl?: number | null;
             audience?: string | null;
+            claims?: Array<CustomClaim> | null;
             sessionTtl?: number | null;
             signingAlgorithm?: 'ES256' | 'EdDSA' | 'RS256' | 'HS256' | null;
             slidingSession?: boolean | null;
@@ -1085,6 +1258,7 @@ export type Connection = {
      * SAML: login URL of the identity provider.
      */
     ssoUrl: string | null;
+    trustMfa: boolean;
     trustedAudiences: Array<string>;
     type: ConnectionType;
     warnings: Array<ConnectionWarning>;
@@ -1179,6 +1353,10 @@ export type ConnectionRequest = {
         [key: string]: string;
     } | null;
     /**
+     * True if its logins meet `login.mfa`. Only a server sets it.
+     */
+    trustMfa?: boolean | null;
+    /**
      * OIDC: audiences that an ID token may have beside the client id.
      */
     trustedAudiences?: Array<string> | null;
@@ -1243,8 +1421,20 @@ export type CreateApiKeyRequest = {
     /**
      * Permissions of the key; only for secret keys.
      */
-    scopes?: Array<'*' | 'analytics:*' | 'api_keys:*' | 'audit:*' | 'billing:*' | 'campaigns:*' | 'clients:*' | 'content:*' | 'invites:*' | 'members:*' | 'organizations:*' | 'roles:*' | 'scim:*' | 'settings:*' | 'tenant:*' | 'users:*' | 'webhooks:*' | 'analytics:read' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'billing:read' | 'billing:write' | 'campaigns:read' | 'campaigns:write' | 'clients:read' | 'clients:write' | 'content:read' | 'content:write' | 'invites:read' | 'invites:write' | 'members:read' | 'members:write' | 'organizations:delete' | 'organizations:read' | 'organizations:write' | 'roles:read' | 'roles:write' | 'scim:read' | 'scim:write' | 'settings:read' | 'settings:write' | 'tenant:read' | 'tenant:write' | 'users:delete' | 'users:read' | 'users:support' | 'users:write' | 'webhooks:read' | 'webhooks:write'> | null;
+    scopes?: Array<'*' | 'analytics:*' | 'api_keys:*' | 'audit:*' | 'billing:*' | 'campaigns:*' | 'clients:*' | 'content:*' | 'groups:*' | 'invites:*' | 'members:*' | 'organizations:*' | 'roles:*' | 'scim:*' | 'settings:*' | 'tenant:*' | 'users:*' | 'webhooks:*' | 'analytics:read' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'billing:read' | 'billing:write' | 'campaigns:read' | 'campaigns:write' | 'clients:read' | 'clients:write' | 'content:read' | 'content:write' | 'groups:read' | 'groups:write' | 'invites:read' | 'invites:write' | 'members:read' | 'members:write' | 'organizations:delete' | 'organizations:read' | 'organizations:write' | 'roles:read' | 'roles:write' | 'scim:read' | 'scim:write' | 'settings:read' | 'settings:write' | 'tenant:read' | 'tenant:write' | 'users:delete' | 'users:read' | 'users:support' | 'users:write' | 'webhooks:read' | 'webhooks:write'> | null;
     type: ApiKeyType;
+};
+
+/**
+ * Request to create a group.
+ */
+export type CreateGroupRequest = {
+    description?: string | null;
+    externalId?: string | null;
+    /**
+     * Unique, ignoring case. It must not begin with `org_`.
+     */
+    name: string;
 };
 
 /**
@@ -1325,6 +1515,10 @@ export type CreateOrganizationRequest = {
  */
 export type CreateResourceServerRequest = {
     /**
+     * Signature algorithm of tokens.
+     */
+    accessTokenAlgorithm?: 'RS256' | 'ES256' | null;
+    /**
      * Lifetime of its access tokens in seconds, instead of that of the client or the tenant.
      */
     accessTtl?: number | null;
@@ -1332,6 +1526,7 @@ export type CreateResourceServerRequest = {
      * True if self-registered clients may use it, with all its scopes.
      */
     allowsSelfRegistered?: boolean | null;
+    claims?: Array<CustomClaim> | null;
     /**
      * The `aud` of its access tokens: an absolute URI without a fragment. It cannot be changed.
      */
@@ -1365,6 +1560,7 @@ export type CreateTenantRequest = {
         allowedOrigins?: Array<string> | null;
         applicationUrl?: string | null;
         auditRetentionDays?: number | null;
+        botProtection?: 'off' | 'adaptive' | 'always' | null;
         branding?: {
             darkLogoUrl?: string | null;
             faviconUrl?: string | null;
@@ -1379,19 +1575,33 @@ export type CreateTenantRequest = {
             duration?: number | null;
             window?: number | null;
         } | null;
+        login?: {
+            methods?: Array<'password' | 'magicLink' | 'emailCode' | 'passkey' | 'provider'> | null;
+            mfa?: 'optional' | 'required' | null;
+            mfaGroupIds?: Array<string> | null;
+            notifyNewDevice?: boolean | null;
+            rememberMfaDays?: number | null;
+        } | null;
         magicLinkSignup?: boolean | null;
         mail?: {
             brand?: string | null;
             from?: string | null;
             locale?: string | null;
+            webhookUrl?: string | null;
         } | null;
         oauth?: {
             [key: string]: {
                 clientId?: string | null;
                 enabled?: boolean | null;
+                groupMapping?: Array<{
+                    group: string;
+                    groupId: string;
+                }> | null;
+                groupsClaim?: string | null;
                 issuer?: string | null;
                 requireNonce?: boolean | null;
                 trustEmail?: boolean | null;
+                trustMfa?: boolean | null;
                 trustedAudiences?: Array<string> | null;
             } | null;
         } | null;
@@ -1411,14 +1621,22 @@ export type CreateTenantRequest = {
             minScore?: number | null;
         } | null;
         redirectUrls?: Array<string> | null;
-        registration?: 'open' | 'invite' | 'closed' | null;
+        registration?: 'open' | 'approval' | 'invite' | 'closed' | null;
+        registrationDomains?: {
+            allow?: Array<string> | null;
+            deny?: Array<string> | null;
+        } | null;
         requireVerifiedEmail?: boolean | null;
         sms?: {
             webhookUrl?: string | null;
         } | null;
+        terms?: {
+            version?: string | null;
+        } | null;
         tokens?: {
             accessTtl?: number | null;
             audience?: string | null;
+            claims?: Array<CustomClaim> | null;
             sessionTtl?: number | null;
             signingAlgorithm?: 'ES256' | 'EdDSA' | 'RS256' | 'HS256' | null;
             slidingSession?: boolean | null;
@@ -1461,6 +1679,7 @@ export type CreateUserRequest = {
     externalId?: string | null;
     firstName?: string | null;
     lastName?: string | null;
+    locale?: string | null;
     /**
      * Custom data; at most 16 KiB as JSON.
      */
@@ -1471,6 +1690,10 @@ export type CreateUserRequest = {
      * Password. Absent for users who log in by other methods.
      */
     password?: string | null;
+    /**
+     * True if the hook `password` verifies the next password.
+     */
+    passwordMigration?: boolean | null;
     phoneNumber?: string | null;
     /**
      * True if the phone number is already verified.
@@ -1493,7 +1716,7 @@ export type CreateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events: Array<'*' | 'api_key.*' | 'auth.*' | 'client.*' | 'grant.*' | 'group.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.mail_sent' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked'>;
+    events: Array<'*' | 'api_key.*' | 'auth.*' | 'client.*' | 'grant.*' | 'group.*' | 'hook.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.mail_sent' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'>;
     /**
      * Further headers of deliveries, for the receiver's own authentication. Their values are never returned.
      */
@@ -1567,6 +1790,7 @@ export type CurrentTenant = Tenant & {
         allowedOrigins: Array<string>;
         applicationUrl: string;
         auditRetentionDays: number;
+        botProtection: 'off' | 'adaptive' | 'always';
         branding: {
             darkLogoUrl: string;
             faviconUrl: string;
@@ -1581,19 +1805,33 @@ export type CurrentTenant = Tenant & {
             duration: number;
             window: number;
         };
+        login: {
+            methods: Array<'password' | 'magicLink' | 'emailCode' | 'passkey' | 'provider'>;
+            mfa: 'optional' | 'required';
+            mfaGroupIds: Array<string>;
+            notifyNewDevice: boolean;
+            rememberMfaDays: number;
+        };
         magicLinkSignup: boolean;
         mail: {
             brand: string;
             from: string;
             locale: string;
+            webhookUrl: string;
         };
         oauth: {
             [key: string]: {
                 clientId: string;
                 enabled: boolean;
+                groupMapping: Array<{
+                    group: string;
+                    groupId: string;
+                }>;
+                groupsClaim: string;
                 issuer: string;
                 requireNonce: boolean;
                 trustEmail: boolean;
+                trustMfa: boolean;
                 trustedAudiences: Array<string>;
             };
         };
@@ -1613,14 +1851,22 @@ export type CurrentTenant = Tenant & {
             minScore: number;
         };
         redirectUrls: Array<string>;
-        registration: 'open' | 'invite' | 'closed';
+        registration: 'open' | 'approval' | 'invite' | 'closed';
+        registrationDomains: {
+            allow?: Array<string>;
+            deny?: Array<string>;
+        };
         requireVerifiedEmail: boolean;
         sms: {
             webhookUrl: string;
         };
+        terms: {
+            version: string | null;
+        };
         tokens: {
             accessTtl: number;
             audience: string;
+            claims: Array<CustomClaim>;
             sessionTtl: number;
             signingAlgorithm: 'ES256' | 'EdDSA' | 'RS256' | 'HS256';
             slidingSession: boolean;
@@ -1641,6 +1887,36 @@ export type CurrentTenant = Tenant & {
      * Base URL of the API and of the hosted pages.
      */
     publicUrl: string;
+};
+
+/**
+ * A custom claim.
+ */
+export type CustomClaim = {
+    /**
+     * Some of `accessToken`, `idToken` and `userinfo`; all by default.
+     */
+    in?: Array<string>;
+    /**
+     * The last error that has omitted a claim. Requests do not change it.
+     */
+    lastFailure?: {
+        at: string;
+        message: string;
+    } | null;
+    name: string;
+    /**
+     * The scope without which the claim is absent.
+     */
+    scope?: string | null;
+    /**
+     * True if the expression may read `user.metadata`.
+     */
+    userInput?: boolean;
+    /**
+     * A CEL expression.
+     */
+    value: string;
 };
 
 /**
@@ -1819,7 +2095,7 @@ export type DescribedType = {
         organizationId: string | null;
         sequence: number;
         timestamp: string;
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.mail_sent' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.mail_sent' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
     };
     /**
      * Fields of `data.object` besides `id` and those of the resource.
@@ -1847,6 +2123,13 @@ export type DeviceInfo = {
     deviceFingerprint?: string | null;
     ipAddress?: string | null;
     userAgent?: string | null;
+};
+
+/**
+ * At most 20 devices, the most recent one first.
+ */
+export type DeviceList = {
+    devices: Array<KnownDevice>;
 };
 
 /**
@@ -1885,13 +2168,6 @@ export type Discovered = {
 };
 
 /**
- * Request to complete a login whose second factor was not enrolled by the account owner.
- */
-export type DisownFactorRequest = {
-    tempToken: string;
-};
-
-/**
  * A domain of an organization, with the TXT record that verifies it.
  */
 export type Domain = {
@@ -1927,6 +2203,12 @@ export type Domains = PageInfo & {
 
 export type Error = {
     error: {
+        /**
+         * ALTCHA, version 2
+         */
+        challenge?: {
+            [key: string]: unknown;
+        };
         code: string;
         details?: Array<{
             field?: string;
@@ -1983,7 +2265,7 @@ export type Events = {
         organizationId: string | null;
         sequence: number;
         timestamp: string;
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.mail_sent' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.mail_sent' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
     }>;
     /**
      * True if there are more events now.
@@ -2006,6 +2288,10 @@ export type ExchangeRequest = {
      * it.
      */
     codeVerifier?: string | null;
+    /**
+     * The `deviceToken` of an earlier login.
+     */
+    deviceToken?: string | null;
 };
 
 /**
@@ -2097,11 +2383,7 @@ export type FailedLogin = {
  * Result of a login through an identity provider. It contains a session, a token for the second
  * factor, or the linked identity.
  */
-export type FederatedLogIn = {
-    /**
-     * Token for the next login of this device, which then has its own lockout counter.
-     */
-    deviceToken?: string;
+export type FederatedLogIn = LoginProgress & {
     /**
      * The linked identity, if the flow linked one.
      */
@@ -2110,24 +2392,7 @@ export type FederatedLogIn = {
      * True if this login created the account.
      */
     isNewUser: boolean;
-    /**
-     * Accepted second factors: `totp`, `backup_code`, `passkey`.
-     */
-    mfaMethods?: Array<string>;
-    /**
-     * Present and true if the password was removed because it was set before the address was
-     * verified. `POST /users/me/change-password` sets a new one.
-     */
-    passwordRemoved?: boolean;
-    /**
-     * Present and true if a second factor is required. Continue with `POST /auth/login/mfa`.
-     */
-    requiresMfa?: boolean;
     session?: SessionTokens;
-    /**
-     * Single-use token that represents the first factor for five minutes.
-     */
-    tempToken?: string;
     user: FederatedUser;
 };
 
@@ -2206,6 +2471,53 @@ export type Grants = PageInfo & {
 };
 
 /**
+ * A group of the tenant.
+ */
+export type Group = {
+    createdAt: string;
+    description: string | null;
+    externalId: string | null;
+    id: string;
+    memberCount: number;
+    name: string;
+    /**
+     * The route that has created it: `api` or `scim`.
+     */
+    source: string;
+};
+
+/**
+ * One page of groups.
+ */
+export type GroupList = PageInfo & {
+    groups: Array<Group>;
+};
+
+/**
+ * A member of a group. Email address and names need `users:read`.
+ */
+export type GroupMember = {
+    /**
+     * False until a self-registered user has verified the email address.
+     */
+    effective: boolean;
+    email: string | null;
+    firstName: string | null;
+    /**
+     * Id of the user.
+     */
+    id: string;
+    lastName: string | null;
+};
+
+/**
+ * One page of a group's members.
+ */
+export type GroupMembers = PageInfo & {
+    members: Array<GroupMember>;
+};
+
+/**
  * Liveness of the process.
  */
 export type Health = {
@@ -2213,9 +2525,51 @@ export type Health = {
 };
 
 /**
- * Signature algorithm of ID tokens and logout tokens.
+ * A hook.
  */
-export type IdTokenAlgorithm = 'RS256' | 'ES256';
+export type Hook = {
+    createdAt: string;
+    enabled: boolean;
+    onFailure: HookDecision;
+    point: string;
+    /**
+     * Returned once, after creation or rotation.
+     */
+    secret?: string;
+    timeoutMs: number;
+    url: string;
+};
+
+/**
+ * A decision of a hook.
+ */
+export type HookDecision = 'deny' | 'allow';
+
+/**
+ * The result of a test.
+ */
+export type HookTest = {
+    /**
+     * A decision of a hook.
+     */
+    decision: 'deny' | 'allow' | null;
+    durationMs: number;
+    /**
+     * The message of a denial, or the reason of a failure.
+     */
+    message: string | null;
+    /**
+     * True if the response was valid.
+     */
+    ok: boolean;
+};
+
+/**
+ * A page of hooks.
+ */
+export type Hooks = PageInfo & {
+    hooks: Array<Hook>;
+};
 
 /**
  * The identities of the user.
@@ -2267,6 +2621,7 @@ export type ImportLine = {
      */
     identities?: Array<ImportedIdentity> | null;
     lastName?: string | null;
+    locale?: string | null;
     /**
      * Custom data; at most 16 KiB as JSON.
      */
@@ -2446,11 +2801,7 @@ export type IssueScimTokenRequest = {
 /**
  * Result of an accepted invitation.
  */
-export type JoinedOrganization = {
-    /**
-     * Token for the next login of this device, which then has its own lockout counter.
-     */
-    deviceToken?: string;
+export type JoinedOrganization = LoginProgress & {
     organization: CreatedOrganization;
     /**
      * Tokens of a new account. A user who was signed in keeps the session.
@@ -2460,48 +2811,53 @@ export type JoinedOrganization = {
 };
 
 /**
- * A device that a user has signed in from.
+ * A device with a token.
  */
 export type KnownDevice = {
     id: string;
-    lastSeenAt: string;
+    isCurrent: boolean;
+    lastLoginAt: string;
+    /**
+     * Until then, the token replaces the second factor.
+     */
+    rememberedUntil: string | null;
+    userAgent: string | null;
+};
+
+/**
+ * A language.
+ */
+export type Language = {
+    builtIn: boolean;
+    language: string;
+    name: string;
+    /**
+     * True if no native speaker has reviewed the built-in texts.
+     */
+    needsReview: boolean;
+};
+
+/**
+ * The languages of pages and mails.
+ */
+export type LanguageList = {
+    languages: Array<Language>;
 };
 
 /**
  * Result of a magic link. It contains one of these:
  *
  * - a session
- * - a token for the second factor, if one is required
+ * - the open steps
  * - only `redirectTo`, if the login continues at a page of the tenant
  */
-export type LinkLogIn = {
-    /**
-     * Token for the next login of this device, which then has its own lockout counter.
-     */
-    deviceToken?: string;
-    /**
-     * Accepted second factors: `totp`, `backup_code`, `passkey`.
-     */
-    mfaMethods?: Array<string>;
-    /**
-     * Present and true if the password was removed because it was set before the address was
-     * verified. `POST /users/me/change-password` sets a new one.
-     */
-    passwordRemoved?: boolean;
+export type LinkLogIn = LoginProgress & {
     /**
      * URL where the login continues. The page exchanges the `code` in it for a session, by `POST
      * /auth/oauth/exchange`.
      */
     redirectTo?: string;
-    /**
-     * Present and true if a second factor is required. Continue with `POST /auth/login/mfa`.
-     */
-    requiresMfa?: boolean;
     session?: SessionTokens;
-    /**
-     * Single-use token that represents the redeemed link for five minutes.
-     */
-    tempToken?: string;
     user?: LinkUser;
 };
 
@@ -2587,31 +2943,10 @@ export type Location = {
 };
 
 /**
- * Result of a login: a session, or a token for the second factor if one is required.
+ * Result of a login: a session, or its open steps.
  */
-export type LogIn = {
-    /**
-     * Token for the next login of this device, which then has its own lockout counter.
-     */
-    deviceToken?: string;
-    /**
-     * Accepted second factors: `totp`, `backup_code`, `passkey`.
-     */
-    mfaMethods?: Array<string>;
-    /**
-     * Present and true if the password was removed because it was set before the address was
-     * verified. `POST /users/me/change-password` sets a new one.
-     */
-    passwordRemoved?: boolean;
-    /**
-     * True if a second factor is required. Continue with `POST /auth/login/mfa`.
-     */
-    requiresMfa: boolean;
+export type LogIn = LoginProgress & {
     session?: DeviceSession;
-    /**
-     * Single-use token that represents the first factor for five minutes.
-     */
-    tempToken?: string;
     user: LoggedInUser;
 };
 
@@ -2661,6 +2996,67 @@ export type LoggedInUser = {
 };
 
 /**
+ * A rule that refuses a login.
+ */
+export type LoginBlocker = {
+    /**
+     * The error code of the login.
+     */
+    code: string;
+    message: string;
+    organizationId: string | null;
+};
+
+/**
+ * The result of the checks of a login.
+ */
+export type LoginCheck = {
+    blockers: Array<LoginBlocker>;
+};
+
+/**
+ * The open steps of a login, or the additions to its session.
+ */
+export type LoginProgress = {
+    /**
+     * Token for the next login of this device.
+     */
+    deviceToken?: string;
+    /**
+     * Accepted second factors: `totp`, `backup_code`, `passkey`.
+     */
+    mfaMethods?: Array<string>;
+    /**
+     * Present and true if the password was removed because it was set before the address was
+     * verified. `POST /users/me/change-password` sets a new one.
+     */
+    passwordRemoved?: boolean;
+    /**
+     * The open steps after the second factor: `enroll_mfa`, `accept_terms`.
+     */
+    requiresAction?: Array<string>;
+    /**
+     * True if a second factor is required. Continue with `POST /auth/login/mfa`.
+     */
+    requiresMfa?: boolean;
+    /**
+     * Token for the steps of this login.
+     */
+    tempToken?: string;
+    /**
+     * The version for `accept_terms`.
+     */
+    termsVersion?: string;
+};
+
+/**
+ * Request that names an unfinished login.
+ */
+export type LoginStepRequest = {
+    tempToken: string;
+};
+
+/**
  * State of mail delivery.
  */
 export type MailDelivery = {
@@ -2689,7 +3085,7 @@ export type MailDelivery = {
 /**
  * State of the deployment's mail server.
  */
-export type MailServerState = 'none' | 'working' | 'failing';
+export type MailServerState = 'none' | 'working' | 'failing' | 'own';
 
 export type ManagedUser = Profile & {
     /**
@@ -2709,6 +3105,10 @@ export type ManagedUser = Profile & {
      */
     lockedUntil: string | null;
     passkeyCount: number;
+    /**
+     * True if the hook `password` verifies the next password.
+     */
+    passwordMigration: boolean;
     /**
      * The providers and connections at which an account is linked.
      */
@@ -2739,7 +3139,7 @@ export type Member = {
     /**
      * Status of an account.
      */
-    status: 'active' | 'suspended';
+    status: 'active' | 'suspended' | 'pending';
 };
 
 /**
@@ -2824,6 +3224,10 @@ export type NewUser = {
     id: string;
     lastActiveAt: string;
     lastName: string | null;
+    /**
+     * Present only as `pending`.
+     */
+    status?: UserStatus;
 };
 
 /**
@@ -2841,21 +3245,28 @@ export type NodeMetrics = {
  * An OAuth client.
  */
 export type OAuthClient = {
+    access: ClientAccess;
+    accessTokenAlgorithm: TokenAlgorithm;
     /**
      * Lifetime of access tokens in seconds; `null` for that of the tenant.
      */
     accessTtl: number | null;
+    audienceIncludesClient: boolean;
     authMethod: ClientAuthMethod;
     backchannelLogoutUri: string | null;
-    createdAt: string;
-    enabled: boolean;
-    firstParty: boolean;
-    grantTypes: Array<ClientGrantType>;
+    claims: Array<CustomClaim>;
     /**
      * The `client_id`.
      */
+    clientId: string;
+    createdAt: string;
+    defaultScopes: Array<string>;
+    enabled: boolean;
+    firstParty: boolean;
+    grantTypes: Array<ClientGrantType>;
+    homeUrl: string | null;
     id: string;
-    idTokenAlgorithm: IdTokenAlgorithm;
+    idTokenAlgorithm: TokenAlgorithm;
     introspects: Array<string>;
     jwks: {
         [key: string]: unknown;
@@ -2871,7 +3282,9 @@ export type OAuthClient = {
     requirePkce: boolean;
     requireVerifiedEmail: boolean;
     resources: Array<ClientResource>;
+    rotatesRefreshTokens: boolean;
     source: ClientSource;
+    subject: ClientSubject;
     username: ClientUsername;
 };
 
@@ -3084,12 +3497,8 @@ export type Passkey = {
 /**
  * Result of a login with a passkey.
  */
-export type PasskeyLogIn = {
-    /**
-     * Token for the next login of this device, which then has its own lockout counter.
-     */
-    deviceToken?: string;
-    session: SessionTokens;
+export type PasskeyLogIn = LoginProgress & {
+    session?: SessionTokens;
     user: PasskeyUser;
 };
 
@@ -3149,6 +3558,22 @@ export type PermissionList = {
 };
 
 /**
+ * The claims to evaluate, and their inputs.
+ */
+export type PreviewClaimsRequest = {
+    /**
+     * The saved claims by default.
+     */
+    claims?: Array<CustomClaim> | null;
+    /**
+     * Absent for a session token.
+     */
+    clientId?: string | null;
+    organizationId?: string | null;
+    userId: string;
+};
+
+/**
  * Profile of the current user.
  */
 export type Profile = {
@@ -3161,6 +3586,10 @@ export type Profile = {
     id: string;
     lastActiveAt: string;
     lastName: string | null;
+    /**
+     * Language of mails.
+     */
+    locale?: string;
     metadata: {
         [key: string]: unknown;
     };
@@ -3223,11 +3652,19 @@ export type RefreshTokenRequest = {
  */
 export type RegisterRequest = {
     /**
+     * The `terms.version` that the person has accepted.
+     */
+    acceptedTerms?: string | null;
+    /**
      * Email address
      */
     email: string;
     firstName?: string | null;
     lastName?: string | null;
+    /**
+     * Default: from `Accept-Language`.
+     */
+    locale?: string | null;
     /**
      * Custom data; at most 16 KiB as JSON.
      */
@@ -3251,11 +3688,7 @@ export type Registered = {
 /**
  * A new account. It includes a session unless the tenant's settings prevent one at registration.
  */
-export type Registration = {
-    /**
-     * Token for the next login of this device, which then has its own lockout counter.
-     */
-    deviceToken?: string;
+export type Registration = LoginProgress & {
     session?: SessionTokens;
     user: NewUser;
 };
@@ -3270,7 +3703,7 @@ export type RemainingAccess = {
     id: string;
     tenantId: string;
     /**
-     * `api_key`, `scim_token`, `setup_link`, `invitation`, `client`, `webhook` or `connection`.
+     * `api_key`, `scim_token`, `setup_link`, `invitation`, `client`, `webhook`, `hook` or `connection`.
      */
     type: string;
 };
@@ -3370,8 +3803,13 @@ export type ResourceScope = {
  * An API for which clients request access tokens.
  */
 export type ResourceServer = {
+    /**
+     * Signature algorithm of tokens.
+     */
+    accessTokenAlgorithm: 'RS256' | 'ES256' | null;
     accessTtl: number | null;
     allowsSelfRegistered: boolean;
+    claims: Array<CustomClaim>;
     createdAt: string;
     id: string;
     /**
@@ -3487,6 +3925,10 @@ export type SecondFactorRequest = {
      * Assertion that a passkey has signed.
      */
     credential?: {
+        /**
+         * The `deviceToken` of an earlier login.
+         */
+        deviceToken?: string | null;
         id: string;
         /**
          * Same value as `id`, base64url.
@@ -3508,6 +3950,10 @@ export type SecondFactorRequest = {
         userAgent?: string | null;
     } | null;
     method: FactorMethod;
+    /**
+     * Lets the new `deviceToken` replace the second factor for `login.rememberMfaDays`.
+     */
+    rememberDevice?: boolean | null;
     tempToken: string;
 };
 
@@ -3547,6 +3993,16 @@ export type Selection = {
 };
 
 /**
+ * Request for a code.
+ */
+export type SendEmailCodeRequest = {
+    /**
+     * Email address
+     */
+    email: string;
+};
+
+/**
  * Request for a magic link.
  */
 export type SendLinkRequest = {
@@ -3579,6 +4035,14 @@ export type SendVerificationRequest = {
      * Email address
      */
     email: string;
+};
+
+/**
+ * A requested code. The response is the same if no mail was sent.
+ */
+export type SentEmailCode = {
+    challenge: string;
+    expiresAt: string;
 };
 
 /**
@@ -3682,6 +4146,25 @@ export type Sessions = PageInfo & {
 };
 
 /**
+ * Settings of a hook. Absent fields have their defaults.
+ */
+export type SetHookRequest = {
+    /**
+     * True by default.
+     */
+    enabled?: boolean | null;
+    /**
+     * A decision of a hook.
+     */
+    onFailure?: 'deny' | 'allow' | null;
+    /**
+     * 2000 by default.
+     */
+    timeoutMs?: number | null;
+    url: string;
+};
+
+/**
  * Request to set the recovery key of the cluster.
  */
 export type SetRecoveryKeyRequest = {
@@ -3698,6 +4181,15 @@ export type SetRecoveryKeyRequest = {
      * True if the request may replace a different recovery key.
      */
     replace?: boolean | null;
+};
+
+/**
+ * All own texts of a language.
+ */
+export type SetTextsRequest = {
+    texts: {
+        [key: string]: string;
+    };
 };
 
 /**
@@ -3770,6 +4262,10 @@ export type ShownInvitation = {
  * Assertion that a passkey has signed.
  */
 export type SignedCredential = {
+    /**
+     * The `deviceToken` of an earlier login.
+     */
+    deviceToken?: string | null;
     id: string;
     /**
      * Same value as `id`, base64url.
@@ -3855,6 +4351,7 @@ export type Tenant = {
         allowedOrigins: Array<string>;
         applicationUrl: string;
         auditRetentionDays: number;
+        botProtection: 'off' | 'adaptive' | 'always';
         branding: {
             darkLogoUrl: string;
             faviconUrl: string;
@@ -3869,19 +4366,33 @@ export type Tenant = {
             duration: number;
             window: number;
         };
+        login: {
+            methods: Array<'password' | 'magicLink' | 'emailCode' | 'passkey' | 'provider'>;
+            mfa: 'optional' | 'required';
+            mfaGroupIds: Array<string>;
+            notifyNewDevice: boolean;
+            rememberMfaDays: number;
+        };
         magicLinkSignup: boolean;
         mail: {
             brand: string;
             from: string;
             locale: string;
+            webhookUrl: string;
         };
         oauth: {
             [key: string]: {
                 clientId: string;
                 enabled: boolean;
+                groupMapping: Array<{
+                    group: string;
+                    groupId: string;
+                }>;
+                groupsClaim: string;
                 issuer: string;
                 requireNonce: boolean;
                 trustEmail: boolean;
+                trustMfa: boolean;
                 trustedAudiences: Array<string>;
             };
         };
@@ -3901,14 +4412,22 @@ export type Tenant = {
             minScore: number;
         };
         redirectUrls: Array<string>;
-        registration: 'open' | 'invite' | 'closed';
+        registration: 'open' | 'approval' | 'invite' | 'closed';
+        registrationDomains: {
+            allow?: Array<string>;
+            deny?: Array<string>;
+        };
         requireVerifiedEmail: boolean;
         sms: {
             webhookUrl: string;
         };
+        terms: {
+            version: string | null;
+        };
         tokens: {
             accessTtl: number;
             audience: string;
+            claims: Array<CustomClaim>;
             sessionTtl: number;
             signingAlgorithm: 'ES256' | 'EdDSA' | 'RS256' | 'HS256';
             slidingSession: boolean;
@@ -3989,6 +4508,7 @@ export type TenantWithKeys = {
         allowedOrigins: Array<string>;
         applicationUrl: string;
         auditRetentionDays: number;
+        botProtection: 'off' | 'adaptive' | 'always';
         branding: {
             darkLogoUrl: string;
             faviconUrl: string;
@@ -4003,19 +4523,33 @@ export type TenantWithKeys = {
             duration: number;
             window: number;
         };
+        login: {
+            methods: Array<'password' | 'magicLink' | 'emailCode' | 'passkey' | 'provider'>;
+            mfa: 'optional' | 'required';
+            mfaGroupIds: Array<string>;
+            notifyNewDevice: boolean;
+            rememberMfaDays: number;
+        };
         magicLinkSignup: boolean;
         mail: {
             brand: string;
             from: string;
             locale: string;
+            webhookUrl: string;
         };
         oauth: {
             [key: string]: {
                 clientId: string;
                 enabled: boolean;
+                groupMapping: Array<{
+                    group: string;
+                    groupId: string;
+                }>;
+                groupsClaim: string;
                 issuer: string;
                 requireNonce: boolean;
                 trustEmail: boolean;
+                trustMfa: boolean;
                 trustedAudiences: Array<string>;
             };
         };
@@ -4035,14 +4569,22 @@ export type TenantWithKeys = {
             minScore: number;
         };
         redirectUrls: Array<string>;
-        registration: 'open' | 'invite' | 'closed';
+        registration: 'open' | 'approval' | 'invite' | 'closed';
+        registrationDomains: {
+            allow?: Array<string>;
+            deny?: Array<string>;
+        };
         requireVerifiedEmail: boolean;
         sms: {
             webhookUrl: string;
         };
+        terms: {
+            version: string | null;
+        };
         tokens: {
             accessTtl: number;
             audience: string;
+            claims: Array<CustomClaim>;
             sessionTtl: number;
             signingAlgorithm: 'ES256' | 'EdDSA' | 'RS256' | 'HS256';
             slidingSession: boolean;
@@ -4087,6 +4629,24 @@ export type TestMailResult = {
      */
     reply: string;
 };
+
+/**
+ * The texts of a language, by their keys.
+ */
+export type Texts = {
+    defaults: {
+        [key: string]: string;
+    };
+    language: string;
+    texts: {
+        [key: string]: string;
+    };
+};
+
+/**
+ * Signature algorithm of tokens.
+ */
+export type TokenAlgorithm = 'RS256' | 'ES256';
 
 /**
  * TOTP secret for an authenticator app, in three forms.
@@ -4157,7 +4717,16 @@ export type UpdateApiKeyRequest = {
     expiresAt?: string | null;
     name?: string | null;
     rateLimit?: string | null | number;
-    scopes?: Array<'*' | 'analytics:*' | 'api_keys:*' | 'audit:*' | 'billing:*' | 'campaigns:*' | 'clients:*' | 'content:*' | 'invites:*' | 'members:*' | 'organizations:*' | 'roles:*' | 'scim:*' | 'settings:*' | 'tenant:*' | 'users:*' | 'webhooks:*' | 'analytics:read' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'billing:read' | 'billing:write' | 'campaigns:read' | 'campaigns:write' | 'clients:read' | 'clients:write' | 'content:read' | 'content:write' | 'invites:read' | 'invites:write' | 'members:read' | 'members:write' | 'organizations:delete' | 'organizations:read' | 'organizations:write' | 'roles:read' | 'roles:write' | 'scim:read' | 'scim:write' | 'settings:read' | 'settings:write' | 'tenant:read' | 'tenant:write' | 'users:delete' | 'users:read' | 'users:support' | 'users:write' | 'webhooks:read' | 'webhooks:write'> | null;
+    scopes?: Array<'*' | 'analytics:*' | 'api_keys:*' | 'audit:*' | 'billing:*' | 'campaigns:*' | 'clients:*' | 'content:*' | 'groups:*' | 'invites:*' | 'members:*' | 'organizations:*' | 'roles:*' | 'scim:*' | 'settings:*' | 'tenant:*' | 'users:*' | 'webhooks:*' | 'analytics:read' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'billing:read' | 'billing:write' | 'campaigns:read' | 'campaigns:write' | 'clients:read' | 'clients:write' | 'content:read' | 'content:write' | 'groups:read' | 'groups:write' | 'invites:read' | 'invites:write' | 'members:read' | 'members:write' | 'organizations:delete' | 'organizations:read' | 'organizations:write' | 'roles:read' | 'roles:write' | 'scim:read' | 'scim:write' | 'settings:read' | 'settings:write' | 'tenant:read' | 'tenant:write' | 'users:delete' | 'users:read' | 'users:support' | 'users:write' | 'webhooks:read' | 'webhooks:write'> | null;
+};
+
+/**
+ * Changes of a group: absent fields stay unchanged.
+ */
+export type UpdateGroupRequest = {
+    description?: string | null;
+    externalId?: string | null;
+    name?: string | null;
 };
 
 /**
@@ -4253,6 +4822,7 @@ export type UpdateRequest = {
     email?: string | null;
     firstName?: string | null;
     lastName?: string | null;
+    locale?: string | null;
     /**
      * Custom data; at most 16 KiB as JSON.
      */
@@ -4267,10 +4837,15 @@ export type UpdateRequest = {
  */
 export type UpdateResourceServerRequest = {
     /**
+     * Signature algorithm of tokens.
+     */
+    accessTokenAlgorithm?: 'RS256' | 'ES256' | null;
+    /**
      * Lifetime of its access tokens in seconds; `null` for that of the client or the tenant.
      */
     accessTtl?: number | null;
     allowsSelfRegistered?: boolean | null;
+    claims?: Array<CustomClaim> | null;
     /**
      * Only the present identifier is accepted.
      */
@@ -4316,6 +4891,7 @@ export type UpdateUserRequest = {
     externalId?: string | null;
     firstName?: string | null;
     lastName?: string | null;
+    locale?: string | null;
     /**
      * Custom data; at most 16 KiB as JSON.
      */
@@ -4326,6 +4902,10 @@ export type UpdateUserRequest = {
      * New password. Setting it revokes all sessions.
      */
     password?: string | null;
+    /**
+     * True if the hook `password` verifies the next password.
+     */
+    passwordMigration?: boolean | null;
     /**
      * Phone number. A new number is unverified unless `phoneVerified` is true.
      */
@@ -4348,7 +4928,7 @@ export type UpdateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events?: Array<'*' | 'api_key.*' | 'auth.*' | 'client.*' | 'grant.*' | 'group.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.mail_sent' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked'> | null;
+    events?: Array<'*' | 'api_key.*' | 'auth.*' | 'client.*' | 'grant.*' | 'group.*' | 'hook.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.mail_sent' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'> | null;
     /**
      * Headers that replace all others; `null` or `{}` removes them.
      */
@@ -4386,6 +4966,17 @@ export type UpdatedProfile = {
 };
 
 /**
+ * One page of a user's groups.
+ */
+export type UserGroups = PageInfo & {
+    /**
+     * False until a self-registered user has verified the email address. The groups then grant nothing.
+     */
+    effective: boolean;
+    groups: Array<Group>;
+};
+
+/**
  * Purpose of a mail to a user.
  */
 export type UserMailKind = 'password_reset' | 'verification' | 'magic_link';
@@ -4420,7 +5011,7 @@ export type UserOverview = {
 /**
  * Status of an account.
  */
-export type UserStatus = 'active' | 'suspended';
+export type UserStatus = 'active' | 'suspended' | 'pending';
 
 /**
  * A page of users.
@@ -4437,6 +5028,18 @@ export type Verified = {
      * Always true: an invalid signature is an error.
      */
     valid: boolean;
+};
+
+/**
+ * Request to log in with a code.
+ */
+export type VerifyEmailCodeRequest = {
+    challenge: string;
+    code: string;
+    /**
+     * The `deviceToken` of an earlier login on this device.
+     */
+    deviceToken?: string | null;
 };
 
 /**
@@ -4469,6 +5072,10 @@ export type VerifyLinkRequest = {
      * `S256`; required with a challenge
      */
     codeChallengeMethod?: string | null;
+    /**
+     * The `deviceToken` of an earlier login.
+     */
+    deviceToken?: string | null;
     /**
      * One of the tenant's `redirectUrls`. It replaces the one from the request for the link.
      */
@@ -4553,6 +5160,7 @@ export type ConfigureRequestWritable = {
         allowedOrigins?: Array<string> | null;
         applicationUrl?: string | null;
         auditRetentionDays?: number | null;
+        botProtection?: 'off' | 'adaptive' | 'always' | null;
         branding?: {
             darkLogoUrl?: string | null;
             faviconUrl?: string | null;
@@ -4567,20 +5175,36 @@ export type ConfigureRequestWritable = {
             duration?: number | null;
             window?: number | null;
         } | null;
+        login?: {
+            methods?: Array<'password' | 'magicLink' | 'emailCode' | 'passkey' | 'provider'> | null;
+            mfa?: 'optional' | 'required' | null;
+            mfaGroupIds?: Array<string> | null;
+            notifyNewDevice?: boolean | null;
+            rememberMfaDays?: number | null;
+        } | null;
         magicLinkSignup?: boolean | null;
         mail?: {
             brand?: string | null;
             from?: string | null;
             locale?: string | null;
+            secret?: string | null;
+            smtpUrl?: string | null;
+            webhookUrl?: string | null;
         } | null;
         oauth?: {
             [key: string]: {
                 clientId?: string | null;
                 clientSecret?: string | null;
                 enabled?: boolean | null;
+                groupMapping?: Array<{
+                    group: string;
+                    groupId: string;
+                }> | null;
+                groupsClaim?: string | null;
                 issuer?: string | null;
                 requireNonce?: boolean | null;
                 trustEmail?: boolean | null;
+                trustMfa?: boolean | null;
                 trustedAudiences?: Array<string> | null;
             } | null;
         } | null;
@@ -4600,15 +5224,23 @@ export type ConfigureRequestWritable = {
             minScore?: number | null;
         } | null;
         redirectUrls?: Array<string> | null;
-        registration?: 'open' | 'invite' | 'closed' | null;
+        registration?: 'open' | 'approval' | 'invite' | 'closed' | null;
+        registrationDomains?: {
+            allow?: Array<string> | null;
+            deny?: Array<string> | null;
+        } | null;
         requireVerifiedEmail?: boolean | null;
         sms?: {
             secret?: string | null;
             webhookUrl?: string | null;
         } | null;
+        terms?: {
+            version?: string | null;
+        } | null;
         tokens?: {
             accessTtl?: number | null;
             audience?: string | null;
+            claims?: Array<CustomClaim> | null;
             sessionTtl?: number | null;
             signingAlgorithm?: 'ES256' | 'EdDSA' | 'RS256' | 'HS256' | null;
             slidingSession?: boolean | null;
@@ -4641,6 +5273,7 @@ export type CreateTenantRequestWritable = {
         allowedOrigins?: Array<string> | null;
         applicationUrl?: string | null;
         auditRetentionDays?: number | null;
+        botProtection?: 'off' | 'adaptive' | 'always' | null;
         branding?: {
             darkLogoUrl?: string | null;
             faviconUrl?: string | null;
@@ -4655,20 +5288,36 @@ export type CreateTenantRequestWritable = {
             duration?: number | null;
             window?: number | null;
         } | null;
+        login?: {
+            methods?: Array<'password' | 'magicLink' | 'emailCode' | 'passkey' | 'provider'> | null;
+            mfa?: 'optional' | 'required' | null;
+            mfaGroupIds?: Array<string> | null;
+            notifyNewDevice?: boolean | null;
+            rememberMfaDays?: number | null;
+        } | null;
         magicLinkSignup?: boolean | null;
         mail?: {
             brand?: string | null;
             from?: string | null;
             locale?: string | null;
+            secret?: string | null;
+            smtpUrl?: string | null;
+            webhookUrl?: string | null;
         } | null;
         oauth?: {
             [key: string]: {
                 clientId?: string | null;
                 clientSecret?: string | null;
                 enabled?: boolean | null;
+                groupMapping?: Array<{
+                    group: string;
+                    groupId: string;
+                }> | null;
+                groupsClaim?: string | null;
                 issuer?: string | null;
                 requireNonce?: boolean | null;
                 trustEmail?: boolean | null;
+                trustMfa?: boolean | null;
                 trustedAudiences?: Array<string> | null;
             } | null;
         } | null;
@@ -4688,15 +5337,23 @@ export type CreateTenantRequestWritable = {
             minScore?: number | null;
         } | null;
         redirectUrls?: Array<string> | null;
-        registration?: 'open' | 'invite' | 'closed' | null;
+        registration?: 'open' | 'approval' | 'invite' | 'closed' | null;
+        registrationDomains?: {
+            allow?: Array<string> | null;
+            deny?: Array<string> | null;
+        } | null;
         requireVerifiedEmail?: boolean | null;
         sms?: {
             secret?: string | null;
             webhookUrl?: string | null;
         } | null;
+        terms?: {
+            version?: string | null;
+        } | null;
         tokens?: {
             accessTtl?: number | null;
             audience?: string | null;
+            claims?: Array<CustomClaim> | null;
             sessionTtl?: number | null;
             signingAlgorithm?: 'ES256' | 'EdDSA' | 'RS256' | 'HS256' | null;
             slidingSession?: boolean | null;
@@ -5736,6 +6393,44 @@ export type GetAuditVerifyResponses = {
 
 export type GetAuditVerifyResponse = GetAuditVerifyResponses[keyof GetAuditVerifyResponses];
 
+export type PostAuthEmailCodeSendData = {
+    body: SendEmailCodeRequest;
+    path?: never;
+    query?: never;
+    url: '/auth/email-code/send';
+};
+
+export type PostAuthEmailCodeSendResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: SentEmailCode;
+        success: boolean;
+    };
+};
+
+export type PostAuthEmailCodeSendResponse = PostAuthEmailCodeSendResponses[keyof PostAuthEmailCodeSendResponses];
+
+export type PostAuthEmailCodeVerifyData = {
+    body: VerifyEmailCodeRequest;
+    path?: never;
+    query?: never;
+    url: '/auth/email-code/verify';
+};
+
+export type PostAuthEmailCodeVerifyResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: LogIn;
+        success: boolean;
+    };
+};
+
+export type PostAuthEmailCodeVerifyResponse = PostAuthEmailCodeVerifyResponses[keyof PostAuthEmailCodeVerifyResponses];
+
 export type PostAuthLoginData = {
     body: LogInRequest;
     path?: never;
@@ -5775,7 +6470,7 @@ export type PostAuthLoginMfaResponses = {
 export type PostAuthLoginMfaResponse = PostAuthLoginMfaResponses[keyof PostAuthLoginMfaResponses];
 
 export type PostAuthLoginMfaDisownData = {
-    body: DisownFactorRequest;
+    body: LoginStepRequest;
     path?: never;
     query?: never;
     url: '/auth/login/mfa/disown';
@@ -5792,6 +6487,44 @@ export type PostAuthLoginMfaDisownResponses = {
 };
 
 export type PostAuthLoginMfaDisownResponse = PostAuthLoginMfaDisownResponses[keyof PostAuthLoginMfaDisownResponses];
+
+export type PostAuthLoginMfaEnrollData = {
+    body: LoginStepRequest;
+    path?: never;
+    query?: never;
+    url: '/auth/login/mfa/enroll';
+};
+
+export type PostAuthLoginMfaEnrollResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: TotpEnrolment;
+        success: boolean;
+    };
+};
+
+export type PostAuthLoginMfaEnrollResponse = PostAuthLoginMfaEnrollResponses[keyof PostAuthLoginMfaEnrollResponses];
+
+export type PostAuthLoginTermsData = {
+    body: AcceptTermsRequest;
+    path?: never;
+    query?: never;
+    url: '/auth/login/terms';
+};
+
+export type PostAuthLoginTermsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: CompletedLogIn;
+        success: boolean;
+    };
+};
+
+export type PostAuthLoginTermsResponse = PostAuthLoginTermsResponses[keyof PostAuthLoginTermsResponses];
 
 export type PostAuthLogoutData = {
     body?: LogOutRequest;
@@ -6303,6 +7036,25 @@ export type PostAuthVerifyEmailSendResponses = {
 
 export type PostAuthVerifyEmailSendResponse = PostAuthVerifyEmailSendResponses[keyof PostAuthVerifyEmailSendResponses];
 
+export type PostClaimsPreviewData = {
+    body: PreviewClaimsRequest;
+    path?: never;
+    query?: never;
+    url: '/claims/preview';
+};
+
+export type PostClaimsPreviewResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: ClaimsPreview;
+        success: boolean;
+    };
+};
+
+export type PostClaimsPreviewResponse = PostClaimsPreviewResponses[keyof PostClaimsPreviewResponses];
+
 export type GetClientsData = {
     body?: never;
     path?: never;
@@ -6320,6 +7072,10 @@ export type GetClientsData = {
          * Number of items to skip.
          */
         offset?: number;
+        /**
+         * Part of the name, or the `clientId`.
+         */
+        search?: string;
     };
     url: '/clients';
 };
@@ -6417,6 +7173,27 @@ export type PatchClientsClientIdResponses = {
 };
 
 export type PatchClientsClientIdResponse = PatchClientsClientIdResponses[keyof PatchClientsClientIdResponses];
+
+export type PostClientsClientIdAccessCheckData = {
+    body: AccessCheckRequest;
+    path: {
+        clientId: string;
+    };
+    query?: never;
+    url: '/clients/{clientId}/access/check';
+};
+
+export type PostClientsClientIdAccessCheckResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: AccessCheck;
+        success: boolean;
+    };
+};
+
+export type PostClientsClientIdAccessCheckResponse = PostClientsClientIdAccessCheckResponses[keyof PostClientsClientIdAccessCheckResponses];
 
 export type GetClientsClientIdGrantsData = {
     body?: never;
@@ -6559,6 +7336,204 @@ export type GetEventsStreamResponses = {
 
 export type GetEventsStreamResponse = GetEventsStreamResponses[keyof GetEventsStreamResponses];
 
+export type GetGroupsData = {
+    body?: never;
+    path?: never;
+    query?: {
+        /**
+         * The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+         * added or removed in the meantime.
+         */
+        cursor?: string;
+        /**
+         * Maximum number of items; 50 by default.
+         */
+        limit?: number;
+        /**
+         * Number of items to skip.
+         */
+        offset?: number;
+        /**
+         * A part of the name, ignoring case.
+         */
+        search?: string;
+    };
+    url: '/groups';
+};
+
+export type GetGroupsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: GroupList;
+        success: boolean;
+    };
+};
+
+export type GetGroupsResponse = GetGroupsResponses[keyof GetGroupsResponses];
+
+export type PostGroupsData = {
+    body: CreateGroupRequest;
+    path?: never;
+    query?: never;
+    url: '/groups';
+};
+
+export type PostGroupsResponses = {
+    /**
+     * Created
+     */
+    201: {
+        data: Group;
+        success: boolean;
+    };
+};
+
+export type PostGroupsResponse = PostGroupsResponses[keyof PostGroupsResponses];
+
+export type DeleteGroupsGroupIdData = {
+    body?: never;
+    path: {
+        groupId: string;
+    };
+    query?: never;
+    url: '/groups/{groupId}';
+};
+
+export type DeleteGroupsGroupIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type DeleteGroupsGroupIdResponse = DeleteGroupsGroupIdResponses[keyof DeleteGroupsGroupIdResponses];
+
+export type GetGroupsGroupIdData = {
+    body?: never;
+    path: {
+        groupId: string;
+    };
+    query?: never;
+    url: '/groups/{groupId}';
+};
+
+export type GetGroupsGroupIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Group;
+        success: boolean;
+    };
+};
+
+export type GetGroupsGroupIdResponse = GetGroupsGroupIdResponses[keyof GetGroupsGroupIdResponses];
+
+export type PatchGroupsGroupIdData = {
+    body: UpdateGroupRequest;
+    path: {
+        groupId: string;
+    };
+    query?: never;
+    url: '/groups/{groupId}';
+};
+
+export type PatchGroupsGroupIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Group;
+        success: boolean;
+    };
+};
+
+export type PatchGroupsGroupIdResponse = PatchGroupsGroupIdResponses[keyof PatchGroupsGroupIdResponses];
+
+export type GetGroupsGroupIdMembersData = {
+    body?: never;
+    path: {
+        groupId: string;
+    };
+    query?: {
+        /**
+         * The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+         * added or removed in the meantime.
+         */
+        cursor?: string;
+        /**
+         * Maximum number of items; 50 by default.
+         */
+        limit?: number;
+        /**
+         * Number of items to skip.
+         */
+        offset?: number;
+    };
+    url: '/groups/{groupId}/members';
+};
+
+export type GetGroupsGroupIdMembersResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: GroupMembers;
+        success: boolean;
+    };
+};
+
+export type GetGroupsGroupIdMembersResponse = GetGroupsGroupIdMembersResponses[keyof GetGroupsGroupIdMembersResponses];
+
+export type DeleteGroupsGroupIdMembersUserIdData = {
+    body?: never;
+    path: {
+        groupId: string;
+        userId: string;
+    };
+    query?: never;
+    url: '/groups/{groupId}/members/{userId}';
+};
+
+export type DeleteGroupsGroupIdMembersUserIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type DeleteGroupsGroupIdMembersUserIdResponse = DeleteGroupsGroupIdMembersUserIdResponses[keyof DeleteGroupsGroupIdMembersUserIdResponses];
+
+export type PutGroupsGroupIdMembersUserIdData = {
+    body?: never;
+    path: {
+        groupId: string;
+        userId: string;
+    };
+    query?: never;
+    url: '/groups/{groupId}/members/{userId}';
+};
+
+export type PutGroupsGroupIdMembersUserIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type PutGroupsGroupIdMembersUserIdResponse = PutGroupsGroupIdMembersUserIdResponses[keyof PutGroupsGroupIdMembersUserIdResponses];
+
 export type GetHealthClusterData = {
     body?: never;
     path?: never;
@@ -6609,6 +7584,123 @@ export type GetHealthReadyResponses = {
 };
 
 export type GetHealthReadyResponse = GetHealthReadyResponses[keyof GetHealthReadyResponses];
+
+export type GetHooksData = {
+    body?: never;
+    path?: never;
+    query?: {
+        /**
+         * The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+         * added or removed in the meantime.
+         */
+        cursor?: string;
+        /**
+         * Maximum number of items; 50 by default.
+         */
+        limit?: number;
+        /**
+         * Number of items to skip.
+         */
+        offset?: number;
+    };
+    url: '/hooks';
+};
+
+export type GetHooksResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Hooks;
+        success: boolean;
+    };
+};
+
+export type GetHooksResponse = GetHooksResponses[keyof GetHooksResponses];
+
+export type DeleteHooksPointData = {
+    body?: never;
+    path: {
+        point: string;
+    };
+    query?: never;
+    url: '/hooks/{point}';
+};
+
+export type DeleteHooksPointResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type DeleteHooksPointResponse = DeleteHooksPointResponses[keyof DeleteHooksPointResponses];
+
+export type PutHooksPointData = {
+    body: SetHookRequest;
+    path: {
+        point: string;
+    };
+    query?: never;
+    url: '/hooks/{point}';
+};
+
+export type PutHooksPointResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Hook;
+        success: boolean;
+    };
+};
+
+export type PutHooksPointResponse = PutHooksPointResponses[keyof PutHooksPointResponses];
+
+export type PostHooksPointRotateSecretData = {
+    body?: never;
+    path: {
+        point: string;
+    };
+    query?: never;
+    url: '/hooks/{point}/rotate-secret';
+};
+
+export type PostHooksPointRotateSecretResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Hook;
+        success: boolean;
+    };
+};
+
+export type PostHooksPointRotateSecretResponse = PostHooksPointRotateSecretResponses[keyof PostHooksPointRotateSecretResponses];
+
+export type PostHooksPointTestData = {
+    body?: never;
+    path: {
+        point: string;
+    };
+    query?: never;
+    url: '/hooks/{point}/test';
+};
+
+export type PostHooksPointTestResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: HookTest;
+        success: boolean;
+    };
+};
+
+export type PostHooksPointTestResponse = PostHooksPointTestResponses[keyof PostHooksPointTestResponses];
 
 export type GetMetricsData = {
     body?: never;
@@ -6686,7 +7778,7 @@ export type GetOrganizationsData = {
          */
         role?: string;
         /**
-         * The beginning of a name or slug, regardless of case, or the id of an organization.
+         * Part of a name or slug, regardless of case, or the id of an organization.
          */
         search?: string;
         /**
@@ -7098,7 +8190,7 @@ export type GetOrganizationsOrgIdInvitesData = {
          */
         role?: string;
         /**
-         * The beginning of a name or email address, regardless of case, or the id of a member.
+         * Part of a name or email address, regardless of case, or the id of a member.
          */
         search?: string;
     };
@@ -7227,7 +8319,7 @@ export type GetOrganizationsOrgIdMembersData = {
          */
         role?: string;
         /**
-         * The beginning of a name or email address, regardless of case, or the id of a member.
+         * Part of a name or email address, regardless of case, or the id of a member.
          */
         search?: string;
     };
@@ -8583,6 +9675,25 @@ export type PatchTenantResponses = {
 
 export type PatchTenantResponse = PatchTenantResponses[keyof PatchTenantResponses];
 
+export type PostTenantMailTestData = {
+    body: TestMailRequest;
+    path?: never;
+    query?: never;
+    url: '/tenant/mail/test';
+};
+
+export type PostTenantMailTestResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: TestMailResult;
+        success: boolean;
+    };
+};
+
+export type PostTenantMailTestResponse = PostTenantMailTestResponses[keyof PostTenantMailTestResponses];
+
 export type PostTenantSigningKeysRotateData = {
     body?: never;
     path?: never;
@@ -8625,6 +9736,88 @@ export type GetTenantStatsResponses = {
 };
 
 export type GetTenantStatsResponse = GetTenantStatsResponses[keyof GetTenantStatsResponses];
+
+export type GetTenantTextsData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/tenant/texts';
+};
+
+export type GetTenantTextsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: LanguageList;
+        success: boolean;
+    };
+};
+
+export type GetTenantTextsResponse = GetTenantTextsResponses[keyof GetTenantTextsResponses];
+
+export type DeleteTenantTextsLanguageData = {
+    body?: never;
+    path: {
+        language: string;
+    };
+    query?: never;
+    url: '/tenant/texts/{language}';
+};
+
+export type DeleteTenantTextsLanguageResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type DeleteTenantTextsLanguageResponse = DeleteTenantTextsLanguageResponses[keyof DeleteTenantTextsLanguageResponses];
+
+export type GetTenantTextsLanguageData = {
+    body?: never;
+    path: {
+        language: string;
+    };
+    query?: never;
+    url: '/tenant/texts/{language}';
+};
+
+export type GetTenantTextsLanguageResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Texts;
+        success: boolean;
+    };
+};
+
+export type GetTenantTextsLanguageResponse = GetTenantTextsLanguageResponses[keyof GetTenantTextsLanguageResponses];
+
+export type PutTenantTextsLanguageData = {
+    body: SetTextsRequest;
+    path: {
+        language: string;
+    };
+    query?: never;
+    url: '/tenant/texts/{language}';
+};
+
+export type PutTenantTextsLanguageResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Texts;
+        success: boolean;
+    };
+};
+
+export type PutTenantTextsLanguageResponse = PutTenantTextsLanguageResponses[keyof PutTenantTextsLanguageResponses];
 
 export type GetTenantsTenantIdWellKnownJwksJsonData = {
     body?: never;
@@ -8700,7 +9893,7 @@ export type GetUsersData = {
         /**
          * Status of the account.
          */
-        status?: 'active' | 'suspended';
+        status?: 'active' | 'suspended' | 'pending';
     };
     url: '/users';
 };
@@ -8844,6 +10037,46 @@ export type PostUsersMeChangePasswordResponses = {
 
 export type PostUsersMeChangePasswordResponse = PostUsersMeChangePasswordResponses[keyof PostUsersMeChangePasswordResponses];
 
+export type GetUsersMeDevicesData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/users/me/devices';
+};
+
+export type GetUsersMeDevicesResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: DeviceList;
+        success: boolean;
+    };
+};
+
+export type GetUsersMeDevicesResponse = GetUsersMeDevicesResponses[keyof GetUsersMeDevicesResponses];
+
+export type DeleteUsersMeDevicesDeviceIdData = {
+    body?: never;
+    path: {
+        deviceId: string;
+    };
+    query?: never;
+    url: '/users/me/devices/{deviceId}';
+};
+
+export type DeleteUsersMeDevicesDeviceIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type DeleteUsersMeDevicesDeviceIdResponse = DeleteUsersMeDevicesDeviceIdResponses[keyof DeleteUsersMeDevicesDeviceIdResponses];
+
 export type GetUsersMeExportData = {
     body?: never;
     path?: never;
@@ -8926,6 +10159,39 @@ export type DeleteUsersMeGrantsGrantIdResponses = {
 };
 
 export type DeleteUsersMeGrantsGrantIdResponse = DeleteUsersMeGrantsGrantIdResponses[keyof DeleteUsersMeGrantsGrantIdResponses];
+
+export type GetUsersMeGroupsData = {
+    body?: never;
+    path?: never;
+    query?: {
+        /**
+         * The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+         * added or removed in the meantime.
+         */
+        cursor?: string;
+        /**
+         * Maximum number of items; 50 by default.
+         */
+        limit?: number;
+        /**
+         * Number of items to skip.
+         */
+        offset?: number;
+    };
+    url: '/users/me/groups';
+};
+
+export type GetUsersMeGroupsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: UserGroups;
+        success: boolean;
+    };
+};
+
+export type GetUsersMeGroupsResponse = GetUsersMeGroupsResponses[keyof GetUsersMeGroupsResponses];
 
 export type GetUsersMeIdentitiesData = {
     body?: never;
@@ -9310,6 +10576,41 @@ export type DeleteUsersUserIdGrantsGrantIdResponses = {
 
 export type DeleteUsersUserIdGrantsGrantIdResponse = DeleteUsersUserIdGrantsGrantIdResponses[keyof DeleteUsersUserIdGrantsGrantIdResponses];
 
+export type GetUsersUserIdGroupsData = {
+    body?: never;
+    path: {
+        userId: string;
+    };
+    query?: {
+        /**
+         * The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+         * added or removed in the meantime.
+         */
+        cursor?: string;
+        /**
+         * Maximum number of items; 50 by default.
+         */
+        limit?: number;
+        /**
+         * Number of items to skip.
+         */
+        offset?: number;
+    };
+    url: '/users/{userId}/groups';
+};
+
+export type GetUsersUserIdGroupsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: UserGroups;
+        success: boolean;
+    };
+};
+
+export type GetUsersUserIdGroupsResponse = GetUsersUserIdGroupsResponses[keyof GetUsersUserIdGroupsResponses];
+
 export type GetUsersUserIdIdentitiesData = {
     body?: never;
     path: {
@@ -9352,6 +10653,27 @@ export type DeleteUsersUserIdIdentitiesProviderResponses = {
 };
 
 export type DeleteUsersUserIdIdentitiesProviderResponse = DeleteUsersUserIdIdentitiesProviderResponses[keyof DeleteUsersUserIdIdentitiesProviderResponses];
+
+export type GetUsersUserIdLoginCheckData = {
+    body?: never;
+    path: {
+        userId: string;
+    };
+    query?: never;
+    url: '/users/{userId}/login-check';
+};
+
+export type GetUsersUserIdLoginCheckResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: LoginCheck;
+        success: boolean;
+    };
+};
+
+export type GetUsersUserIdLoginCheckResponse = GetUsersUserIdLoginCheckResponses[keyof GetUsersUserIdLoginCheckResponses];
 
 export type PostUsersUserIdMailsData = {
     body: SendMailRequest;

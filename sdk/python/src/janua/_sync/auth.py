@@ -14,6 +14,7 @@ class Auth(Resource):
     def __init__(self, transport: Transport) -> None:
         super().__init__(transport)
         self.magic_links = MagicLinks(transport)
+        self.email_codes = EmailCodes(transport)
         self.passkeys = PasskeyLogins(transport)
         self.oauth = OAuth(transport)
         self.sso = SingleSignOn(transport)
@@ -30,16 +31,26 @@ class Auth(Resource):
         return self._call(models.LogIn, "POST", "/auth/login", encode(params.LogInRequest, fields))
 
     def complete_mfa(self, **fields: Unpack[params.SecondFactorRequest]) -> models.CompletedLogIn:
-        """Complete a login with a second factor."""
+        """Continue a login with a second factor, or with the first code after `enroll_mfa`."""
         return self._call(models.CompletedLogIn, "POST", "/auth/login/mfa", encode(params.SecondFactorRequest, fields))
 
-    def disown_mfa(self, **fields: Unpack[params.DisownFactorRequest]) -> models.CompletedLogIn:
-        """Complete a login, and remove an authenticator app that somebody else has enabled.
+    def enroll_mfa(self, **fields: Unpack[params.LoginStepRequest]) -> models.TotpEnrolment:
+        """Get the secret for an authenticator app, for the step `enroll_mfa`."""
+        return self._call(
+            models.TotpEnrolment, "POST", "/auth/login/mfa/enroll", encode(params.LoginStepRequest, fields)
+        )
+
+    def accept_terms(self, **fields: Unpack[params.AcceptTermsRequest]) -> models.CompletedLogIn:
+        """Continue a login with the step `accept_terms`."""
+        return self._call(models.CompletedLogIn, "POST", "/auth/login/terms", encode(params.AcceptTermsRequest, fields))
+
+    def disown_mfa(self, **fields: Unpack[params.LoginStepRequest]) -> models.CompletedLogIn:
+        """Continue a login, and remove an authenticator app that somebody else has enabled.
 
         The app was enabled before the first login of the address's owner, and was not used since.
         """
         return self._call(
-            models.CompletedLogIn, "POST", "/auth/login/mfa/disown", encode(params.DisownFactorRequest, fields)
+            models.CompletedLogIn, "POST", "/auth/login/mfa/disown", encode(params.LoginStepRequest, fields)
         )
 
     def refresh(self, **fields: Unpack[params.RefreshTokenRequest]) -> models.SessionTokens:
@@ -87,6 +98,20 @@ class MagicLinks(Resource):
     def url(self, **query: Unpack[params.VerifyQuery]) -> str:
         """Get the address that signs a browser in, and redirects it to `redirect_uri` with a code."""
         return self._url("/auth/magic-link/verify", query)
+
+
+class EmailCodes(Resource):
+    """Logins by a mailed code."""
+
+    def send(self, **fields: Unpack[params.SendEmailCodeRequest]) -> models.SentEmailCode:
+        """Send a code, if the address may receive one."""
+        body = encode(params.SendEmailCodeRequest, fields)
+        return self._call(models.SentEmailCode, "POST", "/auth/email-code/send", body)
+
+    def verify(self, **fields: Unpack[params.VerifyEmailCodeRequest]) -> models.LogIn:
+        """Sign in with a challenge and its code."""
+        body = encode(params.VerifyEmailCodeRequest, fields)
+        return self._call(models.LogIn, "POST", "/auth/email-code/verify", body)
 
 
 class PasskeyLogins(Resource):

@@ -20,6 +20,8 @@ from .api_keys import ApiKeys
 from .audit import Audit
 from .auth import Auth
 from .events import Events, Webhooks
+from .groups import Groups
+from .hooks import Hooks
 from .keys import Keys
 from .me import Passkeys, Sessions
 from .oauth_clients import Claims, Clients, ResourceServers
@@ -89,7 +91,9 @@ class JanuaClient:
         self.clients = Clients(transport)
         self.resource_servers = ResourceServers(transport)
         self.claims = Claims(transport)
+        self.groups = Groups(transport)
         self.webhooks = Webhooks(transport)
+        self.hooks = Hooks(transport)
         self.events = Events(transport)
         self.audit = Audit(transport)
         self.scim = Scim(transport)

@@ -20,6 +20,7 @@ class CurrentUser(Resource):
 
     def __init__(self, transport: Transport) -> None:
         super().__init__(transport)
+        self.devices = Devices(transport)
         self.grants = OwnGrants(transport)
         self.identities = Identities(transport)
         self.mfa = SecondFactors(transport)
@@ -27,6 +28,10 @@ class CurrentUser(Resource):
     def get(self) -> models.Profile:
         """Get the current user's profile."""
         return self._call(models.Profile, "GET", "/users/me")
+
+    def groups(self, **query: Unpack[params.UserGroupsQuery]) -> List[models.UserGroups, models.Group]:
+        """List the groups of the tenant that count for the user."""
+        return self._list(models.UserGroups, "groups", "/users/me/groups", encode(params.UserGroupsQuery, query))
 
     def update(self, **fields: Unpack[params.UpdateRequest]) -> models.UpdatedProfile:
         """Update the current user's profile."""
@@ -69,6 +74,18 @@ class CurrentUser(Resource):
     def verify_phone(self, **fields: Unpack[params.ConfirmPhoneRequest]) -> None:
         """Verify the current user's phone number with a code."""
         self._run("POST", "/users/me/verify-phone/confirm", encode(params.ConfirmPhoneRequest, fields))
+
+
+class Devices(Resource):
+    """Devices on which the user has signed in."""
+
+    def list(self) -> List[models.DeviceList, models.KnownDevice]:
+        """List the devices, the most recent one first."""
+        return self._list(models.DeviceList, "devices", "/users/me/devices")
+
+    def delete(self, device_id: str) -> None:
+        """End the token of a device; its sessions continue."""
+        self._run("DELETE", f"/users/me/devices/{segment(device_id)}")
 
 
 class Identities(Resource):

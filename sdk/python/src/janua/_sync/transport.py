@@ -7,9 +7,9 @@ from typing import Any
 
 import httpx
 
+from .._proof import MAX_PROOFS, solve
 from .._requests import Nodes, Options, Request
 from .._sync_runtime import Connections, sleep, to_thread
-from .._proof import MAX_PROOFS, solve
 from ..errors import (
     APIConnectionError,
     APIError,

@@ -73,6 +73,10 @@ class Users(Resource):
         """Revoke one session of a user."""
         self._run("DELETE", f"/users/{segment(user_id)}/sessions/{segment(session_id)}")
 
+    def check_login(self, user_id: str) -> models.LoginCheck:
+        """List the rules that refuse a login of the user."""
+        return self._call(models.LoginCheck, "GET", f"/users/{segment(user_id)}/login-check")
+
     def overview(self, user_id: str) -> models.UserOverview:
         """Get a user with login methods, sessions, organizations and the last failed login."""
         return self._call(models.UserOverview, "GET", f"/users/{segment(user_id)}/overview")
@@ -107,6 +111,11 @@ class Users(Resource):
     def send_mail(self, user_id: str, **fields: Unpack[params.SendMailRequest]) -> None:
         """Send a password reset, a verification or a magic link to a user."""
         self._run("POST", f"/users/{segment(user_id)}/mails", encode(params.SendMailRequest, fields))
+
+    def groups(self, user_id: str, **query: Unpack[params.UserGroupsQuery]) -> List[models.UserGroups, models.Group]:
+        """List the groups of a user. They grant access only while `effective` of the page is true."""
+        path = f"/users/{segment(user_id)}/groups"
+        return self._list(models.UserGroups, "groups", path, encode(params.UserGroupsQuery, query))
 
     def check_permissions(
         self, user_id: str, **fields: Unpack[params.CheckPermissionsRequest]

@@ -20,7 +20,7 @@ from .._web.messages import (
 from .._web.settings import AuthOptions, Settings
 from .._web.values import LOGIN_LIFETIME, SESSION_LIFETIME, CookieSession, PendingLogin, SessionUser
 from ..access_tokens import AccessToken, claims_of
-from ..errors import InvalidTokenError, JanuaError
+from ..errors import APIError, InvalidTokenError, JanuaError, is_session_end
 from .client import JanuaClient
 from .web_sessions import WebSessions
 
@@ -28,6 +28,8 @@ SESSION = "session"
 LOGIN = "login-"
 MAX_LOGINS = 3
 """Logins that a browser can have open. More cookies could exceed a server's limit for headers."""
+RULES = ("mfa_required", "sso_required", "reauthentication_required", "ip_not_allowed")
+"""Codes with which a rule of an organization rejects a session. A hosted page repairs or explains each."""
 METHODS = {"login": "GET", "callback": "GET", "logout": "POST", "switch": "POST"}
 
 
@@ -84,8 +86,8 @@ class Visitor:
     def guard(self, permission: str | None = None) -> Reply | None:
         """Returns `None` for a user with the permission, and else the response that rejects the request.
 
-        That is a redirect to the login for a page, 401, 403 or 503. It also rejects changes that a page of another
-        origin requests.
+        That is a redirect to the login or to the step of an organization for a page, 401, 403 or 503. It also rejects
+        changes that a page of another origin requests.
         """
         request, settings = self._request, self._auth._settings
         if rejection := reject_cross_origin(request, settings.origin):
@@ -93,15 +95,45 @@ class Visitor:
         if self.error:
             return failure(request, self.error)
         if self.user is None:
-            if not request.is_read or not request.accepts_page:
-                return reject_anonymous(request)
-            return redirect(f"{settings.origin}{settings.base_path}/login?{urlencode({'returnTo': request.target})}")
+            return self._to_login() or reject_anonymous(request)
         try:
             if permission is None or self.has(permission):
                 return None
+            step = self._to_open_step(self.user.id, permission)
         except JanuaError as error:
-            return failure(request, error)
-        return reject(request, 403, "insufficient_permissions", f"You need the permission {permission}.")
+            has_ended = isinstance(error, APIError) and is_session_end(error)
+            return (self._to_login() if has_ended else None) or failure(request, error)
+        return step or reject(request, 403, "insufficient_permissions", f"You need the permission {permission}.")
+
+    def _to_open_step(self, user_id: str, permission: str) -> Reply | None:
+        """Returns a response if the visitor has yet to choose an organization, or to meet its rules."""
+        claims = claims_of(self.access_token or "")
+        if "permissions" in claims:
+            return None
+        if not (organization := claims.get("org")):
+            found = (self.client.organizations.list(limit=2).page()).organizations
+            if len(found) != 1:
+                return self._to_login(page="continue") if found else None
+            organization = found[0].id
+        try:
+            self.client.users.check_permissions(
+                user_id, permissions=[permission], context={"organization_id": organization}
+            )
+        except APIError as error:
+            if error.status not in (403, 404):
+                raise
+            # The check has the IP address of this server. The token proves that the visitor's own is allowed.
+            if error.code in RULES and not ("org" in claims and error.code == "ip_not_allowed"):
+                return self._to_login(page="continue", organization=organization) or failure(self._request, error)
+        return None
+
+    def _to_login(self, **query: str) -> Reply | None:
+        """Returns the redirect to the hosted pages, if the request is for a page."""
+        request, settings = self._request, self._auth._settings
+        if not request.is_read or not request.accepts_page:
+            return None
+        encoded = urlencode({"returnTo": request.target, **query})
+        return redirect(f"{settings.origin}{settings.base_path}/login?{encoded}")
 
 
 class WebAuth:
@@ -132,7 +164,7 @@ class WebAuth:
 
         Each route but the callback ends at the page in its parameter `returnTo`.
 
-        - `GET /auth/login`, with `page=sign-up` for the registration
+        - `GET /auth/login`, with `page=sign-up` for the registration, and `organization=…` for an id, a slug or `none`
         - `GET /auth/callback`
         - `POST /auth/logout`
         - `POST /auth/switch?organizationId=…`
@@ -167,9 +199,12 @@ class WebAuth:
             cookies.delete(name)
         login = PendingLogin(return_to=self._return_to(request))
         cookies.set(LOGIN + login.state, login, LOGIN_LIFETIME)
-        page = "sign-up" if request.parameter("page") == "sign-up" else "sign-in"
+        page = request.parameter("page") if request.parameter("page") in ("sign-up", "continue") else "sign-in"
+        query = login.query()
+        if organization := request.parameter("organization"):
+            query["organization"] = organization
         callback = f"{self._settings.origin}{self._settings.base_path}/callback"
-        return redirect(self._sessions.server.auth.page_url(page, redirect_uri=callback, **login.query()))
+        return redirect(self._sessions.server.auth.page_url(page, redirect_uri=callback, **query))
 
     def _callback(self, request: RequestHead, cookies: Cookies) -> Reply:
         name = LOGIN + request.parameter("state")
