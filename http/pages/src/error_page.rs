@@ -118,9 +118,13 @@ impl ErrorPage {
         };
         // If the query itself caused the error, a link with the same query would fail too.
         let address = if error.code() == Code::InsufficientPermissions {
-            &self.sign_in
+            self.sign_in.clone()
+        } else if settings.is_some()
+            && let Some(tenant) = self.query.split('&').find(|pair| pair.starts_with("tenant="))
+        {
+            format!("/ui/sign-in?{tenant}")
         } else {
-            "/ui/sign-in"
+            "/ui/sign-in".to_owned()
         };
         let link = match error.code() {
             // The page of linked accounts offers the connections of the user's organizations.
@@ -141,7 +145,7 @@ impl ErrorPage {
                 address: self.sign_in.replacen("/ui/sign-in", "/ui/account", 1),
                 label: t.continue_.clone(),
             },
-            _ => Anchor { address: address.into(), label: t.start_again.clone() },
+            _ => Anchor { address, label: t.start_again.clone() },
         };
         let page = match self.unlisted_address(error) {
             Some(address) => Notice::new(&frame, &t.unlisted_title, [&t.unlisted_lead])
