@@ -39,7 +39,7 @@ pub enum UsersCommand {
     /// Prevent all logins of a user, and end all sessions; `reactivate` reverses it
     #[command(after_help = "Example:\n  janua users suspend ada@example.com --tenant acme")]
     Suspend(User),
-    /// Allow a suspended user to log in again
+    /// Allow a suspended user to log in again, or approve a pending user
     #[command(after_help = "Example:\n  janua users reactivate ada@example.com --tenant acme")]
     Reactivate(User),
     /// Remove the authenticator app and the backup codes of a user, and end all sessions
@@ -56,7 +56,7 @@ pub struct List {
     #[arg(long, value_name = "TEXT")]
     search: Option<String>,
     /// List only users with this status
-    #[arg(long, value_parser = ["active", "suspended"])]
+    #[arg(long, value_parser = ["active", "pending", "suspended"])]
     status: Option<String>,
     /// Maximum number of users [default: all]
     #[arg(long, value_name = "NUMBER")]
