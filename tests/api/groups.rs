@@ -80,3 +80,38 @@ async fn only_clients_of_the_tenant_receive_the_groups_of_a_verified_user() {
     assert_eq!((claim(json!({})).await, own().await), (json!(["admin", "a%2Cb", owner]), json!(2)));
     assert_eq!(claim(json!({ "organizationId": acme })).await, json!(["owner"]));
 }
+
+#[tokio::test]
+async fn only_the_proof_of_the_same_address_activates_the_values_of_a_directory() {
+    let node = Node::start().await;
+    let id = node.manage(Method::POST, "/groups", json!({ "name": "admin" })).await.text_of("id");
+    let nothing = json!([null, []]);
+    for (name, new_address, expected) in [
+        ("alice", None, json!(["alice", ["admin"]])),
+        ("bob", Some("eve@example.com"), nothing.clone()),
+    ] {
+        let user = node.register(name).await;
+        let membership = format!("/groups/{id}/members/{}", user.id);
+        node.manage(Method::PUT, &membership, Value::Null).await.expect_ok(200);
+        let patch = json!({
+            "schemas": ["urn:ietf:params:scim:api:messages:2.0:PatchOp"],
+            "Operations": [{ "op": "replace", "path": "externalId", "value": name }],
+        });
+        let path = format!("/scim/v2/Users/{}", user.id);
+        assert_eq!(answer(node.server(Method::PATCH, &path).json(&patch)).await.status, 200);
+        let values = async || {
+            let claim = json!({ "name": "values", "value": "[user.externalId, user.groups]" });
+            let body = json!({ "userId": user.id, "claims": [claim] });
+            let preview = node.manage(Method::POST, "/claims/preview", body).await;
+            preview.data()["claims"]["values"].clone()
+        };
+        assert_eq!(values().await, nothing);
+        if let Some(email) = new_address {
+            user.session.put("/users/me", json!({ "email": email })).await.expect_ok(200);
+        }
+        let token = node.mail_to(new_address.unwrap_or(user.email.as_str())).await.token();
+        let proof = json!({ "token": token });
+        user.session.post("/users/me/verify-email/confirm", proof).await.expect_ok(200);
+        assert_eq!(values().await, expected);
+    }
+}

@@ -14,6 +14,7 @@ use crate::frame::one_time_token::TokenPayload;
 use crate::frame::outbox::{OutgoingMessage, TokenMail, Urgency};
 use crate::frame::subject_index::Subject;
 use crate::frame::{outbox, subject_index};
+use crate::identity::groups::{self, Scope};
 use crate::identity::organizations::search;
 use crate::identity::users::{EmailOwner, PendingEmail, Profile, User};
 use crate::identity::{organizations, users};
@@ -91,6 +92,13 @@ pub(super) fn complete(
     let id = user.profile.id;
     let old = user.profile.email.clone();
     let owned_until = user.owner_verified.then_some(context.now);
+    // Invariant: the proof of another address activates nothing that was meant for the owner of the old one.
+    if user.has_unproven_directory_id() {
+        user.release_external_id(context)?;
+    }
+    if !user.has_effective_groups() {
+        groups::leave_all(context, Scope::Tenant, id)?;
+    }
     replace(context, user, email)?;
     let payload = EarlierEmail { user: id, email: old, owned_until };
     // Under the old address, the mail would end with any account that registers it.

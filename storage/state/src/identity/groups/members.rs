@@ -153,7 +153,7 @@ impl Record for FormerGroups {
 }
 
 /// Removes a user who leaves the scope from all groups.
-pub(super) fn leave_all(
+pub(crate) fn leave_all(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
     user: UserId,

@@ -12,6 +12,7 @@ pub use counts::{Counter, MAX_GROUPS, MAX_GROUPS_OF_USER};
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::key_part::KeyPart;
 use janua_base::timestamp::Timestamp;
+pub(crate) use members::leave_all;
 pub use members::{
     FormerGroups, GroupMember, UserGroup, add_member, record_members, remove_member,
 };
@@ -45,12 +46,12 @@ pub const CAPABILITY: Capability = Capability {
     events: &[GROUP_CREATED, GROUP_UPDATED, GROUP_DELETED],
     hooks: Hooks {
         erase_user: Some(|context, user| {
-            members::leave_all(context, Scope::Tenant, user.profile.id)
+            leave_all(context, Scope::Tenant, user.profile.id)
         }),
         // A group is no way into an account.
         revoke_access: Some(|_, _| Ok(())),
         end_membership: Some(|context, member| {
-            members::leave_all(context, Scope::Organization(member.organization), member.user)
+            leave_all(context, Scope::Organization(member.organization), member.user)
         }),
         ..Hooks::NONE
     },

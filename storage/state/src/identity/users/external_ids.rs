@@ -37,6 +37,15 @@ impl User {
 
     /// The external id that identifies the user in applications.
     pub fn external_subject(&self, view: &View<'_>) -> Result<Option<String>, StorageError> {
+        if self.has_unproven_directory_id() { Ok(None) } else { self.held_external_id(view) }
+    }
+
+    /// True if a directory may have matched the account by an address that a stranger has registered.
+    pub(crate) fn has_unproven_directory_id(&self) -> bool {
+        self.external_id.is_none() && self.directory_id.is_some() && !self.has_effective_groups()
+    }
+
+    fn held_external_id(&self, view: &View<'_>) -> Result<Option<String>, StorageError> {
         let Some(id) = self.shown_external_id() else { return Ok(None) };
         Ok((view.external_id_holder(id)? == Some(self.profile.id)).then(|| id.into()))
     }
@@ -102,8 +111,9 @@ impl User {
         Ok(true)
     }
 
-    fn release_external_id(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
-        if let Some(id) = self.external_subject(&context.view())? {
+    /// Removes the shown id from the index.
+    pub(crate) fn release_external_id(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        if let Some(id) = self.held_external_id(&context.view())? {
             context.delete::<ExternalIdHolder>(&id);
         }
         Ok(())
