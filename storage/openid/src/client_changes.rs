@@ -126,7 +126,8 @@ impl Command for CreateClient {
         let mut client = Client::new(self.id, source, self.settings, context.now);
         client.secret = client.settings.auth_method.has_secret().then_some(self.secret);
         if let Some(chosen) = &self.chosen_id {
-            // The client's own tokens must not have the `sub` of a user.
+            // The client's own tokens must not have the `sub` of a user, who may also move in later.
+            context.require(Impact::RouteLogins)?;
             if context.contains::<ChosenIdOwner>(chosen)?
                 || context.view().external_id_holder(chosen)?.is_some()
             {

@@ -45,9 +45,7 @@ pub const CAPABILITY: Capability = Capability {
     server_permissions: &PERMISSIONS,
     events: &[GROUP_CREATED, GROUP_UPDATED, GROUP_DELETED],
     hooks: Hooks {
-        erase_user: Some(|context, user| {
-            leave_all(context, Scope::Tenant, user.profile.id)
-        }),
+        erase_user: Some(|context, user| leave_all(context, Scope::Tenant, user.profile.id)),
         // A group is no way into an account.
         revoke_access: Some(|_, _| Ok(())),
         end_membership: Some(|context, member| {

@@ -112,7 +112,10 @@ impl User {
     }
 
     /// Removes the shown id from the index.
-    pub(crate) fn release_external_id(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+    pub(crate) fn release_external_id(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+    ) -> Result<(), StorageError> {
         if let Some(id) = self.held_external_id(&context.view())? {
             context.delete::<ExternalIdHolder>(&id);
         }
