@@ -6,6 +6,8 @@ mod audit;
 mod backups;
 mod cluster;
 mod command_line;
+mod devices;
+mod email_codes;
 mod email_verification;
 mod event_objects;
 mod events;

@@ -122,6 +122,7 @@ fn is_declared(path: &Path) -> bool {
     let stem = path.file_stem().and_then(|stem| stem.to_str()).unwrap_or_default();
     let directory = path.parent().expect("a directory");
     let is_root = matches!(stem, "main" | "lib")
+        || (stem == "build" && directory.join("Cargo.toml").exists())
         || directory.ends_with("node/tests")
         || directory.ends_with("examples")
         || directory.ends_with("src/bin");

@@ -227,6 +227,7 @@ async fn the_form_of_a_challenge_is_documented() {
 fn text(field: &str, length: usize) -> String {
     match field {
         "avatar" => format!("https://a.example/{}", "x".repeat(length - 18)),
+        "locale" => format!("en-US{}-{}", "-variant".repeat(3), "x".repeat(length - 30)),
         _ => "ü".repeat(length),
     }
 }

@@ -293,7 +293,12 @@ mod tests {
         let kinds: Vec<MailKind> = names.collect();
         assert!(kinds.contains(&MailKind::Invitation), "{error}");
         for kind in kinds {
-            render(MailContent { kind, ..message("Ann") }, &Settings::default()).expect("texts");
+            let mut message = MailContent { kind, ..message("Ann") };
+            // A code with a link has the kind `MagicLink`.
+            if kind == MailKind::EmailCode {
+                message.link.clear();
+            }
+            render(message, &Settings::default()).expect("texts");
         }
     }
 

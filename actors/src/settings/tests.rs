@@ -48,7 +48,7 @@ fn an_error_names_the_invalid_setting_without_its_value() {
         (
             json!({ "registration": "5150" }),
             "settings.registration",
-            "expected one of `open`, `invite`, `closed`",
+            "expected one of `open`, `approval`, `invite`, `closed`",
         ),
     ] {
         let refused = Settings::default().merged(&patch);
