@@ -107,7 +107,14 @@ async fn only_the_proof_of_the_same_address_activates_the_values_of_a_directory(
         };
         assert_eq!(values().await, nothing);
         if let Some(email) = new_address {
-            user.session.put("/users/me", json!({ "email": email })).await.expect_ok(200);
+            let change = json!({ "email": email });
+            user.session
+                .put("/users/me", change.clone())
+                .await
+                .expect_error(409, "member_provisioned");
+            let removal = json!({ "Operations": [{ "op": "remove", "path": "externalId" }] });
+            assert_eq!(answer(node.server(Method::PATCH, &path).json(&removal)).await.status, 200);
+            user.session.put("/users/me", change).await.expect_ok(200);
         }
         let token = node.mail_to(new_address.unwrap_or(user.email.as_str())).await.token();
         let proof = json!({ "token": token });

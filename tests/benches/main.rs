@@ -55,7 +55,7 @@ enum Row {
     Me,
     /// POST /auth/refresh, against puts into a single etcd
     Refresh,
-    /// CPU time of both requests, against --baseline in short turns
+    /// CPU time of session check, refresh and login, against --baseline in short turns
     Regression,
     /// Introspection and userinfo, against oidc-provider; new tokens, against bare signatures
     Openid,

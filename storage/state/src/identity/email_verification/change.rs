@@ -14,7 +14,7 @@ use crate::frame::one_time_token::TokenPayload;
 use crate::frame::outbox::{OutgoingMessage, TokenMail, Urgency};
 use crate::frame::subject_index::Subject;
 use crate::frame::{outbox, subject_index};
-use crate::identity::groups::{self, Scope};
+use crate::identity::groups::{self, GroupSource, Scope};
 use crate::identity::organizations::search;
 use crate::identity::users::{EmailOwner, PendingEmail, Profile, User};
 use crate::identity::{organizations, users};
@@ -61,6 +61,7 @@ impl Command for RequestChange {
             return Ok(user.profile);
         }
         context.view().require_no_directory(&user.profile)?;
+        require_no_waiting_directory(context, &user)?;
         context.view().require_domain_of(&self.email)?;
         context.require_protecting_passkey()?;
         self.limit.take(context, &self.email)?;
@@ -93,9 +94,7 @@ pub(super) fn complete(
     let old = user.profile.email.clone();
     let owned_until = user.owner_verified.then_some(context.now);
     // Invariant: the proof of another address activates nothing that was meant for the owner of the old one.
-    if user.has_unproven_directory_id() {
-        user.release_external_id(context)?;
-    }
+    require_no_waiting_directory(context, user)?;
     if !user.has_effective_groups() {
         groups::leave_all(context, Scope::Tenant, id)?;
     }
@@ -103,6 +102,23 @@ pub(super) fn complete(
     let payload = EarlierEmail { user: id, email: old, owned_until };
     // Under the old address, the mail would end with any account that registers it.
     undo.send_to(context, Subject::UserChallenge(id), &payload, Urgency::Urgent)
+}
+
+/// Rejects an unverified account that the tenant's directory has matched by its address. The directory keeps the id of
+/// the account, and would give it the groups of that address again.
+fn require_no_waiting_directory(
+    context: &ApplyContext<'_, '_>,
+    user: &User,
+) -> Result<(), ApplyError> {
+    if user.has_effective_groups() {
+        return Ok(());
+    }
+    let mut is_matched = matches!(user.directory_id, Some((Scope::Tenant, _)));
+    let view = context.view();
+    for group in view.scim_groups_of(Scope::Tenant, user.profile.id)? {
+        is_matched |= group?.source == GroupSource::Scim;
+    }
+    if is_matched { Err(Rejection::ProvisionedMember.into()) } else { Ok(()) }
 }
 
 /// Ends the links that undo changes of a user's address. A server or a directory has decided about it since.

@@ -41,7 +41,7 @@ impl User {
     }
 
     /// True if a directory may have matched the account by an address that a stranger has registered.
-    pub(crate) fn has_unproven_directory_id(&self) -> bool {
+    fn has_unproven_directory_id(&self) -> bool {
         self.external_id.is_none() && self.directory_id.is_some() && !self.has_effective_groups()
     }
 
@@ -112,10 +112,7 @@ impl User {
     }
 
     /// Removes the shown id from the index.
-    pub(crate) fn release_external_id(
-        &self,
-        context: &mut ApplyContext<'_, '_>,
-    ) -> Result<(), StorageError> {
+    fn release_external_id(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         if let Some(id) = self.held_external_id(&context.view())? {
             context.delete::<ExternalIdHolder>(&id);
         }
