@@ -196,6 +196,23 @@ async fn a_new_account_waits_for_approval() {
 }
 
 #[tokio::test]
+async fn a_directory_approves_no_stranger_who_has_registered_the_address() {
+    let scene = Scene::start().await;
+    let node = &scene.node;
+    node.configure(json!({ "registration": "approval" })).await;
+    for (email, states) in [("a@corp.example", [true, true]), ("b@corp.example", [false, true])] {
+        let user = scene.enter("password", email).await.data()["user"].clone();
+        let path = format!("/scim/v2/Users/{}", user["id"].as_str().expect("an id"));
+        for is_active in states {
+            let body = json!({ "userName": email, "active": is_active });
+            assert_eq!(node.manage(Method::PUT, &path, body).await.status, 200);
+        }
+        node.api.login(email, PASSWORD).await.expect_error(401, "invalid_credentials");
+    }
+    assert!(scene.users("status=pending").await.is_empty());
+}
+
+#[tokio::test]
 async fn registration_domains_apply_to_new_addresses_when_their_token_is_used() {
     let scene = Scene::start().await;
     let node = &scene.node;

@@ -73,7 +73,7 @@ pub(super) fn adopt(
 ///
 /// Invariant: no stranger becomes a member, or the verified owner of an address, through a
 /// directory.
-fn remove_stranger(
+pub(super) fn remove_stranger(
     context: &mut ApplyContext<'_, '_>,
     account: &mut User,
 ) -> Result<(), ApplyError> {

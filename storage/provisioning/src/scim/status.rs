@@ -6,9 +6,9 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::identity::groups::Scope;
 use janua_state::identity::organizations::Member;
 use janua_state::identity::users;
-use janua_state::identity::users::User;
+use janua_state::identity::users::{Status, User};
 
-use super::authority;
+use super::{accounts, authority};
 
 /// Suspends a user, or ends the suspensions that the principal may end. Returns true if this is a change.
 pub(super) fn set_active(
@@ -27,6 +27,10 @@ pub(super) fn set_active(
     let mut is_change = false;
     if let Some(member) = member.filter(|_| is_active || !is_managed) {
         is_change = member.set_suspended(context, !is_active)?;
+    }
+    // A directory decides about the owner of the address. A suspension ends the wait too.
+    if is_managed && account.status == Status::Pending {
+        accounts::remove_stranger(context, &mut account)?;
     }
     let before = (account.status, account.suspended_by.clone());
     if is_active && is_managed {
