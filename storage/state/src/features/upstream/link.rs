@@ -15,7 +15,7 @@ use crate::identity::linked_accounts::{Identity, IdentityOwner};
 use crate::identity::login_policy::LoginMethod;
 use crate::identity::sessions::Method;
 use crate::identity::users::{Profile, Status, User};
-use crate::identity::{proofs, single_sign_on};
+use crate::identity::{organizations, proofs, single_sign_on};
 
 /// Links an account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -108,7 +108,9 @@ fn link(
     let mut trusts_mfa = context.view().login_policy()?.mfa_providers.contains(&account.provider);
     if let Some(connection) = single_sign_on::enabled_connection(context, &mut account)? {
         connection.require_linkable(&context.view(), user.profile.id)?;
-        trusts_mfa = connection.trusts_mfa;
+        // An organization always trusts its own connection.
+        let organization = organizations::find(context, connection.organization)?;
+        trusts_mfa = connection.trusts_mfa || organization.settings.mfa_required;
     }
     // Such an account meets rules like a new factor.
     if trusts_mfa {

@@ -1,7 +1,7 @@
 //! Logins of guests with the connection of an organization, and their restricted sessions.
 
 use super::super::browser_sessions::browser_login;
-use super::super::fixtures::{enable, enroll};
+use super::super::fixtures::{enable, enroll, passkey};
 use super::*;
 use crate::features::mfa::{self, VerifySecondFactor};
 use crate::features::upstream::LinkIdentity;
@@ -59,6 +59,15 @@ fn only_an_active_member_links_a_connection() {
     assert_eq!(world.enter(5, guest()).err(), Some(Rejection::AddressNotManaged), "no link yet");
     world.suspend_guest();
     assert_eq!(link(&mut world), Some(Rejection::AccountSuspended));
+}
+
+#[test]
+fn a_password_links_no_connection_in_place_of_a_required_passkey() {
+    let mut world = World::with_member(ADMIN);
+    world.change_settings(SettingsChanges { mfa_required: Some(true), ..Default::default() });
+    world.change(|context| Ok(context.put((user(1), passkey().id), &passkey())?));
+    let link = LinkIdentity { account: guest() };
+    assert_eq!(world.propose_as(acting(1), link).err(), Some(Rejection::MfaRequired));
 }
 
 #[test]
