@@ -200,3 +200,26 @@ test('the audit log follows live, and filters by user', async () => {
   assert.equal(await page.locator('tbody tr').count(), 1);
   await visitor.check('audit');
 });
+
+test('a list that the API cannot search is filtered across all its pages', async () => {
+  const create = (name) => api('POST /resource-servers', { name, identifier: `https://${name}.example` });
+  await create('a-orders');
+  await Promise.all(Array.from({ length: 100 }, (_, index) => create(`m${index}`)));
+  await create('z-orders');
+  await api('POST /api-keys', { name: 'Orders', type: 'secret', scopes: ['users:read'] });
+  await api('POST /webhooks', { url: 'http://localhost/orders', events: ['organization.deleted'] });
+  for (const [list, text, count] of [
+    ['applications?view=apis', 'orders', 2],
+    ['api-keys', 'orders', 1],
+    ['webhooks', 'orders', 1],
+    ['permissions', 'billing:read', 1],
+    ['administrators', 'olivia', 1],
+  ]) {
+    await visitor.open(`${id}/${list}`);
+    await page.getByRole('searchbox').fill('absent');
+    await visitor.see('Nothing matches your search.');
+    await page.getByRole('searchbox').fill(text);
+    await visitor.see(new RegExp(`^${count} result`));
+    assert.equal(await page.locator('tbody tr').count(), count, list);
+  }
+});

@@ -4,6 +4,7 @@ import { Fragment } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
 import {
+  containsWords,
   html,
   linkWith,
   navigate,
@@ -14,6 +15,7 @@ import {
   t,
   toCurl,
   useDebounced,
+  useQuery,
   useStore,
 } from '../lib/index.js';
 import { actionButton } from './action.js';
@@ -146,6 +148,28 @@ function pager({ totalCount = 0, nextCursor }, parameter) {
       ${cursor && step(previous ?? '', previous === undefined ? t('First page') : t('Previous'))}
       ${nextCursor && step(nextCursor, t('Next'))}
     </footer>`;
+}
+
+/**
+ * Loads a list that the API cannot search, as options for `table`. A search reads all its pages.
+ * @template {string} Name
+ * @template {Record<Name, Values[]>} Result
+ * @param {Name} name
+ * @param {(keyof Result[Name][number] & string)[]} fields those that are searched
+ * @param {(query: { cursor?: string, limit: number }) => ApiRequest<Result> | undefined} page
+ */
+export function useList(name, fields, page) {
+  const { search, cursor } = route.value.params;
+  const query = useQuery(page(search ? { limit: 100 } : { cursor, limit: PAGE_SIZE }), { allOf: search && name });
+  /** @type {Result[Name][number][] | undefined} */
+  const rows = query.data?.[name].filter((row) => containsWords(fields.map((field) => row[field]).join(' '), search));
+  // Without the server's count and cursor, the table counts the matches.
+  return { query: search ? { ...query, data: rows && {} } : query, rows, filters: ['search'] };
+}
+
+/** The search field for `useList`. */
+export function listFilter() {
+  return html`<div class="filters"><${SearchFilter} label=${t('Search this list')} /></div>`;
 }
 
 /** @typedef {{ currentTarget: HTMLInputElement }} InputEvent */

@@ -29,12 +29,15 @@ outage.subscribe(() => {
  * Sends a request, and again whenever it changes. Data stays after a failed reload.
  * @template Result
  * @param {ApiRequest<Result> | undefined} request nothing is loaded without one
- * @param {{ pollMs?: number }} [options]
+ * @param {{ pollMs?: number, allOf?: string }} [options] `allOf` names a list, of which all pages are loaded
  * @returns {Query<Result>}
  */
-export function useQuery(request, { pollMs } = {}) {
+export function useQuery(request, { pollMs, allOf } = {}) {
   const [state, setState] = useState(/** @type {Query<Result>} */ ({}));
-  useLayoutEffect(() => request && watch(request, pollMs, setState), [JSON.stringify(request), pollMs]);
+  useLayoutEffect(
+    () => request && watch(request, { pollMs, allOf }, setState),
+    [JSON.stringify(request), pollMs, allOf],
+  );
   return request ? { ...state, request } : {};
 }
 
@@ -42,20 +45,31 @@ export function useQuery(request, { pollMs } = {}) {
  * Reports each state of a request. Returns the function that stops this.
  * @template Result
  * @param {ApiRequest<Result>} request
- * @param {number | undefined} pollMs
+ * @param {{ pollMs?: number, allOf?: string }} options
  * @param {(state: Query<Result>) => void} report
  */
-function watch(request, pollMs, report) {
+function watch(request, { pollMs, allOf }, report) {
   /** @type {Result | undefined} */
   let data;
   let latestAttempt = 0;
   let timers = [setTimeout(report, SLOW_MS, { wait: 'slow' }), setTimeout(report, STALLED_MS, { wait: 'stalled' })];
 
   /** @param {boolean} isPoll */
+  async function read(isPoll) {
+    let data = /** @type {Values} */ (await send(request, { isPoll }));
+    while (allOf && data.nextCursor) {
+      const path = `${request.path}&cursor=${encodeURIComponent(data.nextCursor)}`;
+      const page = /** @type {Values} */ (await send({ ...request, path }, { isPoll }));
+      data = { ...page, [allOf]: [...data[allOf], ...page[allOf]] };
+    }
+    return /** @type {Result} */ (data);
+  }
+
+  /** @param {boolean} isPoll */
   async function load(isPoll) {
     const attempt = ++latestAttempt;
     /** @type {Query<Result>} */
-    const outcome = await send(request, { isPoll }).then(
+    const outcome = await read(isPoll).then(
       (data) => ({ data }),
       (error) => ({ error }),
     );

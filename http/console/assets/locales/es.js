@@ -795,6 +795,7 @@ export default {
   'Search organizations': 'Buscar organizaciones',
   'Search tenants': 'Buscar tenants',
   'Search texts': 'Buscar textos',
+  'Search this list': 'Buscar en esta lista',
   'Search users, organizations, applications and settings': 'Buscar usuarios, organizaciones, aplicaciones y ajustes',
   'Second factor': 'Segundo factor',
   'Second factor removed.': 'Segundo factor eliminado.',

@@ -5,9 +5,9 @@ import {
   Card,
   facts,
   Id,
+  listFilter,
   none,
   Page,
-  PAGE_SIZE,
   rowActions,
   Secret,
   status,
@@ -15,6 +15,7 @@ import {
   table,
   tags,
   time,
+  useList,
 } from '../components/index.js';
 import { action, html, link, request, t, useQuery } from '../lib/index.js';
 
@@ -77,18 +78,17 @@ const COLUMNS = [
   { label: t('Actions'), isActions: true, cell: keyActions },
 ];
 
-/** @param {PageProps} props */
-export function ApiKeys({ params: { cursor } }) {
-  const query = useQuery(request('GET /api-keys', { query: { cursor, limit: PAGE_SIZE } }));
+export function ApiKeys() {
+  const list = useList('apiKeys', ['name', 'prefix', 'id', 'scopes'], (query) => request('GET /api-keys', { query }));
   const catalogue = useQuery(request('GET /permissions', {}));
   const create = createKey(catalogue.data?.permissions ?? []);
   const lead = t('Credentials with which your code calls the API.');
   return html`
     <${Page} title=${t('API keys')} lead=${lead} actions=${actionButton(create, 'primary')}>
+      ${listFilter()}
       <${Card}>
         ${table({
-          query,
-          rows: query.data?.apiKeys,
+          ...list,
           columns: COLUMNS,
           details: { id: (key) => key.id, content: keyDetails },
           empty: {

@@ -1,7 +1,18 @@
 /** Permissions: those of the tenant's product, which roles of organizations grant. */
 
-import { actionButton, Card, none, Page, rowActions, subject, table, tags } from '../components/index.js';
-import { action, html, request, t, useQuery } from '../lib/index.js';
+import {
+  actionButton,
+  Card,
+  listFilter,
+  none,
+  Page,
+  rowActions,
+  subject,
+  table,
+  tags,
+  useList,
+} from '../components/index.js';
+import { action, html, request, t } from '../lib/index.js';
 import { roleChoices, roleName } from './organizations/roles.js';
 
 /** The built-in permissions that a tenant may delete. */
@@ -42,15 +53,16 @@ const COLUMNS = [
 ];
 
 export function Permissions() {
-  const query = useQuery(request('GET /permissions', {}));
+  const list = useList('permissions', ['id', 'name', 'description'], () => request('GET /permissions', {}));
   const lead = t('What members of organizations may do in your product. Delete those that it does not need.');
   const example = { id: 'projects:read', name: 'Read projects' };
   return html`
     <${Page} title=${t('Permissions')} lead=${lead} actions=${actionButton(create, 'primary')}>
+      ${listFilter()}
       <${Card}>
         ${table({
-          query,
-          rows: query.data?.permissions.filter(({ id, roles }) => roles || OPTIONAL.test(id)),
+          ...list,
+          rows: list.rows?.filter(({ id, roles }) => roles || OPTIONAL.test(id)),
           columns: COLUMNS,
           empty: { icon: 'lock', text: t('Your product has no permissions.'), action: create, example },
         })}

@@ -9,6 +9,7 @@ import {
   FormCard,
   Id,
   Json,
+  listFilter,
   loaded,
   none,
   Notice,
@@ -22,6 +23,7 @@ import {
   tabs,
   tags,
   time,
+  useList,
 } from '../components/index.js';
 import { action, fill, formatNumber, html, link, request, t, useQuery } from '../lib/index.js';
 
@@ -38,9 +40,10 @@ const COLUMNS = [
   { label: t('Last success'), cell: (webhook) => time(webhook.lastSuccessAt) },
 ];
 
-/** @param {PageProps} props */
-export function Webhooks({ params: { cursor } }) {
-  const query = useQuery(request('GET /webhooks', { query: { cursor, limit: PAGE_SIZE } }));
+export function Webhooks() {
+  const list = useList('webhooks', ['url', 'description', 'id', 'events'], (query) =>
+    request('GET /webhooks', { query }),
+  );
   const create = action({
     operation: 'POST /webhooks',
     role: 'admin',
@@ -55,10 +58,10 @@ export function Webhooks({ params: { cursor } }) {
   const lead = t('Signed requests that tell your servers about events.');
   return html`
     <${Page} title=${t('Webhooks')} lead=${lead} actions=${actionButton(create, 'primary')}>
+      ${listFilter()}
       <${Card}>
         ${table({
-          query,
-          rows: query.data?.webhooks,
+          ...list,
           columns: COLUMNS,
           empty: { icon: 'send', text: t('No endpoint receives events yet.'), action: create, example },
         })}

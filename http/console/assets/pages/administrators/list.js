@@ -7,8 +7,8 @@ import {
   Card,
   Empty,
   GuardedButton,
+  listFilter,
   Page,
-  PAGE_SIZE,
   passkeyColumns,
   rowActions,
   Secret,
@@ -19,6 +19,7 @@ import {
   tabs,
   tags,
   time,
+  useList,
 } from '../../components/index.js';
 import {
   action,
@@ -66,14 +67,12 @@ export function Administrators(props) {
 }
 
 /** @param {PageProps} props */
-function Team({ tenant, params: { cursor } }) {
+function Team({ tenant }) {
   const isAllowed = allows('admin');
-  const query = useQuery(
-    isAllowed ? request('GET /admin/administrators', { query: { cursor, limit: PAGE_SIZE } }) : undefined,
+  const list = useList('administrators', ['name', 'email'], (query) =>
+    isAllowed ? request('GET /admin/administrators', { query }) : undefined,
   );
-  const hasOthers = query.data?.administrators.some(({ grants }) =>
-    grants.some(({ tenantId }) => tenantId && tenantId !== tenant.id),
-  );
+  const hasOthers = list.rows?.some(({ grants }) => grants.some(({ tenantId }) => tenantId && tenantId !== tenant.id));
   const others = useQuery(hasOthers ? request('GET /admin/tenants', { query: { limit: 100 } }) : undefined);
   if (!isAllowed) return html`<${Card}><${Empty} icon="lock" text=${requiresRole('admin')} /><//>`;
 
@@ -84,10 +83,10 @@ function Team({ tenant, params: { cursor } }) {
       ? `${ROLE_NAMES[role]} · ${tenants.find(({ id }) => id === tenantId)?.name ?? tenantId}`
       : ROLE_NAMES[role];
   return html`
+    ${listFilter()}
     <${Card}>
       ${table({
-        query,
-        rows: query.data?.administrators,
+        ...list,
         columns: [
           { label: t('Administrator'), cell: ({ name, email }) => subject({ name, detail: email }) },
           { label: t('Roles'), cell: ({ grants }) => tags(grants.map(describe)) },

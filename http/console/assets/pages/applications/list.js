@@ -5,6 +5,7 @@ import {
   Card,
   FormCard,
   Id,
+  listFilter,
   none,
   Page,
   PAGE_SIZE,
@@ -17,6 +18,7 @@ import {
   tabs,
   tags,
   time,
+  useList,
 } from '../../components/index.js';
 import { action, containsWords, html, link, request, setPreference, t, useQuery } from '../../lib/index.js';
 import { placesOf, saveSection } from '../settings/section.js';
@@ -211,15 +213,16 @@ const createResourceServer = action({
   success: ({ name }) => t('Created {name}.', { name }),
 });
 
-/** @param {PageProps} props */
-function ResourceServers({ params: { cursor } }) {
-  const query = useQuery(request('GET /resource-servers', { query: { cursor, limit: PAGE_SIZE } }));
+function ResourceServers() {
+  const list = useList('resourceServers', ['name', 'identifier'], (query) =>
+    request('GET /resource-servers', { query }),
+  );
   const example = { name: 'Orders', identifier: 'https://api.example.com' };
   return html`
+    ${listFilter()}
     <${Card}>
       ${table({
-        query,
-        rows: query.data?.resourceServers,
+        ...list,
         columns: SERVER_COLUMNS,
         details: { id: ({ id }) => id, content: serverClaims },
         empty: { icon: 'server', text: t('No API is registered yet.'), action: createResourceServer, example },
