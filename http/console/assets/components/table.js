@@ -153,15 +153,13 @@ function pager({ totalCount = 0, nextCursor }, parameter) {
 /**
  * Loads a list that the API cannot search, as options for `table`. A search reads all its pages.
  * @template {string} Name
- * @template {Record<Name, Values[]>} Result
  * @param {Name} name
- * @param {(keyof Result[Name][number] & string)[]} fields those that are searched
- * @param {(query: { cursor?: string, limit: number }) => ApiRequest<Result> | undefined} page
+ * @param {string[]} fields those that are searched
+ * @param {(query: { cursor?: string, limit: number }) => ApiRequest<Record<NoInfer<Name>, Values[]>> | undefined} page
  */
 export function useList(name, fields, page) {
   const { search, cursor } = route.value.params;
   const query = useQuery(page(search ? { limit: 100 } : { cursor, limit: PAGE_SIZE }), { allOf: search && name });
-  /** @type {Result[Name][number][] | undefined} */
   const rows = query.data?.[name].filter((row) => containsWords(fields.map((field) => row[field]).join(' '), search));
   // Without the server's count and cursor, the table counts the matches.
   return { query: search ? { ...query, data: rows && {} } : query, rows, filters: ['search'] };

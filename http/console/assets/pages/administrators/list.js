@@ -69,6 +69,7 @@ export function Administrators(props) {
 /** @param {PageProps} props */
 function Team({ tenant }) {
   const isAllowed = allows('admin');
+  /** @type {{ query: Query<object>, rows: Administrator[] | undefined }} */
   const list = useList('administrators', ['name', 'email'], (query) =>
     isAllowed ? request('GET /admin/administrators', { query }) : undefined,
   );
