@@ -295,7 +295,7 @@ mod tests {
         for kind in kinds {
             let mut message = MailContent { kind, ..message("Ann") };
             // A code with a link has the kind `MagicLink`.
-            if kind == MailKind::EmailCode {
+            if message.kind == MailKind::EmailCode {
                 message.link.clear();
             }
             render(message, &Settings::default()).expect("texts");
