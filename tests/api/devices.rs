@@ -20,7 +20,7 @@ async fn a_device_is_listed_once_and_only_its_user_removes_it() {
 
     let current = devices.iter().find(|device| device["isCurrent"] == true).expect("this device");
     let path = format!("/users/me/devices/{}", current["id"].as_str().expect("an id"));
-    bob.session.delete(&path).await.expect_error(404, "not_found");
+    bob.session.delete(&path).await.expect_error(404, "resource_not_found");
     session.delete(&path).await.expect_ok(200);
     assert_eq!(list(&session).await.len(), known - 1);
 }

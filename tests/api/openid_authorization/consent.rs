@@ -10,10 +10,10 @@ use super::{Application, PAGE, scene, with_form};
 async fn consent_is_asked_once_for_each_scope_and_resource() {
     let (node, _, alice, mut tab) = scene(json!({})).await;
     let (api, logo) = ("https://api.example", "https://cdn.example/logo.png");
-    let scopes = json!([{ "name": "notes:read", "description": "Read your notes" }]);
+    let scopes = json!([{ "name": "notes:list" }, { "name": "notes:read", "description": "Read your notes" }]);
     let resource = json!({ "name": "Notes API", "identifier": api, "scopes": scopes });
     answer(node.server(Method::POST, "/resource-servers").json(&resource)).await.expect_ok(201);
-    let resources = json!([{ "identifier": api, "scopes": ["notes:read"] }]);
+    let resources = json!([{ "identifier": api, "scopes": ["notes:list", "notes:read"] }]);
     let settings = json!({ "firstParty": false, "logoUrl": logo, "resources": resources });
     let notes = Application::create(&node, settings).await;
 
@@ -30,7 +30,7 @@ async fn consent_is_asked_once_for_each_scope_and_resource() {
     for (request, text) in [
         (&[("scope", "openid email")][..], "See your email address"),
         (&[("scope", "openid profile")], "See your name"),
-        (&[("scope", "openid"), ("resource", api)], "Notes API"),
+        (&[("scope", "openid notes:list"), ("resource", api)], "Notes API"),
         (&[("scope", "notes:read"), ("resource", api)], "Read your notes"),
     ] {
         tab.open(&notes.address(request)).await;

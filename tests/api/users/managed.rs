@@ -7,7 +7,7 @@ use janua_tests::{Node, Response, Session};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-const MANAGED: [&str; 22] = [
+const MANAGED: [&str; 23] = [
     "id",
     "email",
     "firstName",
@@ -23,6 +23,7 @@ const MANAGED: [&str; 22] = [
     "status",
     "lockedUntil",
     "hasPassword",
+    "passwordMigration",
     "sessionCount",
     "deviceCount",
     "identityCount",

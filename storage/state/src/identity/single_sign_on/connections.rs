@@ -133,7 +133,7 @@ impl Connection {
     /// Writes the record. Another mapping applies to the existing groups and members.
     pub fn put(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         let before = context.get::<Self>((self.organization, self.id))?;
-        if before.as_ref().is_some_and(|before| before.is_enabled != self.is_enabled) {
+        if before.as_ref().is_some_and(|before| before.is_enabled) != self.is_enabled {
             ProviderEnd::switch(context, &self.id.to_string(), self.is_enabled)?;
         }
         if before.as_ref().map_or(&[][..], Self::active_mapping) != self.active_mapping() {
