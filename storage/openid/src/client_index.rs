@@ -7,6 +7,7 @@ use janua_base::ids::UserId;
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
+use janua_state::identity::sessions::Method;
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
@@ -109,11 +110,12 @@ impl Client {
     }
 }
 
-/// True if a client that admits a user requires a factor.
-pub(crate) fn relies_on_factor(view: &View<'_>, user: &User) -> Result<bool, StorageError> {
+/// True if a client that admits a user requires a factor that a login with these methods lacks.
+pub(crate) fn relies_on_factor(view: &View<'_>, user: &User, methods: &[Method]) -> Result<bool, StorageError> {
     let listed = view.first::<ListedClient>(ListedClient::WITH_MFA, MANY_WITH_MFA)?;
     for (_, ListedClient(id)) in &listed {
         if let Some(client) = view.get::<Client>(*id)?
+            && !client.settings.access.mfa.is_met(methods)
             && client.check_user(view, user)?.is_granted()
         {
             return Ok(true);

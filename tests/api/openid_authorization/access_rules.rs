@@ -155,3 +155,20 @@ async fn a_user_sets_up_the_required_factor_and_continues() {
         refused.expect_error(403, "mfa_required");
     }
 }
+
+#[tokio::test]
+async fn a_code_does_not_replace_the_passkey_that_an_application_requires() {
+    let node = Node::start().await;
+    let alice = node.register("alice").await;
+    let mut app = alice.enrol_app().await;
+    let session = alice.log_in_with(&mut app).await;
+    let (_, passkey) = session.register_passkey().await;
+    Application::create(&node, json!({ "access": { "mfa": "required" } })).await;
+    session.register_passkey().await;
+
+    Application::create(&node, json!({ "access": { "mfa": "passkey" } })).await;
+    let options = session.begin_passkey_registration().await;
+    let other = Authenticator::new().create_passkey(&options).await;
+    session.complete_passkey_registration(other).await.expect_error(403, "mfa_required");
+    session.delete(&format!("/passkeys/{passkey}")).await.expect_error(403, "mfa_required");
+}

@@ -14,7 +14,7 @@ use crate::frame::notice::Item;
 use crate::frame::view::View;
 use crate::identity::groups::ScimGroup;
 use crate::identity::organizations::{Member, Withdrawal};
-use crate::identity::sessions::{EndReason, Session};
+use crate::identity::sessions::{EndReason, Method, Session};
 use crate::identity::users;
 use crate::identity::users::User;
 
@@ -32,7 +32,7 @@ pub struct Hooks {
     pub update_user: Option<UpdateUser>,
     /// Runs after a command, for each user who has lost an organization or a group of the tenant.
     pub review_access: Option<UpdateUser>,
-    /// Returns true if an application of the user requires a second factor or a passkey.
+    /// Returns true if an application of the user requires a factor that a login with these methods lacks.
     pub relies_on_factor: Option<ReliesOnFactor>,
     /// Returns the source whose decision a registration or login needs, if the tenant has one.
     pub decider: Option<FindDecider>,
@@ -61,7 +61,7 @@ type EraseUser = fn(&mut ApplyContext<'_, '_>, &User) -> Result<(), ApplyError>;
 type RevokeAccess = fn(&mut ApplyContext<'_, '_>, &mut User) -> Result<(), ApplyError>;
 type UpdateUser = fn(&mut ApplyContext<'_, '_>, UserId) -> Result<(), StorageError>;
 type FindDecider = fn(&View<'_>, Occasion) -> Result<Option<Decider>, StorageError>;
-type ReliesOnFactor = fn(&View<'_>, &User) -> Result<bool, StorageError>;
+type ReliesOnFactor = fn(&View<'_>, &User, &[Method]) -> Result<bool, StorageError>;
 type EndSession = fn(&mut ApplyContext<'_, '_>, &Session, EndReason) -> Result<(), StorageError>;
 type EndMembership = fn(&mut ApplyContext<'_, '_>, &Member) -> Result<(), ApplyError>;
 type IsProvisioned = fn(&View<'_>, OrganizationId, UserId) -> Result<bool, StorageError>;
@@ -198,9 +198,9 @@ impl View<'_> {
         declared(|hooks| hooks.object_name).find_map(|hook| hook(self, id).transpose()).transpose()
     }
 
-    pub(crate) fn relies_on_factor(&self, user: &User) -> Result<bool, StorageError> {
+    pub(crate) fn relies_on_factor(&self, user: &User, methods: &[Method]) -> Result<bool, StorageError> {
         for hook in declared(|hooks| hooks.relies_on_factor) {
-            if hook(self, user)? {
+            if hook(self, user, methods)? {
                 return Ok(true);
             }
         }

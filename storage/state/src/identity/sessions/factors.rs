@@ -7,21 +7,27 @@ use crate::identity::organizations::access::has_second_factor;
 use crate::identity::users::Passkey;
 
 impl ApplyContext<'_, '_> {
-    /// Rejects a login without a factor, if the user meets a rule of the tenant, an organization or an application only
+    /// Rejects a login without a passkey, if the user meets a rule of the tenant, an organization or an application only
     /// by a passkey. The thief of a password could otherwise meet it with a new factor.
     pub(crate) fn require_protecting_passkey(&self) -> Result<(), ApplyError> {
         let (session, user, view) = (self.session()?, self.user()?, self.view());
-        if user.profile.mfa_enabled
-            || session.methods.iter().any(|method| method.is_second_factor())
-            || view.first::<Passkey>(session.user, 1)?.is_empty()
-        {
+        if session.methods.contains(&Method::Passkey) || view.first::<Passkey>(session.user, 1)?.is_empty() {
+            return Ok(());
+        }
+        // A phished code must not replace the passkey that an application requires.
+        let app = user.profile.mfa_enabled.then_some(Method::Totp);
+        let factor = session.methods.iter().copied().find(|method| method.is_second_factor()).or(app);
+        if view.relies_on_factor(&user, factor.as_slice())? {
+            return Err(Rejection::MfaRequired.into());
+        }
+        if factor.is_some() {
             return Ok(());
         }
         session.require_mfa_rule(&view)?;
         let is_excluded = view.rules_of(session.user)?.iter().any(|(organization, _)| {
             organization.settings.mfa_required && !has_second_factor(organization.id, &session)
         });
-        if is_excluded || view.relies_on_factor(&user)? {
+        if is_excluded {
             return Err(Rejection::MfaRequired.into());
         }
         Ok(())
