@@ -32,7 +32,9 @@ impl PasswordVerifier for Handlers {
                 let hook = Hook::enabled(&view, Point::Password)?;
                 (hook, view.user_by_email(email)?, view.contains::<MigratedAddress>(digest)?)
             };
-            let is_due = account.as_ref().map_or(!has_moved, |account| account.password_migration);
+            // Many databases ignore accents. Each such spelling would be a new account with its own lockout.
+            let can_create = !has_moved && email.is_ascii();
+            let is_due = account.as_ref().map_or(can_create, |account| account.password_migration);
             let target = hook.map(Target::Url).or_else(|| self.target(Point::Password));
             let Some(target) = target.filter(|_| is_due) else {
                 return Ok(ExternalPassword::Unknown);
