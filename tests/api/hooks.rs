@@ -288,6 +288,14 @@ async fn users_move_in_from_a_former_server_without_a_reset() {
     api.login(eve, "old").await.expect_error(423, "account_locked");
     api.login(bob, "old").await.expect_ok(200);
     local.guess("old").await.expect_error(401, "invalid_credentials");
+    for (email, method, body) in [
+        ("deleted@example.com", Method::DELETE, Value::Null),
+        ("renamed@example.com", Method::PATCH, json!({ "email": "ada@new.example" })),
+    ] {
+        let id = node.manage(Method::POST, "/users", json!({ "email": email })).await.text_of("id");
+        node.manage(method, &format!("/users/{id}"), body).await.expect_ok(200);
+        api.login(email, "old").await.expect_error(401, "invalid_credentials");
+    }
     api.login("ada@exämple.com", "old").await.expect_error(401, "invalid_credentials");
     node.manage(Method::DELETE, &format!("/users/{}", marked.text_of("id")), Value::Null)
         .await

@@ -30,7 +30,9 @@ impl PasswordVerifier for Handlers {
                 let records = tenant.shard().read().await?;
                 let view = tenant.view(&records);
                 let hook = Hook::enabled(&view, Point::Password)?;
-                (hook, view.user_by_email(email)?, view.contains::<MigratedAddress>(digest)?)
+                let has_moved = view.contains::<MigratedAddress>(digest)?
+                    || view.contains::<MigratedAddress>(MigratedAddress::former_key(email))?;
+                (hook, view.user_by_email(email)?, has_moved)
             };
             // Many databases ignore accents. Each such spelling would be a new account with its own lockout.
             let can_create = !has_moved && email.is_ascii();

@@ -27,6 +27,7 @@ pub static CAPABILITY: Capability = Capability {
         decider: Some(|view, occasion| {
             Ok(Hook::enabled(view, occasion.into())?.map(|hook| hook.decider()))
         }),
+        leave_address: Some(migration::leave_address),
         ..Hooks::NONE
     },
     ..Capability::EMPTY

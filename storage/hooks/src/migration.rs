@@ -1,16 +1,18 @@
 //! The move of a password, and of its account, from a former server.
 
+use janua_base::encryption::mac;
+use janua_base::error::StorageError;
 use janua_state::frame::command::{ApplyError, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::decision::Decider;
 use janua_state::frame::event::PendingEvent;
 use janua_state::frame::record::{Bound, Record};
-use janua_state::identity::users::{AccountSource, NewUser, UPDATED};
+use janua_state::identity::users::{AccountSource, NewUser, UPDATED, User};
 use serde::{Deserialize, Serialize};
 
 use crate::{Hook, Point};
 
-/// Marker of an email address whose password has moved. Its key is a keyed digest of the address.
+/// Marker of an email address whose password has moved, or that its account has left. Its key is a digest of the address.
 ///
 /// Invariant: an address moves once. The former password therefore restores no deleted account.
 #[derive(Debug, Serialize, Deserialize)]
@@ -20,6 +22,28 @@ impl Record for MigratedAddress {
     const KIND: u16 = 301;
     const BOUND: Bound = Bound::Rate(&["authentication"]);
     type Key<'a> = [u8; 32];
+}
+
+impl MigratedAddress {
+    /// The key for an address that an account has left. `apply` cannot use the key of the tenant.
+    pub fn former_key(email: &str) -> [u8; 32] {
+        mac(&[0; 32], format!("former address {email}").as_bytes())
+    }
+}
+
+/// Ends the former password of an address that an account leaves during a migration.
+///
+/// Decision: a stranger's unverified registration leaves no marker, so the owner can still move in.
+pub(crate) fn leave_address(
+    context: &mut ApplyContext<'_, '_>,
+    user: &User,
+) -> Result<(), StorageError> {
+    let is_owner = user.owner_verified || !user.is_self_registered;
+    if user.password_migration || (is_owner && context.contains::<Hook>(Point::Password.name())?) {
+        let key = MigratedAddress::former_key(&user.profile.email);
+        context.put::<MigratedAddress>(key, &MigratedAddress)?;
+    }
+    Ok(())
 }
 
 /// Stores the hash of a password that the hook has accepted. Replies with its generation.
@@ -43,6 +67,9 @@ impl Command for MigratePassword {
         if self.decider != hook.map_or(Decider::Embedded, |hook| hook.decider()) {
             return Err(Rejection::HookFailed.into());
         }
+        let has_moved = context.contains::<MigratedAddress>(self.digest)?
+            || context
+                .contains::<MigratedAddress>(MigratedAddress::former_key(&self.user.email))?;
         let user = match context.view().user_by_email(&self.user.email)? {
             Some(mut user) if user.password_migration && user.profile.id == self.user.id => {
                 user.set_password(self.user.password.ok_or(Rejection::InvalidInput)?, context.now);
@@ -50,7 +77,7 @@ impl Command for MigratePassword {
                 context.record(updated.with("fields", "passwordMigration"));
                 user
             }
-            None if self.is_new && !context.contains::<MigratedAddress>(self.digest)? => {
+            None if self.is_new && !has_moved => {
                 self.user.create(context, AccountSource::Server("password_migration"))?
             }
             _ => return Err(Rejection::Stale.into()),

@@ -111,7 +111,11 @@ impl Client {
 }
 
 /// True if a client that admits a user requires a factor that a login with these methods lacks.
-pub(crate) fn relies_on_factor(view: &View<'_>, user: &User, methods: &[Method]) -> Result<bool, StorageError> {
+pub(crate) fn relies_on_factor(
+    view: &View<'_>,
+    user: &User,
+    methods: &[Method],
+) -> Result<bool, StorageError> {
     let listed = view.first::<ListedClient>(ListedClient::WITH_MFA, MANY_WITH_MFA)?;
     for (_, ListedClient(id)) in &listed {
         if let Some(client) = view.get::<Client>(*id)?

@@ -25,6 +25,8 @@ use crate::identity::users::User;
 pub struct Hooks {
     /// Removes the records of a user whose account ends.
     pub erase_user: Option<EraseUser>,
+    /// Runs before an account leaves its email address, by a change or by its deletion.
+    pub leave_address: Option<LeaveAddress>,
     /// Removes every way into an account that passes to the owner of its address. A stranger may have used the account
     /// until now. The caller saves the user.
     pub revoke_access: Option<RevokeAccess>,
@@ -58,6 +60,7 @@ pub struct Hooks {
 }
 
 type EraseUser = fn(&mut ApplyContext<'_, '_>, &User) -> Result<(), ApplyError>;
+type LeaveAddress = fn(&mut ApplyContext<'_, '_>, &User) -> Result<(), StorageError>;
 type RevokeAccess = fn(&mut ApplyContext<'_, '_>, &mut User) -> Result<(), ApplyError>;
 type UpdateUser = fn(&mut ApplyContext<'_, '_>, UserId) -> Result<(), StorageError>;
 type FindDecider = fn(&View<'_>, Occasion) -> Result<Option<Decider>, StorageError>;
@@ -77,6 +80,7 @@ impl Hooks {
     /// No hooks, as the base of a partial declaration.
     pub const NONE: Self = Self {
         erase_user: None,
+        leave_address: None,
         revoke_access: None,
         update_user: None,
         review_access: None,
@@ -102,6 +106,10 @@ fn declared<H>(select: fn(&Hooks) -> Option<H>) -> impl Iterator<Item = H> {
 impl ApplyContext<'_, '_> {
     pub(crate) fn erase_user(&mut self, user: &User) -> Result<(), ApplyError> {
         declared(|hooks| hooks.erase_user).try_for_each(|hook| hook(self, user))
+    }
+
+    pub(crate) fn leave_address(&mut self, user: &User) -> Result<(), StorageError> {
+        declared(|hooks| hooks.leave_address).try_for_each(|hook| hook(self, user))
     }
 
     /// Runs the hooks `revoke_access`. The caller saves the user.
@@ -198,7 +206,11 @@ impl View<'_> {
         declared(|hooks| hooks.object_name).find_map(|hook| hook(self, id).transpose()).transpose()
     }
 
-    pub(crate) fn relies_on_factor(&self, user: &User, methods: &[Method]) -> Result<bool, StorageError> {
+    pub(crate) fn relies_on_factor(
+        &self,
+        user: &User,
+        methods: &[Method],
+    ) -> Result<bool, StorageError> {
         for hook in declared(|hooks| hooks.relies_on_factor) {
             if hook(self, user, methods)? {
                 return Ok(true);

@@ -11,12 +11,15 @@ impl ApplyContext<'_, '_> {
     /// by a passkey. The thief of a password could otherwise meet it with a new factor.
     pub(crate) fn require_protecting_passkey(&self) -> Result<(), ApplyError> {
         let (session, user, view) = (self.session()?, self.user()?, self.view());
-        if session.methods.contains(&Method::Passkey) || view.first::<Passkey>(session.user, 1)?.is_empty() {
+        if session.methods.contains(&Method::Passkey)
+            || view.first::<Passkey>(session.user, 1)?.is_empty()
+        {
             return Ok(());
         }
         // A phished code must not replace the passkey that an application requires.
         let app = user.profile.mfa_enabled.then_some(Method::Totp);
-        let factor = session.methods.iter().copied().find(|method| method.is_second_factor()).or(app);
+        let factor =
+            session.methods.iter().copied().find(|method| method.is_second_factor()).or(app);
         if view.relies_on_factor(&user, factor.as_slice())? {
             return Err(Rejection::MfaRequired.into());
         }

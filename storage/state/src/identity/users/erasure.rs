@@ -149,6 +149,7 @@ pub(super) fn give_up_address(
     context: &mut ApplyContext<'_, '_>,
     user: &User,
 ) -> Result<(), ApplyError> {
+    context.leave_address(user)?;
     let Profile { id, email, .. } = &user.profile;
     subject_index::erase(context, Subject::Address(email))?;
     if user.owner_verified {
