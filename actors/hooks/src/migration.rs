@@ -24,14 +24,11 @@ impl PasswordVerifier for Handlers {
         password: &'a Plaintext,
     ) -> BoxFuture<'a, Result<ExternalPassword, RequestError>> {
         Box::pin(async move {
-            let digest =
-                tenant.encryption_key().await?.derive("migrated addresses").mac(email.as_bytes());
             let (hook, account, has_moved) = {
                 let records = tenant.shard().read().await?;
                 let view = tenant.view(&records);
                 let hook = Hook::enabled(&view, Point::Password)?;
-                let has_moved = view.contains::<MigratedAddress>(digest)?
-                    || view.contains::<MigratedAddress>(MigratedAddress::former_key(email))?;
+                let has_moved = MigratedAddress::exists(&view, email)?;
                 (hook, view.user_by_email(email)?, has_moved)
             };
             // Many databases ignore accents. Each such spelling would be a new account with its own lockout.
@@ -72,7 +69,7 @@ impl PasswordVerifier for Handlers {
                 app_metadata: Value::Object(former.app_metadata.unwrap_or_default()).to_string(),
                 ..NewUser::with_email(id, email.into())
             };
-            let migrate = MigratePassword { decider: target.decider(), user, is_new, digest };
+            let migrate = MigratePassword { decider: target.decider(), user, is_new };
             match tenant.propose(&context.for_step(), migrate).await {
                 Ok(generation) => Ok(ExternalPassword::Correct { user: id, generation }),
                 // Another request has stored a password meanwhile, which now decides.

@@ -21,7 +21,11 @@ pub static CAPABILITY: Capability = Capability {
         CommandType::of::<Delete>(),
         CommandType::of::<MigratePassword>(),
     ],
-    records: &[RecordType::of::<Hook>(), RecordType::of::<MigratedAddress>()],
+    records: &[
+        RecordType::of::<Hook>(),
+        RecordType::of::<MigratedAddress>(),
+        RecordType::of::<migration::MigrationKey>(),
+    ],
     events: &[CREATED, UPDATED, DELETED],
     hooks: Hooks {
         decider: Some(|view, occasion| {

@@ -7,6 +7,7 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::decision::Decider;
 use janua_state::frame::event::PendingEvent;
 use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::view::View;
 use janua_state::identity::users::{AccountSource, NewUser, UPDATED, User};
 use serde::{Deserialize, Serialize};
 
@@ -24,10 +25,28 @@ impl Record for MigratedAddress {
     type Key<'a> = [u8; 32];
 }
 
+/// The random key of these digests. No response contains it.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct MigrationKey([u8; 32]);
+
+impl Record for MigrationKey {
+    const KIND: u16 = 302;
+    const BOUND: Bound = Bound::Single;
+    type Key<'a> = ();
+}
+
 impl MigratedAddress {
-    /// The key for an address that an account has left. `apply` cannot use the key of the tenant.
-    pub fn former_key(email: &str) -> [u8; 32] {
-        mac(&[0; 32], format!("former address {email}").as_bytes())
+    /// True if a normalized address has the marker.
+    pub fn exists(view: &View<'_>, email: &str) -> Result<bool, StorageError> {
+        let Some(MigrationKey(key)) = view.get::<MigrationKey>(())? else { return Ok(false) };
+        view.contains::<Self>(mac(&key, email.as_bytes()))
+    }
+
+    fn add(context: &mut ApplyContext<'_, '_>, email: &str) -> Result<(), StorageError> {
+        let key = context.get::<MigrationKey>(())?;
+        let key = key.unwrap_or_else(|| MigrationKey(mac(&context.seed, b"migrated addresses")));
+        context.put::<MigrationKey>((), &key)?;
+        context.put::<Self>(mac(&key.0, email.as_bytes()), &Self)
     }
 }
 
@@ -40,8 +59,7 @@ pub(crate) fn leave_address(
 ) -> Result<(), StorageError> {
     let is_owner = user.owner_verified || !user.is_self_registered;
     if user.password_migration || (is_owner && context.contains::<Hook>(Point::Password.name())?) {
-        let key = MigratedAddress::former_key(&user.profile.email);
-        context.put::<MigratedAddress>(key, &MigratedAddress)?;
+        MigratedAddress::add(context, &user.profile.email)?;
     }
     Ok(())
 }
@@ -54,8 +72,6 @@ pub struct MigratePassword {
     pub user: NewUser,
     /// True if the address had no account when the hook was called.
     pub is_new: bool,
-    /// Key of the [`MigratedAddress`].
-    pub digest: [u8; 32],
 }
 
 impl Command for MigratePassword {
@@ -67,9 +83,7 @@ impl Command for MigratePassword {
         if self.decider != hook.map_or(Decider::Embedded, |hook| hook.decider()) {
             return Err(Rejection::HookFailed.into());
         }
-        let has_moved = context.contains::<MigratedAddress>(self.digest)?
-            || context
-                .contains::<MigratedAddress>(MigratedAddress::former_key(&self.user.email))?;
+        let has_moved = MigratedAddress::exists(&context.view(), &self.user.email)?;
         let user = match context.view().user_by_email(&self.user.email)? {
             Some(mut user) if user.password_migration && user.profile.id == self.user.id => {
                 user.set_password(self.user.password.ok_or(Rejection::InvalidInput)?, context.now);
@@ -82,7 +96,7 @@ impl Command for MigratePassword {
             }
             _ => return Err(Rejection::Stale.into()),
         };
-        context.put::<MigratedAddress>(self.digest, &MigratedAddress)?;
+        MigratedAddress::add(context, &user.profile.email)?;
         user.save(context)?;
         Ok(user.generation())
     }

@@ -75,7 +75,7 @@ fn a_password_moves_once_and_only_by_the_current_hook() {
     let (former, decider) = (set(&mut world, Point::Password), set(&mut world, Point::Password));
     let migrate = |decider, is_new| {
         let user = NewUser { password: Some("$argon2id$".into()), ..new_user(1) };
-        MigratePassword { decider, user, is_new, digest: [1; 32] }
+        MigratePassword { decider, user, is_new }
     };
     assert_eq!(world.propose(migrate(former, true)), Err(Rejection::HookFailed));
     assert_eq!(world.propose(migrate(decider, false)), Err(Rejection::Stale));

@@ -57,7 +57,7 @@ pub struct ApplyContext<'c, 't> {
     /// The features of all organizations, unless the tenant has its own setting.
     pub default_self_service: Features,
     /// Randomness of the proposal.
-    pub(crate) seed: [u8; 32],
+    pub seed: [u8; 32],
     /// The organizations of the users whom the command has deleted. They receive its events.
     pub(crate) deleted_users: Vec<(UserId, Relations)>,
     /// The users whose membership in an organization or in a group of the tenant has ended or is suspended.
