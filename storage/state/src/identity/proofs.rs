@@ -1,6 +1,7 @@
 //! The end of tokens that grant access because of an earlier proof.
 
 use janua_base::error::StorageError;
+use janua_base::ids::UserId;
 
 use crate::frame::capability::Capability;
 use crate::frame::command::ApplyError;
@@ -8,7 +9,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::Grant;
 use crate::frame::subject_index::{Subject, remove_tokens};
 use crate::identity::hooks::Hooks;
-use crate::identity::sessions::Session;
+use crate::identity::sessions::{Login, Session};
 use crate::identity::users::{Profile, User};
 
 /// Registration of the capability.
@@ -36,6 +37,18 @@ pub(crate) fn revoke_tokens(
         })?;
     }
     Ok(())
+}
+
+/// Ends the unfinished logins that have passed a second factor. The thief of a replaced factor could otherwise wait at
+/// a later step, and then receive a session and a remembered device.
+pub(crate) fn revoke_second_factors(
+    context: &mut ApplyContext<'_, '_>,
+    user: UserId,
+) -> Result<(), ApplyError> {
+    remove_tokens(context, Subject::User(user), |_, token| {
+        let login = token.payload::<Login>()?;
+        Ok(token.used.is_none() && login.is_some_and(|login| login.second_factor.is_some()))
+    })
 }
 
 impl Grant {

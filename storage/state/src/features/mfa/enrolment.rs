@@ -108,6 +108,7 @@ impl Command for Enable {
         user.profile.mfa_enabled = true;
         user.save(context)?;
         device_tokens::end_all(context, id);
+        proofs::revoke_second_factors(context, id)?;
         context.record(PendingEvent::new(ENABLED, id).with("method", "totp"));
         context.add_factor_to_browser(Method::Totp)
     }
@@ -126,6 +127,7 @@ impl Command for Disable {
         }
         user.require_other_factor(&context.view())?;
         Guesses::of(id, &self.policy).verify(context, self.proof, None)?;
+        proofs::revoke_second_factors(context, id)?;
         disable(context, &mut user)?;
         Ok(user.save(context)?)
     }
@@ -198,6 +200,7 @@ impl Command for RenewBackupCodes {
         let factors = Factors { backup_codes: self.backup_codes, ..factors };
         context.put::<Factors>(id, &factors)?;
         device_tokens::end_all(context, id);
+        proofs::revoke_second_factors(context, id)?;
         context.record(PendingEvent::new(users::UPDATED, id).with("fields", "backupCodes"));
         Ok(())
     }

@@ -3,7 +3,8 @@
 use super::fixtures::{enable, enroll, passkey};
 use super::*;
 use crate::features::mfa::{
-    Disown, EnrollAtLogin, GUESSES, NewFactor, PrepareAppAtLogin, Proof, VerifySecondFactor,
+    Disable, Disown, Enable, EnrollAtLogin, GUESSES, NewFactor, PrepareAppAtLogin, Proof,
+    RenewBackupCodes, VerifySecondFactor,
 };
 use crate::features::password_login::LogIn;
 use crate::features::upstream::LinkIdentity;
@@ -99,6 +100,28 @@ fn each_step_reads_the_current_factors_and_rules() {
     assert_eq!(accept(world, 2, "2"), Ok(vec![]));
     assert_eq!(accept(world, 2, "2"), Err(Rejection::TokenUsed));
     assert_eq!((world.count::<Session>(), world.count_events("user.terms_accepted")), (2, 2));
+}
+
+#[test]
+fn a_change_of_factors_ends_a_login_that_waits_at_the_terms() {
+    let renew = RenewBackupCodes { verified: Some(1), backup_codes: Vec::new() };
+    let replace =
+        Enable { generation: 2, time_step: Some(101), backup_codes: Vec::new(), policy: POLICY };
+    let proof = Proof::Totp { generation: 1, time_step: Some(101) };
+    let disable = Disable { verified: Some(1), proof, policy: POLICY };
+    for change in
+        [request(acting(1), &renew), request(acting(1), &replace), request(acting(1), &disable)]
+    {
+        let world = &mut world_with_rule(Some("1"));
+        world.log_in(1, 2, 100).expect("steps");
+        assert_eq!(prepare(world, 2), Ok(()));
+        assert_eq!(confirm(world, 2, 2), Ok(vec![Step::AcceptTerms]));
+        let mut policy: LoginPolicy = world.get(()).expect("a policy");
+        policy.login.mfa = MfaPolicy::Optional;
+        world.change(|context| Ok(context.put((), &policy)?));
+        world.must_all([enroll(), change]);
+        assert_eq!(accept(world, 2, "1"), Err(Rejection::InvalidToken));
+    }
 }
 
 #[test]
