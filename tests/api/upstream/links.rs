@@ -209,6 +209,21 @@ async fn an_old_session_needs_the_password_to_change_sign_in_methods() {
 }
 
 #[tokio::test]
+async fn mapped_groups_end_with_the_link() {
+    let (node, issuer) = scene().await;
+    let id = node.manage(Method::POST, "/groups", json!({ "name": "staff" })).await.text_of("id");
+    let provider = json!({ "enabled": true, "groupMapping": [{ "group": "dev", "groupId": id }] });
+    node.configure(json!({ "oauth": { "acme": provider } })).await;
+    let (bob, group) = (node.register("bob").await, format!("/groups/{id}"));
+    let (_, back) = go_to_link(&bob.session, &issuer, &alice()).await;
+    complete(&bob.session, &back).await.expect_ok(200);
+    let member = format!("{group}/members/{}", bob.id);
+    node.manage(Method::PUT, &member, Value::Null).await.expect_ok(200);
+    bob.session.delete("/users/me/identities/acme").await.expect_ok(200);
+    assert_eq!(node.manage(Method::GET, &group, Value::Null).await.data()["memberCount"], 0);
+}
+
+#[tokio::test]
 async fn linking_requires_a_session() {
     let (node, _issuer): (Node, Issuer) = scene().await;
     let nobody = node.api.post("/auth/oauth/acme/link", json!({ "redirectUri": PAGE })).await;

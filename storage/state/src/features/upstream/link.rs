@@ -15,7 +15,7 @@ use crate::identity::linked_accounts::{Identity, IdentityOwner};
 use crate::identity::login_policy::LoginMethod;
 use crate::identity::sessions::Method;
 use crate::identity::users::{Profile, Status, User};
-use crate::identity::{organizations, proofs, single_sign_on};
+use crate::identity::{groups, organizations, proofs, single_sign_on};
 
 /// Links an account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -165,5 +165,6 @@ pub(crate) fn unlink(
     let identity = identity.ok_or(Rejection::NotFound)?;
     user.require_other_login_method(context, LoginMethod::of_provider(provider))?;
     identity.unlink(context);
+    groups::leave_mapped(context, identity.user, &identity.account)?;
     proofs::revoke_tokens(context, user)
 }

@@ -19,7 +19,7 @@ pub use members::{
 pub use remapping::{ContinueRemapping, Remapping};
 pub use roles::{default_role, is_within, role_sources};
 use serde::{Deserialize, Serialize};
-pub(crate) use tenant::apply_mapping;
+pub(crate) use tenant::{apply_mapping, leave_mapped};
 pub use tenant::{is_reserved_name, set_member};
 
 use crate::frame::capability::{Capability, CommandType, RecordType};

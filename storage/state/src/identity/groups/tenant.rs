@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::upstream_account::Account;
+use serde_json::Value;
 
 use super::{
     GROUP_UPDATED, GroupId, GroupMember, ScimGroup, Scope, UserGroup, add_member, event,
@@ -12,6 +13,7 @@ use super::{
 };
 use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
+use crate::identity::tenants::Tenant;
 use crate::identity::users::User;
 
 /// True if a name could pass for an organization's value in the claim `groups`.
@@ -70,6 +72,28 @@ pub(crate) fn apply_mapping(
     for (group, _) in joined {
         if user.has_effective_groups() && context.view().can_join_group(Scope::Tenant, group, id)? {
             set_member(context, group, id, true)?;
+        }
+    }
+    Ok(())
+}
+
+/// Removes a user from the groups in the `groupMapping` of an account that is unlinked.
+///
+/// Invariant: one account at a provider gives its groups to one user at a time.
+pub(crate) fn leave_mapped(
+    context: &mut ApplyContext<'_, '_>,
+    user: UserId,
+    account: &Account,
+) -> Result<(), StorageError> {
+    if account.connection().is_some() {
+        return Ok(());
+    }
+    let Some(tenant) = context.get::<Tenant>(())? else { return Ok(()) };
+    let settings: Value = serde_json::from_str(&tenant.settings).unwrap_or_default();
+    let mapping = &settings["oauth"][account.provider.as_str()]["groupMapping"];
+    for entry in mapping.as_array().into_iter().flatten() {
+        if let Some(group) = entry["groupId"].as_str().and_then(|id| id.parse::<GroupId>().ok()) {
+            set_member(context, group, user, false)?;
         }
     }
     Ok(())

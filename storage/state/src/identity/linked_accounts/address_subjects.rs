@@ -6,6 +6,7 @@ use janua_base::error::StorageError;
 use janua_base::upstream_account::Account;
 
 use crate::frame::context::ApplyContext;
+use crate::identity::groups;
 use crate::identity::linked_accounts::{Identity, IdentityOwner};
 use crate::identity::users::Profile;
 
@@ -23,6 +24,7 @@ pub(crate) fn unlink_address(
             identity.depends_on_domain && identity.account.email.as_ref() == Some(&profile.email);
         if subject == profile.email || (is_login_name && subject != new) {
             identity.unlink(context);
+            groups::leave_mapped(context, identity.user, &identity.account)?;
         }
     }
     Ok(())

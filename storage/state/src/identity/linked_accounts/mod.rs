@@ -17,6 +17,7 @@ use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::details::PROVIDER;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
+use crate::identity::groups;
 use crate::identity::hooks::Hooks;
 use crate::identity::organizations::Member;
 use crate::identity::single_sign_on::{Connection, ConnectionOwner};
@@ -275,6 +276,7 @@ impl View<'_> {
 fn unlink_all(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
     for identity in context.list::<Identity>(user.profile.id)? {
         identity.unlink(context);
+        groups::leave_mapped(context, identity.user, &identity.account)?;
     }
     Ok(())
 }
