@@ -34,6 +34,7 @@ export default {
   '{organization} was created': 'Se creó {organization}',
   '{provider} was unlinked from {user}': 'Se desvinculó {provider} de {user}',
   '{size} free': '{size} libres',
+  '{user} accepted the terms': '{user} aceptó los términos',
   '{user} accepted the invitation to {organization}': '{user} aceptó la invitación a {organization}',
   '{user} added a passkey': '{user} añadió una llave de acceso',
   '{user} authorized an application': '{user} autorizó una aplicación',

@@ -29,6 +29,7 @@ export const TENANT_EVENTS = {
   'user.deleted': t('An account was deleted'),
   'user.suspended': t('{user} was suspended'),
   'user.reactivated': t('{user} was reactivated'),
+  'user.terms_accepted': t('{user} accepted the terms'),
   'user.mail_sent': t('{user} was sent a mail'),
   'user.email_verified': t('{user} verified the email address'),
   'user.password_reset': t('{user} reset the password'),
