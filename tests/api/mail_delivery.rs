@@ -83,7 +83,8 @@ async fn the_mail_server_of_a_tenant_replaces_that_of_the_cluster() {
 async fn an_endless_reply_of_a_mail_server_ends_the_connection() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("smtp://{}", listener.local_addr().unwrap());
-    tokio::spawn(async move {
+    let mut tasks = tokio::task::JoinSet::new();
+    tasks.spawn(async move {
         let (mut stream, _) = listener.accept().await.unwrap();
         stream.write_all(&vec![b'2'; 1 << 20]).await
     });
@@ -108,7 +109,8 @@ async fn xoauth2_reuses_its_token_and_replaces_a_rejected_one() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let token_url = format!("http://{}/token", listener.local_addr().unwrap());
     let router = axum::Router::new().route("/token", axum::routing::post(issue));
-    tokio::spawn(async move { axum::serve(listener, router).await });
+    let mut tasks = tokio::task::JoinSet::new();
+    tasks.spawn(async move { axum::serve(listener, router).await });
 
     let setup =
         smtp::Setup { login: Some(("hi@acme.example", "token1")), ..smtp::Setup::with_tls() };

@@ -66,7 +66,7 @@ pub struct VerifyEmailCodeRequest {
     #[garde(dive)]
     #[schema(required = true)]
     code: Token,
-    /// The `deviceToken` of an earlier login on this device.
+    /// From an earlier login.
     #[garde(skip)]
     #[schema(example = "dvt_1_…")]
     device_token: Option<String>,

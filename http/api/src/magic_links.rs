@@ -101,7 +101,7 @@ pub struct VerifyLinkRequest {
     #[garde(skip)]
     #[schema(schema_with = fields::pkce::challenge_method)]
     code_challenge_method: Option<String>,
-    /// The `deviceToken` of an earlier login.
+    /// From an earlier login.
     #[garde(skip)]
     #[schema(example = "dvt_1_…")]
     device_token: Option<String>,

@@ -24,11 +24,7 @@ const READ: Access = Access::Permission(&Permission::new("groups:read"));
 const WRITE: Access = Access::Permission(&Permission::new("groups:write"));
 
 /// OpenAPI tag of these endpoints.
-const TAG: Tag = Tag {
-    name: "groups",
-    description: "Groups of the tenant, which grant access to applications",
-    segments: &["groups"],
-};
+const TAG: Tag = Tag { name: "groups", description: "Groups of the tenant", segments: &["groups"] };
 
 pub(crate) fn capability() -> Capability {
     Capability::new(endpoints()).with_tag(TAG)
@@ -39,13 +35,13 @@ fn endpoints() -> Vec<Endpoint> {
     const MEMBER: &str = "/groups/{groupId}/members/{userId}";
     let not_found = &[Code::ResourceNotFound];
     vec![
-        get("/groups", READ, Limit::Api, list).describes("List the groups of the tenant"),
+        get("/groups", READ, Limit::Api, list).describes("List the groups"),
         post("/groups", WRITE, Limit::Api, create)
-            .describes("Create a group of the tenant")
+            .describes("Create a group")
             .errors(&[Code::NameTaken]),
-        get(ONE, READ, Limit::Api, show).describes("Get a group of the tenant").errors(not_found),
+        get(ONE, READ, Limit::Api, show).describes("Get a group").errors(not_found),
         patch(ONE, WRITE, Limit::Api, update)
-            .describes("Change a group of the tenant")
+            .describes("Change a group")
             .errors(&[Code::ResourceNotFound, Code::NameTaken]),
         delete(ONE, WRITE, Limit::Api, remove)
             .describes("Delete a group, which ends the access that it grants")
@@ -144,7 +140,7 @@ struct GroupList {
 #[derive(Serialize, ToSchema)]
 struct UserGroups {
     groups: Vec<Group>,
-    /// False until a self-registered user has verified the email address. The groups then grant nothing.
+    /// False while the groups grant nothing: the email address is unverified.
     effective: bool,
     #[serde(flatten)]
     page: PageInfo,
@@ -154,7 +150,6 @@ struct UserGroups {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 struct GroupMember {
-    /// Id of the user.
     #[schema(example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
     #[schema(example = "alice@example.com")]

@@ -39,12 +39,10 @@ pub fn capability() -> Capability {
 fn endpoints() -> Vec<Endpoint> {
     let steps = [
         post("/auth/login/mfa", Access::Public, Limit::Authentication, log_in)
-            .describes(
-                "Continue a login with a second factor, or confirm its new authenticator app",
-            )
+            .describes("Continue a login with a second factor, also a new one")
             .errors(&[Code::InvalidMfaCode, Code::InvalidCredentials, Code::AccountLocked]),
         post("/auth/login/mfa/enroll", Access::Public, Limit::Authentication, enroll)
-            .describes("Get a secret for an authenticator app, for the step enroll_mfa"),
+            .describes("Set up an authenticator app in a login"),
         post("/auth/login/mfa/disown", Access::Public, Limit::Authentication, disown).describes(
             "Continue a login and remove an authenticator app of somebody else: the app was \
                  enabled before the first login of the address's owner, and was not used since",

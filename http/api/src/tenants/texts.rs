@@ -22,13 +22,13 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/tenant/texts", READ, Limit::Api, list).describes("List the tenant's languages"),
         get(PATH, READ, Limit::Api, show)
-            .describes("Get the tenant's texts in a language, and their defaults")
+            .describes("Get the texts of a language, and their defaults")
             .errors(&[Code::ValidationError]),
         put(PATH, WRITE, Limit::Api, replace)
-            .describes("Replace the tenant's texts in a language")
+            .describes("Replace the texts of a language")
             .errors(&[Code::QuotaExceeded]),
         delete(PATH, WRITE, Limit::Api, remove)
-            .describes("Remove the tenant's texts in a language")
+            .describes("Remove the texts of a language")
             .errors(&[Code::ValidationError]),
     ]
 }

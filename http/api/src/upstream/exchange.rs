@@ -57,7 +57,7 @@ pub struct ExchangeRequest {
         example = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"
     )]
     code_verifier: Option<String>,
-    /// The `deviceToken` of an earlier login.
+    /// From an earlier login.
     #[garde(skip)]
     #[schema(example = "dvt_1_…")]
     device_token: Option<String>,
