@@ -513,7 +513,6 @@ class GroupMember(Model):
     email: str | None = Field(...)
     first_name: str | None = Field(..., alias="firstName")
     id: str
-    """Id of the user."""
     last_name: str | None = Field(..., alias="lastName")
 
 
@@ -1339,7 +1338,7 @@ class UserGroups(PageInfo):
     """One page of a user's groups."""
 
     effective: bool
-    """False until a self-registered user has verified the email address. The groups then grant nothing."""
+    """False while the groups grant nothing: the email address is unverified."""
     groups: list[Group]
 
 

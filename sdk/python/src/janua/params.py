@@ -119,7 +119,7 @@ class CallbackRequest(TypedDict):
     forbidden otherwise. A wrong verifier consumes `state`.
     """
     device_token: NotRequired[str | None]
-    """The `deviceToken` of an earlier login."""
+    """From an earlier login."""
     iss: NotRequired[str | None]
     """Issuer identifier, if the provider sends one (RFC 9207)."""
     state: str
@@ -564,7 +564,7 @@ class ExchangeRequest(TypedDict):
     it.
     """
     device_token: NotRequired[str | None]
-    """The `deviceToken` of an earlier login."""
+    """From an earlier login."""
 
 
 class ForgotPasswordRequest(TypedDict):
@@ -1360,7 +1360,7 @@ class VerifyEmailCodeRequest(TypedDict):
     challenge: str
     code: str
     device_token: NotRequired[str | None]
-    """The `deviceToken` of an earlier login on this device."""
+    """From an earlier login."""
 
 
 class VerifyEmailLinkRequest(TypedDict):
@@ -1385,7 +1385,7 @@ class VerifyLinkRequest(TypedDict):
     code_challenge_method: NotRequired[str | None]
     """`S256`; required with a challenge"""
     device_token: NotRequired[str | None]
-    """The `deviceToken` of an earlier login."""
+    """From an earlier login."""
     redirect_uri: NotRequired[str | None]
     """One of the tenant's `redirectUrls`. It replaces the one from the request for the link."""
     token: str

@@ -466,7 +466,7 @@ export type CallbackRequest = {
      */
     codeVerifier?: string | null;
     /**
-     * The `deviceToken` of an earlier login.
+     * From an earlier login.
      */
     deviceToken?: string | null;
     /**
@@ -2289,7 +2289,7 @@ export type ExchangeRequest = {
      */
     codeVerifier?: string | null;
     /**
-     * The `deviceToken` of an earlier login.
+     * From an earlier login.
      */
     deviceToken?: string | null;
 };
@@ -2503,9 +2503,6 @@ export type GroupMember = {
     effective: boolean;
     email: string | null;
     firstName: string | null;
-    /**
-     * Id of the user.
-     */
     id: string;
     lastName: string | null;
 };
@@ -4970,7 +4967,7 @@ export type UpdatedProfile = {
  */
 export type UserGroups = PageInfo & {
     /**
-     * False until a self-registered user has verified the email address. The groups then grant nothing.
+     * False while the groups grant nothing: the email address is unverified.
      */
     effective: boolean;
     groups: Array<Group>;
@@ -5037,7 +5034,7 @@ export type VerifyEmailCodeRequest = {
     challenge: string;
     code: string;
     /**
-     * The `deviceToken` of an earlier login on this device.
+     * From an earlier login.
      */
     deviceToken?: string | null;
 };
@@ -5073,7 +5070,7 @@ export type VerifyLinkRequest = {
      */
     codeChallengeMethod?: string | null;
     /**
-     * The `deviceToken` of an earlier login.
+     * From an earlier login.
      */
     deviceToken?: string | null;
     /**
