@@ -58,7 +58,10 @@ pub(crate) fn leave_address(
     user: &User,
 ) -> Result<(), StorageError> {
     let is_owner = user.owner_verified || !user.is_self_registered;
-    if user.password_migration || (is_owner && context.contains::<Hook>(Point::Password.name())?) {
+    // An embedded handler has no record, but the key exists after its first move.
+    let is_migrating =
+        context.contains::<Hook>(Point::Password.name())? || context.contains::<MigrationKey>(())?;
+    if user.password_migration || (is_owner && is_migrating) {
         MigratedAddress::add(context, &user.profile.email)?;
     }
     Ok(())

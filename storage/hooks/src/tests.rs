@@ -90,6 +90,21 @@ fn a_password_moves_once_and_only_by_the_current_hook() {
 }
 
 #[test]
+fn an_embedded_handler_restores_no_deleted_account() {
+    let mut world = new_world();
+    let migrate = |number| MigratePassword {
+        decider: Decider::Embedded,
+        user: new_user(number),
+        is_new: true,
+    };
+    world.propose(migrate(1)).expect("an account");
+    let owner = NewUser { email_verified: true, ..new_user(2) };
+    world.propose(accounts::Create { user: owner }).expect("an account");
+    world.propose(accounts::Delete { user: user(2) }).expect("a deletion");
+    assert_eq!(world.propose(migrate(2)), Err(Rejection::Stale));
+}
+
+#[test]
 fn formats_match_their_golden_samples() {
     new_world();
     golden::check(golden::formats([&CAPABILITY]));
