@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::fs;
 use std::path::PathBuf;
+use std::process::{Command, Stdio};
 use std::time::Duration;
 
 /// Prints the properties of the machine.
@@ -45,15 +46,46 @@ pub fn cpu_of_threads(process: u32) -> HashMap<PathBuf, Duration> {
 
 /// Returns the current and the maximum resident memory of a process in MiB.
 pub fn memory_of(process: u32) -> (f64, f64) {
-    (mebibytes(process, "VmRSS"), mebibytes(process, "VmHWM"))
+    (mebibytes(process, "status", "VmRSS"), mebibytes(process, "status", "VmHWM"))
 }
 
 /// Returns the part of the resident memory that maps files, such as the program, in MiB.
 pub fn file_memory_of(process: u32) -> f64 {
-    mebibytes(process, "RssFile")
+    mebibytes(process, "status", "RssFile")
 }
 
-fn mebibytes(process: u32, name: &str) -> f64 {
-    let text = field(&format!("/proc/{process}/status"), name);
+/// Returns the resident memory of processes in MiB. A shared page counts once.
+pub fn total_memory_of(processes: &[u32]) -> f64 {
+    let sizes = processes.iter().map(|process| mebibytes(*process, "smaps_rollup", "Pss:"));
+    sizes.filter(|size| size.is_finite()).sum()
+}
+
+/// Returns these processes and their children.
+pub fn with_children(parents: &[u32]) -> Vec<u32> {
+    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
+    let processes = entries.filter_map(|entry| entry.file_name().to_str()?.parse::<u32>().ok());
+    let children = processes.filter(|process| {
+        let parent = field(&format!("/proc/{process}/status"), "PPid").parse::<u32>();
+        parent.is_ok_and(|parent| parents.contains(&parent))
+    });
+    parents.iter().copied().chain(children).collect()
+}
+
+/// Sends a signal to those of the processes that still exist.
+pub fn signal(name: &str, processes: &[u32]) {
+    let mut kill = Command::new("kill");
+    kill.args(["-s", name]).args(processes.iter().map(u32::to_string));
+    kill.stderr(Stdio::null()).status().expect("kill runs");
+}
+
+/// Runs a command that must succeed, and returns its output.
+pub fn output_of(command: &mut Command) -> String {
+    let output = command.output().unwrap_or_else(|error| panic!("{command:?}: {error}"));
+    assert!(output.status.success(), "{command:?}: {output:?}");
+    String::from_utf8_lossy(&output.stdout).trim().into()
+}
+
+fn mebibytes(process: u32, file: &str, name: &str) -> f64 {
+    let text = field(&format!("/proc/{process}/{file}"), name);
     text.trim_end_matches(" kB").parse::<f64>().unwrap_or(f64::NAN) / 1024.0
 }

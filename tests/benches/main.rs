@@ -3,6 +3,7 @@
 
 mod bare_hyper;
 mod etcd;
+mod keycloak;
 mod load;
 mod machine;
 mod receivers;
@@ -10,6 +11,7 @@ mod rows;
 mod table;
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use clap::{Parser, ValueEnum};
 use janua_tests::program;
@@ -28,6 +30,9 @@ struct Cli {
     /// Seconds of each round
     #[arg(long, default_value_t = 5)]
     seconds: u64,
+    /// Seconds of load on Keycloak before the rounds of each request
+    #[arg(long, default_value_t = 240)]
+    warm_up: u64,
     /// Users, sessions and events of the rows that need many
     #[arg(long, default_value_t = 1_000_000)]
     users: usize,
@@ -59,6 +64,10 @@ enum Row {
     Regression,
     /// Introspection and userinfo, against oidc-provider; new tokens, against bare signatures
     Openid,
+    /// Token checks, new tokens, logins, memory and start, against Keycloak with PostgreSQL
+    Keycloak,
+    /// Instructions of each token check, counted by callgrind
+    Instructions,
     /// Checks of forward authentication, against GET /users/me and oauth2-proxy
     ForwardAuth,
     /// CPU time of token requests with ten custom claims, and without.
@@ -121,7 +130,9 @@ pub struct Effort {
     /// Number of rounds.
     pub rounds: usize,
     /// Duration of a round.
-    pub time: std::time::Duration,
+    pub time: Duration,
+    /// Duration of the load on Keycloak before the rounds of each request.
+    pub warm_up: Duration,
     /// Number of users in the rows with many users.
     pub users: usize,
 }
@@ -137,8 +148,8 @@ fn main() {
     if let Some(text) = cli.serve_bare {
         return runtime.block_on(bare_hyper::serve(text, &cli.bare_header));
     }
-    let time = std::time::Duration::from_secs(cli.seconds);
-    let effort = Effort { rounds: cli.rounds.max(1), time, users: cli.users };
+    let [time, warm_up] = [cli.seconds, cli.warm_up].map(Duration::from_secs);
+    let effort = Effort { rounds: cli.rounds.max(1), time, warm_up, users: cli.users };
     let rows = if cli.rows.is_empty() { Row::value_variants().to_vec() } else { cli.rows };
     machine::print();
     let mut table = Table::default();
@@ -152,7 +163,16 @@ fn main() {
             eprintln!("measuring {name}");
             program::substitute(path);
             table.begin(&name);
-            runtime.block_on(measure(row, effort, baseline, &mut table));
+            // An interrupted row is dropped, which also ends its frozen servers.
+            let is_interrupted = runtime.block_on(async {
+                tokio::select! {
+                    () = Box::pin(measure(row, effort, baseline, &mut table)) => false,
+                    _ = tokio::signal::ctrl_c() => true,
+                }
+            });
+            if is_interrupted {
+                return table.print();
+            }
         }
     }
     table.print();
@@ -169,6 +189,8 @@ async fn measure(row: Row, effort: Effort, baseline: Option<&'static Path>, tabl
         Row::AccessKeys => rows::access_keys::measure(effort, table).await,
         Row::Claims => rows::claims::measure(effort, table).await,
         Row::Openid => rows::openid::measure(effort, table).await,
+        Row::Keycloak => rows::against_keycloak::measure(effort, table).await,
+        Row::Instructions => rows::instructions::measure(table).await,
         Row::ForwardAuth => rows::forward_auth::measure(effort, table).await,
         Row::Start => rows::start::measure(effort, table).await,
         Row::Memory => rows::memory::measure(effort, table).await,

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use crate::{program, wait};
+use crate::wait;
 
 /// Collected lines of one output.
 #[derive(Clone, Default)]
@@ -40,30 +40,6 @@ impl Lines {
         let values = lines.iter().filter_map(|line| serde_json::from_str::<Value>(line).ok());
         values.into_iter().find(|value| value["event"] == name)
     }
-}
-
-/// Returns a command for the program with a soft and a hard limit of open files.
-pub fn command_with_open_files((soft, hard): (u32, u32)) -> Command {
-    let mut command = Command::new("sh");
-    let line = format!("ulimit -Sn {soft} && ulimit -Hn {hard} && exec \"$0\" \"$@\"");
-    command.args(["-c", &line]).arg(program::janua());
-    command
-}
-
-/// Returns a command for the program with an unwritable output: 1 is standard output, 2 standard
-/// error.
-pub fn command_with_unwritable_output(output: u8) -> Command {
-    let mut command = Command::new("sh");
-    let line = format!("exec \"$0\" \"$@\" {output}>/dev/full");
-    command.args(["-c", &line]).arg(program::janua());
-    command
-}
-
-/// Returns a command for the program in a network namespace; `ip` replaces itself with the program.
-pub fn command_in(namespace: &str) -> Command {
-    let mut command = Command::new("ip");
-    command.args(["netns", "exec", namespace]).arg(program::janua());
-    command
 }
 
 /// A running `janua serve --json`.

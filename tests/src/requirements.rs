@@ -29,6 +29,12 @@ pub enum Requirement {
     SeaweedFs,
     /// The program `oauth2-proxy`.
     OAuth2Proxy,
+    /// The archive of Keycloak, and Java for it.
+    Keycloak,
+    /// The server of PostgreSQL.
+    PostgreSql,
+    /// Valgrind, which counts instructions.
+    Valgrind,
     /// The privilege and the tools to create network namespaces and filter their packets.
     Namespaces,
     /// Tun devices, and Python for the relay between them.

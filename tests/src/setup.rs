@@ -1,5 +1,6 @@
 //! The settings, directory and environment of a node under test.
 
+use std::ffi::OsStr;
 use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
@@ -7,7 +8,7 @@ use std::process::Command;
 use tempfile::TempDir;
 
 use crate::fault_injection::FaultInjection;
-use crate::process::{self, Lines, Process};
+use crate::process::{Lines, Process};
 use crate::program;
 
 /// Default settings of tests. Password hashing is fast. Limits are active but high, unless a test
@@ -40,9 +41,8 @@ pub struct Setup {
     pub directory: TempDir,
     data_dir: Option<PathBuf>,
     flags: Vec<String>,
-    open_files: Option<(u32, u32)>,
-    unwritable_output: Option<u8>,
-    namespace: Option<String>,
+    /// The part of the command line before the program.
+    launcher: Vec<String>,
     variables: Vec<(String, String)>,
     /// The fault injection, if the test needs it.
     pub faults: Option<FaultInjection>,
@@ -56,9 +56,7 @@ impl Default for Setup {
             directory: tempfile::tempdir().expect("a temporary directory"),
             data_dir: None,
             flags: Vec::new(),
-            open_files: None,
-            unwritable_output: None,
-            namespace: None,
+            launcher: Vec::new(),
             variables: Vec::new(),
             faults: None,
         }
@@ -126,22 +124,26 @@ impl Setup {
         fs::write(self.secrets(), text).expect("a file");
     }
 
-    /// Sets the soft and the hard limit of open files.
-    pub fn with_open_files(mut self, soft: u32, hard: u32) -> Self {
-        self.open_files = Some((soft, hard));
+    /// Starts the program through a command that runs it in the same process.
+    pub fn with_launcher(mut self, command: &[&str]) -> Self {
+        self.launcher.extend(command.iter().map(|word| (*word).to_owned()));
         self
+    }
+
+    /// Sets the soft and the hard limit of open files.
+    pub fn with_open_files(self, soft: u32, hard: u32) -> Self {
+        let line = format!("ulimit -Sn {soft} && ulimit -Hn {hard} && exec \"$0\" \"$@\"");
+        self.with_launcher(&["sh", "-c", &line])
     }
 
     /// Makes standard error unwritable, and so the log.
-    pub fn with_unwritable_log(mut self) -> Self {
-        self.unwritable_output = Some(2);
-        self
+    pub fn with_unwritable_log(self) -> Self {
+        self.with_launcher(&["sh", "-c", "exec \"$0\" \"$@\" 2>/dev/full"])
     }
 
     /// Makes standard output unwritable.
-    pub fn with_unwritable_stdout(mut self) -> Self {
-        self.unwritable_output = Some(1);
-        self
+    pub fn with_unwritable_stdout(self) -> Self {
+        self.with_launcher(&["sh", "-c", "exec \"$0\" \"$@\" >/dev/full"])
     }
 
     /// Enables fault injection for disk and clock.
@@ -151,9 +153,8 @@ impl Setup {
     }
 
     /// Runs the node in a network namespace.
-    pub fn in_namespace(mut self, namespace: String) -> Self {
-        self.namespace = Some(namespace);
-        self
+    pub fn in_namespace(self, namespace: String) -> Self {
+        self.with_launcher(&["ip", "netns", "exec", &namespace])
     }
 
     /// Sets an environment variable.
@@ -203,12 +204,9 @@ impl Setup {
     pub fn run_with(&self, more: &[&str], log: Lines) -> Process {
         let mut arguments = self.arguments();
         arguments.extend(more.iter().map(|argument| (*argument).to_owned()));
-        let mut command = match (&self.namespace, self.open_files, self.unwritable_output) {
-            (Some(namespace), ..) => process::command_in(namespace),
-            (None, Some(files), _) => process::command_with_open_files(files),
-            (None, None, Some(output)) => process::command_with_unwritable_output(output),
-            (None, None, None) => Command::new(program::janua()),
-        };
+        let mut words = self.launcher.iter().map(OsStr::new).chain([program::janua().as_os_str()]);
+        let mut command = Command::new(words.next().expect("a program"));
+        command.args(words);
         command.envs(self.faults.iter().flat_map(FaultInjection::variables));
         let variables = self.variables.clone();
         Process::run(command, variables, &arguments, self.directory.path(), log)

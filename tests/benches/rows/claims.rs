@@ -1,7 +1,7 @@
 //! CPU time of token requests with ten custom claims, compared with the same requests without.
 
 use janua_tests::Node;
-use janua_tests::oauth_client::OAuthClient;
+use janua_tests::oauth_client::{OAuthClient, path};
 use janua_tests::users::PASSWORD;
 use janua_tests::visitor::Visitor;
 use reqwest::Method;
@@ -51,7 +51,11 @@ pub async fn measure(effort: Effort, table: &mut Table) {
         let mut browser = Visitor::open(&node, "/ui/sign-in").await;
         browser.post_form("/ui/sign-in", &[("email", &email), ("password", PASSWORD)]).await;
         let token = client.tokens(&mut browser, "openid").await.member("refresh_token").into();
-        families.push(Rotate { credentials: format!("{}:{}", client.id, client.secret), token });
+        families.push(Rotate {
+            path: path("token"),
+            credentials: format!("{}:{}", client.id, client.secret),
+            token,
+        });
         let login =
             node.api.post("/auth/login", json!({ "email": email, "password": PASSWORD })).await;
         let token = login.data()["session"]["refreshToken"].as_str().expect("a token");

@@ -21,7 +21,7 @@ use crate::Effort;
 use crate::load::{Pace, run};
 use crate::table::{Table, spread};
 
-fn check(path: &str, cookie: &str) -> Repeat {
+pub(super) fn check(path: &str, cookie: &str) -> Repeat {
     let request = Request::get(path).header("host", "localhost").header("cookie", cookie);
     Repeat(request.header("x-forwarded-uri", "/a").body("".into()).expect("a request"), "")
 }

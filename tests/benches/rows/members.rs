@@ -34,7 +34,7 @@ fn user_id(number: usize) -> String {
     format!("usr_01jhmz5ajs{number:016}")
 }
 
-fn check(user: &str, organization: &str) -> Request<Full<Bytes>> {
+pub(super) fn check(user: &str, organization: &str) -> Request<Full<Bytes>> {
     let context = json!({ "organizationId": organization });
     let body = json!({ "permissions": ["members:read"], "context": context });
     post(&format!("/users/{user}/permissions/check"), body.to_string())

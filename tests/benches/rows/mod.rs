@@ -1,12 +1,14 @@
 //! The rows of the table, one file each, and shared functions.
 
 pub mod access_keys;
+pub mod against_keycloak;
 pub mod audit;
 pub mod audit_query;
 pub mod claims;
 pub mod cluster;
 pub mod console;
 pub mod forward_auth;
+pub mod instructions;
 pub mod isolation;
 pub mod login;
 pub mod lookups;

@@ -44,6 +44,8 @@ impl Client for Repeat {
 
 /// Refreshes one family, always with the latest token.
 pub(super) struct Rotate {
+    /// Path of the token endpoint.
+    pub path: String,
     pub credentials: String,
     pub token: String,
 }
@@ -51,7 +53,7 @@ pub(super) struct Rotate {
 impl Client for Rotate {
     fn next(&mut self) -> Option<Request<Full<Bytes>>> {
         let body = format!("grant_type=refresh_token&refresh_token={}", self.token);
-        Some(form(&path("token"), &self.credentials, body))
+        Some(form(&self.path, &self.credentials, body))
     }
 
     fn answered(&mut self, answer: Answer) -> bool {
@@ -62,7 +64,7 @@ impl Client for Rotate {
 }
 
 /// Creates a request with Basic credentials, `id:secret`.
-fn form(path: &str, credentials: &str, body: String) -> Request<Full<Bytes>> {
+pub(super) fn form(path: &str, credentials: &str, body: String) -> Request<Full<Bytes>> {
     let request = Request::post(path).header(HOST, "localhost");
     let request = request.header(CONTENT_TYPE, "application/x-www-form-urlencoded");
     let request = request.header(AUTHORIZATION, format!("Basic {}", STANDARD.encode(credentials)));
@@ -70,28 +72,37 @@ fn form(path: &str, credentials: &str, body: String) -> Request<Full<Bytes>> {
 }
 
 /// Returns the introspection and the userinfo request for a token.
-fn checks([introspect, userinfo]: [&str; 2], credentials: &str, token: &str) -> [Repeat; 2] {
+pub(super) fn checks(
+    [introspect, userinfo]: [&str; 2],
+    credentials: &str,
+    token: &str,
+) -> [Repeat; 2] {
     let introspection = form(introspect, credentials, format!("token={token}"));
     [Repeat(introspection, "\"active\":true"), Repeat(get(userinfo, token), "\"email\"")]
+}
+
+/// Creates a resource server. Returns the fields of a client that may request tokens for it.
+pub(super) async fn create_resource(node: &Node) -> Value {
+    let scopes = json!([{ "name": "read", "description": "Read" }]);
+    let server = json!({ "name": "API", "identifier": RESOURCE, "scopes": scopes });
+    node.manage(Method::POST, "/resource-servers", server).await.expect_ok(201);
+    json!({
+        "grantTypes": ["authorization_code", "refresh_token", "client_credentials"],
+        "resources": [{ "identifier": RESOURCE, "scopes": ["read"] }],
+    })
 }
 
 /// Measures the rows.
 pub async fn measure(effort: Effort, table: &mut Table) {
     let node = shipped().with("limits.oauth", "4000000000/hour").start().await;
-    let scopes = json!([{ "name": "read", "description": "Read" }]);
-    let server = json!({ "name": "API", "identifier": RESOURCE, "scopes": scopes });
-    node.manage(Method::POST, "/resource-servers", server).await.expect_ok(201);
-    let fields = json!({
-        "grantTypes": ["authorization_code", "refresh_token", "client_credentials"],
-        "resources": [{ "identifier": RESOURCE, "scopes": ["read"] }],
-    });
-    let client = OAuthClient::create(&node, fields).await;
+    let client = OAuthClient::create(&node, create_resource(&node).await).await;
     let credentials = format!("{}:{}", client.id, client.secret);
     let (mut families, mut token) = (Vec::new(), String::new());
     for user in users(&node, CONNECTIONS).await {
         let tokens = client.tokens(&mut node.signed_in(&user).await, "openid email profile").await;
         token = tokens.member("access_token").into();
         families.push(Rotate {
+            path: path("token"),
             credentials: credentials.clone(),
             token: tokens.member("refresh_token").into(),
         });

@@ -1,6 +1,5 @@
 """Moves users in from real products, as their guides describe."""
 
-import hashlib
 import html
 import json
 import os
@@ -14,18 +13,13 @@ from site_under_test import REPOSITORY, free_port, responds, running, shell
 
 PROGRAMS = REPOSITORY / "target/migrations"
 SHOP = "https://shop.example.com"
-KEYCLOAK = "26.7.3"
-KEYCLOAK_SHA256 = "77657f30b7e90d70f727712ce1c967f430fd6a5e9f458d32d8c6df0635345f47"
 
 
 def install_keycloak():
-    archive = PROGRAMS / f"keycloak-quarkus-dist-{KEYCLOAK}.tar.gz"
-    if not archive.exists():
-        url = f"https://repo.maven.apache.org/maven2/org/keycloak/keycloak-quarkus-dist/{KEYCLOAK}/{archive.name}"
-        shell(f"curl --fail --silent --show-error --create-dirs --remove-on-error --output '{archive}' {url}")
-    assert hashlib.sha256(archive.read_bytes()).hexdigest() == KEYCLOAK_SHA256
-    shell(f"tar xf '{archive}'")
-    return f"keycloak-{KEYCLOAK}/bin/kc.sh"
+    shell(f"'{REPOSITORY}/tests/requirements/provide' keycloak")
+    shell(f"tar xf '{REPOSITORY}/target/peers/keycloak.tar.gz' --one-top-level --strip-components 1")
+    os.environ["JAVA_HOME"] = f"{REPOSITORY}/target/peers/java"
+    return "keycloak/bin/kc.sh"
 
 
 def install_python(packages):
