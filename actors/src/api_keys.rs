@@ -147,7 +147,7 @@ impl KeyUses {
         let mut uses = self.0.lock();
         let has_room = uses.len() < MAX_USES;
         match uses.get_mut(&(tenant, key)) {
-            Some(known) if now.since(known.at) < COARSE => {}
+            Some(known) if now < known.at.after(COARSE) => {}
             Some(known) => *known = Use { at: now, written: false },
             None if has_room => {
                 uses.insert((tenant, key), Use { at: now, written: false });

@@ -9,7 +9,6 @@ pub mod admission;
 pub mod api_keys;
 pub mod backup;
 pub mod bootstrap;
-mod cache_versions;
 mod cluster;
 pub mod context;
 pub mod custom_claims;

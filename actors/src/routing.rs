@@ -69,9 +69,7 @@ impl LocalNode {
     /// long.
     fn replica_tenant(self: &Arc<Self>, number: TenantNumber) -> Option<Arc<CachedTenant>> {
         let known = self.remote_tenants.0.get(&number);
-        let current =
-            |cached: &Arc<CachedTenant>| cached.version == self.cache_versions.tenant(number);
-        if let Some(cached) = known.filter(current) {
+        if let Some(cached) = known.filter(|cached| cached.reuse()) {
             return Some(cached);
         }
         let records = self.shards.of(number).follow().ok()?;

@@ -86,7 +86,7 @@ impl ShardHandle {
     }
 
     /// True if this node has a replica that follows another node and keeps up with it.
-    pub(crate) fn can_serve_as_replica(&self) -> bool {
+    pub fn can_serve_as_replica(&self) -> bool {
         !self.is_leader() && !self.0.is_lagging() && self.has_current_replica()
     }
 

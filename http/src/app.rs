@@ -21,6 +21,7 @@ use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
 use crate::base_path::BasePath;
 use crate::capability::{AccountPage, Capability, ExportedList, SetupLinkSource};
+use crate::checks::Checks;
 use crate::configuration::SectionType;
 use crate::document::Document;
 use crate::endpoint::{Access, Endpoint};
@@ -77,6 +78,7 @@ pub struct App {
     pub configuration_schema: OnceLock<Document>,
     pub(crate) grant_exports: Vec<ExportedList>,
     pub(crate) credential_exports: Vec<ExportedList>,
+    pub(crate) checks: Checks,
     pub(crate) node: HeaderValue,
     pub(crate) https: bool,
     pub(crate) base_path: BasePath,
@@ -126,6 +128,7 @@ impl App {
         let (admin, public) = external.into_iter().partition(apart);
         Ok(Arc::new(Self {
             limits,
+            checks: Checks::new(settings.check_cache_bytes, &*services.clock),
             setup_links,
             account_pages,
             sections,
@@ -216,6 +219,12 @@ impl App {
         let unknown = || format!("No tenant has the id or slug \"{name}\"");
         let found = self.runtime()?.tenant_by_id(name).await?;
         found.ok_or_else(|| Error::not_found().with_message(unknown()))
+    }
+
+    /// Frees the memory of unused rate limits and of invalid responses. Call it about once a minute.
+    pub(crate) fn tidy(&self) {
+        self.limits.tidy();
+        self.checks.tidy(self.services.clock.now());
     }
 
     /// Creates a request id.

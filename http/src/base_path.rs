@@ -3,11 +3,9 @@
 //! Endpoints and pages use paths without it. It is removed from requests and added to the local
 //! addresses in responses. A proxy may remove it from requests, too.
 
-use futures::FutureExt;
 use http::header::{CONTENT_ENCODING, CONTENT_TYPE, HeaderName, LOCATION};
 use http::uri::PathAndQuery;
 use http::{HeaderValue, Uri};
-use http_body_util::BodyExt;
 use url::Url;
 
 use crate::output::Response;
@@ -67,10 +65,7 @@ impl BasePath {
             .is_some_and(|kind| kind.starts_with("text/html"))
             && !response.headers().contains_key(CONTENT_ENCODING);
         if let (true, Body::Whole(page)) = (is_page, response.body_mut()) {
-            // A body in memory is available at once.
-            let bytes = std::mem::take(page).collect().now_or_never();
-            let bytes = bytes.and_then(Result::ok).map(http_body_util::Collected::to_bytes);
-            let page = self.with_links(&String::from_utf8_lossy(&bytes.unwrap_or_default()));
+            let page = self.with_links(&String::from_utf8_lossy(page));
             *response.body_mut() = page.into();
         }
     }

@@ -134,6 +134,15 @@ impl<B: Stream> RequestBody<B> {
         }
     }
 
+    /// The length in bytes, if it is known.
+    pub fn length(&self) -> Option<u64> {
+        match self {
+            Self::Unread(body) => body.size_hint().exact(),
+            Self::Buffered(Ok(read)) => Some(read.len() as u64),
+            _ => None,
+        }
+    }
+
     /// True if the whole body is still available.
     pub fn is_whole(&self) -> bool {
         matches!(self, Self::Unread(_) | Self::Buffered(_))

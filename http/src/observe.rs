@@ -79,15 +79,20 @@ pub struct Finished<'a> {
 pub fn record(finished: &Finished<'_>) {
     let metrics = finished.route.unwrap_or(&UNMATCHED);
     metrics.record(finished.status, finished.duration);
+    let is_sampled = finished.span.is_some_and(|span| span.is_sampled_by_caller);
+    let is_error = finished.status.as_u16() >= 400 && !metrics.route.starts_with("/health/");
+    let is_notable = is_error || (is_sampled && sampled_lines::take());
+    if !is_notable && !tracing::enabled!(tracing::Level::DEBUG) {
+        return;
+    }
+
     let method = finished.method.as_str();
     let status = finished.status.as_u16();
     let duration_ms = finished.duration.as_micros() as f64 / 1000.0;
     let request_id = finished.request_id.to_str().unwrap_or_default();
     let (route, node) = (metrics.route, finished.node);
     let trace_id = finished.span.map(RequestSpan::trace_id);
-    let is_sampled = finished.span.is_some_and(|span| span.is_sampled_by_caller);
-    let is_error = status >= 400 && !route.starts_with("/health/");
-    if is_error || (is_sampled && sampled_lines::take()) {
+    if is_notable {
         tracing::info!(method, route, status, duration_ms, request_id, trace_id, node, "request");
     } else {
         tracing::debug!(method, route, status, duration_ms, request_id, trace_id, node, "request");

@@ -74,6 +74,11 @@ pub trait Protocol: Sync {
     /// once, on the node that receives the request from the client.
     fn prepare(&self, _app: &App, _endpoint: &Endpoint, _head: &mut Parts) {}
 
+    /// False if a [token check](Endpoint::token_check) acts on the value of a header that the key of its cache omits.
+    fn allows_cached_response(&self, _headers: &HeaderMap) -> bool {
+        true
+    }
+
     /// Returns the cookie of a browser's session in a tenant, if the protocol accepts one in place of an access token.
     fn session_cookie(
         &self,

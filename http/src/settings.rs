@@ -35,6 +35,8 @@ pub struct Settings {
     pub timeouts: Timeouts,
     /// Limits on connections.
     pub connections: Connections,
+    /// Maximum memory for the responses to token checks, in bytes.
+    pub check_cache_bytes: usize,
 }
 
 impl Default for Settings {
@@ -51,6 +53,7 @@ impl Default for Settings {
             sizes: Sizes::default(),
             timeouts: Timeouts::default(),
             connections: Connections::default(),
+            check_cache_bytes: 128 << 20,
         }
     }
 }

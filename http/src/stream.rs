@@ -7,7 +7,6 @@ use std::task::{Context, Poll};
 use bytes::Bytes;
 use futures::Stream;
 use futures::stream::BoxStream;
-use http_body_util::Full;
 use hyper::body::{Frame, SizeHint};
 
 /// Error that aborts a body. The client sees that the connection closes before the body is
@@ -17,7 +16,7 @@ pub type Broken = Box<dyn std::error::Error + Send + Sync>;
 /// Body of a response.
 pub enum Body {
     /// A complete body in memory.
-    Whole(Full<Bytes>),
+    Whole(Bytes),
     /// A streamed body, with an optional value that is dropped when the body ends.
     Stream(BoxStream<'static, Result<Bytes, Broken>>, Option<Box<dyn Any + Send>>),
 }
@@ -38,13 +37,13 @@ impl Body {
 
 impl Default for Body {
     fn default() -> Self {
-        Self::Whole(Full::default())
+        Self::Whole(Bytes::new())
     }
 }
 
 impl<T: Into<Bytes>> From<T> for Body {
     fn from(bytes: T) -> Self {
-        Self::Whole(Full::new(bytes.into()))
+        Self::Whole(bytes.into())
     }
 }
 
@@ -57,9 +56,8 @@ impl hyper::body::Body for Body {
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Broken>>> {
         match self.get_mut() {
-            Self::Whole(whole) => Pin::new(whole)
-                .poll_frame(context)
-                .map(|frame| frame.map(|frame| frame.map_err(|never| match never {}))),
+            Self::Whole(whole) if whole.is_empty() => Poll::Ready(None),
+            Self::Whole(whole) => Poll::Ready(Some(Ok(Frame::data(std::mem::take(whole))))),
             Self::Stream(chunks, _) => chunks
                 .as_mut()
                 .poll_next(context)
@@ -69,14 +67,14 @@ impl hyper::body::Body for Body {
 
     fn is_end_stream(&self) -> bool {
         match self {
-            Self::Whole(whole) => whole.is_end_stream(),
+            Self::Whole(whole) => whole.is_empty(),
             Self::Stream(..) => false,
         }
     }
 
     fn size_hint(&self) -> SizeHint {
         match self {
-            Self::Whole(whole) => whole.size_hint(),
+            Self::Whole(whole) => SizeHint::with_exact(whole.len() as u64),
             Self::Stream(..) => SizeHint::default(),
         }
     }

@@ -205,7 +205,7 @@ pub(crate) fn capability() -> Capability {
     let endpoint = get(PATH, Access::Session, Limit::Free, describe)
         .internal()
         .with_protocol(&PageProtocol)
-        .served_by_replicas()
+        .token_check()
         .allows_restricted_session();
     Capability::new(vec![endpoint])
 }

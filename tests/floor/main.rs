@@ -33,4 +33,5 @@ mod server;
 mod sessions;
 mod support;
 mod test_server;
+mod token_checks;
 mod tolerance;

@@ -1,6 +1,6 @@
 //! Verification of access tokens, and the claims for `/userinfo`.
 //!
-//! Invariant: only the signature is cached. Each request checks the key, and reads the records on which the token depends.
+//! Invariant: a verified signature is not sufficient. Each call checks the key, and reads the records on which the token depends.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -128,7 +128,7 @@ impl Provider {
         let Some(keys) = self.keys_of(token, ACCESS_TOKEN).await? else { return Ok(None) };
         let claims = jwt::claims::<AccessToken>(token).filter(|claims| claims.iss == self.issuer());
         let Some(claims) = claims else { return Ok(None) };
-        let (verified, digest) = (&self.shared.verified_tokens, TokenDigest::of(token));
+        let (verified, digest) = (&self.tenant.node().tokens, TokenDigest::of(token));
         if !verified.contains(digest) {
             if keys.public.verify(token).is_err() {
                 return Ok(None);

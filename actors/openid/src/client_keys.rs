@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use janua_actors::error::RequestError;
 use janua_base::caches;
+use janua_base::dependencies;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
@@ -92,6 +93,8 @@ impl Provider {
         source: UrlSource,
         kid: Option<&str>,
     ) -> Result<Option<Arc<ProviderKeys>>, RequestError> {
+        // The keys at a URL are no records.
+        dependencies::forbid_reuse();
         if location.jwks().is_some() {
             return Ok(self.load_keys(&location, source).await);
         }

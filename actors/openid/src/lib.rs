@@ -37,7 +37,6 @@ use janua_actors::extension::{Extension, ExtensionFactory, WaitingClient};
 use janua_actors::runtime::LocalNode;
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
-use janua_actors::tokens::TokenCache;
 use janua_base::error::StorageError;
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
@@ -74,9 +73,6 @@ pub use self::resources::NewResourceServer;
 pub use self::token::{TokenGrant, TokenRequest, Tokens};
 pub use self::trusted_issuers::TrustedIssuerFields;
 
-/// Maximum size of the cache of verified access tokens.
-const TOKEN_CACHE_BYTES: usize = 8 * 1024 * 1024;
-
 /// Configuration of the OpenID provider.
 #[derive(Debug, Clone)]
 pub struct ProviderOptions {
@@ -111,7 +107,6 @@ pub fn extension(options: ProviderOptions) -> ExtensionFactory {
         Ok(Arc::new(Shared {
             options,
             keys: keys::KeyCache::default(),
-            verified_tokens: TokenCache::new(TOKEN_CACHE_BYTES),
             client_keys: client_keys::ClientKeys::default(),
             documents: documents::Documents::default(),
             polls: device::Polls::default(),
@@ -198,7 +193,6 @@ impl Provider {
 pub(crate) struct Shared {
     options: ProviderOptions,
     keys: keys::KeyCache,
-    verified_tokens: TokenCache,
     client_keys: client_keys::ClientKeys,
     documents: documents::Documents,
     polls: device::Polls,

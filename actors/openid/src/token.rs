@@ -321,7 +321,7 @@ impl Provider {
         let algorithm =
             content.resource_algorithm.unwrap_or(client.settings.access_token_algorithm);
         let access_token = self.sign(algorithm, ACCESS_TOKEN, &claims.finish_token()).await?;
-        self.shared.verified_tokens.add(TokenDigest::of(&access_token), expires, issued);
+        self.tenant.node().tokens.add(TokenDigest::of(&access_token), expires, issued);
         Ok(Tokens { access_token, expires_in, scope, id_token: None, refresh_token: None })
     }
 }

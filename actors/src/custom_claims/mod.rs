@@ -6,6 +6,7 @@ mod rules;
 
 use std::sync::Arc;
 
+use janua_base::dependencies;
 use janua_expressions::{EvaluationError, FieldSet, MAX_STEPS, Value, Variables};
 use janua_state::identity::tenants::claims::{
     ClaimDefinition, ClaimOwner, ClaimTarget, RecordClaimFailures,
@@ -86,6 +87,7 @@ impl<'a> CustomClaims<'a> {
         let mut failures = Vec::new();
         for (claim, result) in &results.0 {
             let Err(message) = result else { continue };
+            dependencies::forbid_reuse();
             metrics::counter!("janua_claim_failures_total").increment(1);
             if claim.admit_report(node.clock.now()) {
                 failures.push((claim.definition.failure_key(claim.owner), message.clone()));

@@ -10,6 +10,7 @@ mod proof_of_work;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
+use janua_base::dependencies;
 use janua_base::encryption::Key;
 use janua_base::ids::TenantNumber;
 use janua_base::secret::Secret;
@@ -293,6 +294,7 @@ impl LocalNode {
         context: &Context,
         command: EncodedCommand,
     ) -> Proposal {
+        dependencies::forbid_reuse();
         let (proposed, seed) = (self.clock.now(), self.clock.random());
         self.recent_traces.record(proposed, DeliveryCause::Proposal(tenant, seed));
         Proposal {

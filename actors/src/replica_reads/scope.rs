@@ -2,6 +2,7 @@
 //! parameter for it. Within it, the shard returns the records of the replica and rejects proposals,
 //! the clock returns the leader's time, and activity is reported to the leader.
 
+use janua_base::dependencies;
 use janua_base::ids::ShardId;
 use janua_base::timestamp::Timestamp;
 use janua_engine::View;
@@ -43,12 +44,13 @@ fn leader_time() -> Option<Timestamp> {
     SCOPE.try_with(|scope| scope.leader_time).ok()?
 }
 
-/// Clock of the use cases: the leader's time within a scope, otherwise that of this node.
+/// Clock of the use cases: the leader's time within a scope, otherwise that of this node. It stands still
+/// while dependencies are recorded.
 pub(crate) struct ScopedClock(pub SharedClock);
 
 impl Clock for ScopedClock {
     fn now(&self) -> Timestamp {
-        leader_time().unwrap_or_else(|| self.0.now())
+        dependencies::frozen_time().or_else(leader_time).unwrap_or_else(|| self.0.now())
     }
 
     fn fill(&self, bytes: &mut [u8]) {
@@ -63,6 +65,7 @@ impl TenantRef {
     /// Invariant: a replica reports no activity from records that may be stale. The session was
     /// therefore valid at the time of its activity.
     pub(crate) fn report_activity(&self, activity: Activity) -> bool {
+        dependencies::forbid_reuse();
         if !covers(self.shard().id()) {
             return self.record_activity(activity);
         }

@@ -32,7 +32,6 @@ pub use self::options::Options;
 use crate::admission::AdmissionOptions;
 use crate::api_keys::KeyUses;
 use crate::backup::{ActiveBackups, Schedule};
-use crate::cache_versions::CacheVersions;
 use crate::custom_claims::ClaimCache;
 use crate::error::RequestError;
 use crate::event_notifier::EventNotifier;
@@ -59,9 +58,9 @@ pub struct LocalNode {
     pub clock: SharedClock,
     /// The pool for password hashes.
     pub hashing: HashingPool,
-    pub(crate) cache_versions: Arc<CacheVersions>,
     pub(crate) key_uses: KeyUses,
-    pub(crate) tokens: TokenCache,
+    /// Tokens of sessions and of extensions whose signature is valid.
+    pub tokens: TokenCache,
     pub(crate) compiled_claims: ClaimCache,
     pub(crate) signatures: SignaturePool,
     pub(crate) remote_tenants: RemoteTenants,
@@ -125,7 +124,6 @@ impl LocalNode {
 
     /// Notifies the actors that depend on the records that a batch has changed.
     fn apply_effects(&self, effects: &[Effect]) {
-        self.cache_versions.invalidate(effects);
         self.event_notifier.notify(effects);
         self.session_actors.notify(effects);
         self.extensions().iter().for_each(|extension| extension.notify(effects));
@@ -191,7 +189,6 @@ impl Runtime {
         let outbound = Outbound::new(options.outbound).map_err(RequestError::unavailable)?;
         let outbound = Arc::new(outbound);
         let upstream = UpstreamClient::new(options.providers, outbound.clone(), clock.clone());
-        let cache_versions = Arc::new(CacheVersions::new());
         let shards = ShardHandles::new(shards, options.admission.backlog);
         let node = Arc::new(LocalNode {
             extensions: OnceLock::new(),
@@ -200,7 +197,6 @@ impl Runtime {
             gateway: OnceLock::new(),
             clock: Arc::new(ScopedClock(clock)),
             hashing,
-            cache_versions,
             key_uses: KeyUses::default(),
             tokens: TokenCache::new(options.token_cache_bytes),
             compiled_claims: ClaimCache::default(),

@@ -1,4 +1,4 @@
-//! Sessions in use. Each request reads the records of the session and its user. The actor of a session owns its
+//! Sessions in use. A check reads the records of the session and its user. The actor of a session owns its
 //! rotation, timers, unwritten activity and watchers.
 
 mod actor;
@@ -51,14 +51,14 @@ impl ActiveSession {
     /// True if the recorded activity is too old.
     fn needs_activity(&self, now: Timestamp) -> bool {
         let recorded = self.session.last_active.min(self.user.profile.last_active);
-        now.since(recorded) >= Duration::from_millis(self.timeouts.resolution())
+        recorded.after(Duration::from_millis(self.timeouts.resolution())) <= now
     }
 }
 
 impl TenantRef {
     /// Returns the session and its user, if the session is valid now.
     ///
-    /// Invariant: each request reads the current records. It therefore never accepts a session that was revoked by an
+    /// Invariant: each call reads the current records. It therefore never accepts a session that was revoked by an
     /// earlier, answered request.
     pub async fn check(
         &self,

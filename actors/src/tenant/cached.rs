@@ -1,7 +1,8 @@
-//! State of a tenant that a node caches until the tenant's version changes.
+//! State of a tenant that a node caches until one of its records changes.
 
 use std::sync::Arc;
 
+use janua_base::dependencies::{self, Dependencies};
 use janua_base::encryption::{Encrypted, Key};
 use janua_base::ids::TenantNumber;
 use janua_engine::View as ShardView;
@@ -19,7 +20,7 @@ const TENANT_KEY: &[u8] = b"tenant key";
 
 /// A tenant's record, settings and keys.
 pub struct CachedTenant {
-    pub(crate) version: u64,
+    dependencies: Dependencies,
     /// The record.
     pub tenant: Tenant,
     /// The settings, merged with the deployment's defaults.
@@ -37,8 +38,23 @@ impl CachedTenant {
     pub(super) fn load(
         shared: &TenantInner,
         records: &ShardView,
-        version: u64,
     ) -> Result<Arc<Self>, RequestError> {
+        let (read, dependencies) =
+            dependencies::record(shared.node.clock.now(), || Self::read(shared, records));
+        dependencies.inherit();
+        Ok(Arc::new(Self { dependencies, ..read? }))
+    }
+
+    /// Returns true if the state is current. The caller then depends on its records.
+    pub(crate) fn reuse(&self) -> bool {
+        let is_current = self.dependencies.are_unchanged();
+        if is_current {
+            self.dependencies.inherit();
+        }
+        is_current
+    }
+
+    fn read(shared: &TenantInner, records: &ShardView) -> Result<Self, RequestError> {
         let view = shared.view(records);
         let tenant = view.tenant()?.ok_or(Rejection::NotFound)?;
         let settings = Arc::new(match shared.number {
@@ -58,7 +74,15 @@ impl CachedTenant {
         let signing = signing.ok_or_else(|| RequestError::unavailable("no key to sign with"))?;
         let keys = Keys::decrypt(&stored, tenant.signing_key, &key, issuer, tenant.id.as_str())?;
         let idempotency = key.derive("idempotency");
-        Ok(Arc::new(Self { version, tenant, settings, keys, signing, key, idempotency }))
+        Ok(Self {
+            dependencies: Dependencies::default(),
+            tenant,
+            settings,
+            keys,
+            signing,
+            key,
+            idempotency,
+        })
     }
 }
 

@@ -110,19 +110,18 @@ impl TenantRef {
 
     /// The current record, settings and keys.
     ///
-    /// Invariant: the lease is checked first, then the version is read, and then the records.
+    /// Invariant: the lease is checked first, and then the dependencies of the cached state.
     pub async fn cached(&self) -> Result<Arc<CachedTenant>, RequestError> {
         self.cached_as_of(&self.0.shard.read().await?)
     }
 
     fn cached_as_of(&self, records: &ShardView) -> Result<Arc<CachedTenant>, RequestError> {
-        let version = self.0.node.cache_versions.tenant(self.0.number);
         if let Some(cached) = self.0.cached.read().clone()
-            && cached.version == version
+            && cached.reuse()
         {
             return Ok(cached);
         }
-        let cached = CachedTenant::load(&self.0, records, version)?;
+        let cached = CachedTenant::load(&self.0, records)?;
         *self.0.cached.write() = Some(cached.clone());
         Ok(cached)
     }
@@ -180,8 +179,7 @@ impl TenantInner {
 
     /// The tenant's records in this node's replica, which may be stale.
     pub fn follow(&self) -> Result<Arc<CachedTenant>, RequestError> {
-        let version = self.node.cache_versions.tenant(self.number);
-        CachedTenant::load(self, &self.shard.follow()?, version)
+        CachedTenant::load(self, &self.shard.follow()?)
     }
 
     /// Restricts the records of the shard to those of the tenant.

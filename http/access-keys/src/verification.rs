@@ -6,6 +6,7 @@ use std::time::Duration;
 use garde::Validate;
 use janua_access_keys_actors::AccessKeys;
 use janua_access_keys_state::{AccessKeyId, READ};
+use janua_base::dependencies;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::rate::Rate;
 use janua_base::secret::SecretHash;
@@ -30,7 +31,7 @@ pub(crate) fn endpoint() -> Endpoint {
     post("/access-keys/verify", Access::Permission(READ), Limit::Clients(&BUCKET), verify)
         .describes("Verify an access key")
         .idempotent()
-        .served_by_replicas()
+        .token_check()
         .paid_by(Payer::InResponse)
 }
 
@@ -110,7 +111,11 @@ async fn verify(
             organization_id: key.authority.organization(),
             permissions,
         }),
-        None => AccessKeyVerification::Invalid(InvalidAccessKey { valid: false }),
+        None => {
+            // Strangers must not fill the cache with invented keys.
+            dependencies::forbid_reuse();
+            AccessKeyVerification::Invalid(InvalidAccessKey { valid: false })
+        }
     };
     let payer =
         RateLimitSubject { api, ..RateLimitSubject::anonymous(number, Network::of(call.client)) };

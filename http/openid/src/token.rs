@@ -1,6 +1,7 @@
 //! The endpoints at which a client obtains, inspects and revokes tokens.
 
 use http::StatusCode;
+use janua_base::dependencies;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::Error;
@@ -26,7 +27,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
             .describes("Start the authorization of a device"),
         post("/tenants/{tenantId}/oauth/introspect", Access::Client, LIMIT, introspect)
             .describes("Describe a token")
-            .served_by_replicas(),
+            .token_check(),
         post(
             "/tenants/{tenantId}/oauth/revoke",
             Access::Client,
@@ -145,6 +146,10 @@ async fn introspect(call: Call, form: Parameters) -> Result<Raw, Error> {
     }
     let found = provider.introspect(&client, form.required("token").map_err(oauth_error)?).await?;
     let is_active = found.is_some();
+    if !is_active {
+        // Strangers must not fill the cache with invented tokens.
+        dependencies::forbid_reuse();
+    }
     let mut response = found.unwrap_or_default();
     response["active"] = is_active.into();
     respond(StatusCode::OK, &response)

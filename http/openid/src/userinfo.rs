@@ -18,8 +18,7 @@ pub(crate) const PATH: &str = "/tenants/{tenantId}/oauth/userinfo";
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     let both =
         [get(PATH, Access::Client, LIMIT, by_get), post(PATH, Access::Client, LIMIT, by_post)];
-    both.map(|endpoint| endpoint.describes("Get the claims about a user").served_by_replicas())
-        .into()
+    both.map(|endpoint| endpoint.describes("Get the claims about a user").token_check()).into()
 }
 
 /// The parameters of a `POST`. Some clients send an empty JSON object beside the header.

@@ -113,7 +113,7 @@ pub(crate) fn remove_preflight_headers(response: &mut HeaderMap) {
 
 /// Adds `Vary: origin`, because the response depends on the origin.
 pub(crate) fn vary(response: &mut HeaderMap) {
-    response.append(VARY, HeaderValue::from_static("origin"));
+    response.append(VARY, const { HeaderValue::from_static("origin") });
 }
 
 #[cfg(test)]

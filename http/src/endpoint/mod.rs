@@ -102,8 +102,8 @@ pub struct Endpoint {
     pub needs_recent_login: bool,
     /// The effect of a request on the activity of its session.
     pub usage: Usage,
-    /// True if a replica may answer instead of the leader.
-    pub is_served_by_replicas: bool,
+    /// True if a replica may answer instead of the leader, and a response may be cached.
+    pub is_token_check: bool,
     /// True if only [`Listener::Internal`](crate::app::Listener::Internal) serves the endpoint.
     pub is_internal: bool,
     /// True if the path also matches with a slash at its end.
@@ -184,7 +184,7 @@ impl Endpoint {
             idempotent: false,
             allows_restricted_session: false,
             usage: Usage::Activity,
-            is_served_by_replicas: false,
+            is_token_check: false,
             is_internal: false,
             allows_trailing_slash: false,
             tenant_from_body: false,
@@ -257,9 +257,10 @@ impl Endpoint {
         self
     }
 
-    /// Lets every replica answer. The handler only reads its tenant's records, and may run twice.
-    pub fn served_by_replicas(mut self) -> Self {
-        self.is_served_by_replicas = true;
+    /// Lets every replica answer, and caches a success. The handler only reads its tenant's records and the headers of
+    /// `checks/key.rs`. It may run twice, or not at all.
+    pub fn token_check(mut self) -> Self {
+        self.is_token_check = true;
         self
     }
 

@@ -1,5 +1,5 @@
 //! Requests that this node's replica serves instead of the leader: those to endpoints that declare
-//! `served_by_replicas`. The replica identifies the caller, has the leader count the request, waits
+//! `token_check`. The replica identifies the caller, has the leader count the request, waits
 //! for the leader's commit position, and runs the usual pipeline.
 //!
 //! Invariant: a replica only accepts. It returns a success, or the leader's verdict that a rate
@@ -10,11 +10,12 @@ use std::sync::Arc;
 
 use http::HeaderValue;
 use janua_actors::replica_reads::ReplicaRead;
-use janua_base::ids::ShardId;
+use janua_base::ids::{ShardId, TenantNumber};
 
 use super::LeaderForwarder;
 use crate::app::App;
 use crate::body::Stream;
+use crate::checks;
 use crate::endpoint::Endpoint;
 use crate::error::Error;
 use crate::identification::identify;
@@ -30,7 +31,7 @@ impl<'a, B: Stream> LeaderForwarder<'_, 'a, B> {
         let app: &'a Arc<App> = self.app;
         let is_new = self.context.counted.is_none();
         let endpoint =
-            self.context.endpoint.filter(|endpoint| endpoint.is_served_by_replicas && is_new)?;
+            self.context.endpoint.filter(|endpoint| endpoint.is_token_check && is_new)?;
         let mut read = app.runtime().ok()?.start_replica_read(shard)?;
 
         // The limit depends on the caller, so records that may be stale select it.
@@ -69,11 +70,17 @@ impl<'a, B: Stream> LeaderForwarder<'_, 'a, B> {
         endpoint: &Endpoint,
         read: &ReplicaRead<'_>,
     ) -> Option<RateLimitSubject> {
+        let (app, key) = (self.app, self.context.check_key);
+        if let Some(subject) = read.scope(async { checks::subject_of(app, key?) }).await {
+            let shard = app.runtime().ok()?.shard_of(TenantNumber(subject.tenant));
+            return (shard == read.shard()).then_some(subject);
+        }
         if endpoint.payer == Payer::InResponse {
             // Boxed to keep the future small for session checks.
             return Box::pin(self.subject_in_response(read)).await;
         }
-        let identifying = pin!(identify(self.app, endpoint, self.request, self.body, self.context));
+        let identifying =
+            Box::pin(identify(self.app, endpoint, self.request, self.body, self.context));
         let (caller, client) = read.scope(identifying).await;
         let caller = caller.ok().filter(|caller| access::check(endpoint, caller).is_ok())?;
         let is_in_shard = caller.tenant.as_ref()?.shard().id() == read.shard();
@@ -86,7 +93,7 @@ impl<'a, B: Stream> LeaderForwarder<'_, 'a, B> {
         let response = self.accept(read).await;
         self.context.counted = counted;
         let is_in_shard = self.context.tenant.as_ref()?.shard().id() == read.shard();
-        response?.extensions().get::<RateLimitSubject>().copied().filter(|_| is_in_shard)
+        response.and(self.context.subject).filter(|_| is_in_shard)
     }
 
     /// Runs the pipeline on the replica, and returns the response if it is a success.

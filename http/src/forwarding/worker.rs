@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream};
-use http_body_util::{BodyExt, Collected, Full};
+use http_body_util::{BodyExt, Full};
 use janua_actors::gateway::{Chunk, Chunks, ReplyContent, RequestHandler};
 use tokio::time::Instant;
 
@@ -84,10 +84,7 @@ async fn answer(
             }
             let (head, body) = response.into_parts();
             match body {
-                Body::Whole(whole) => {
-                    let Ok(whole) = whole.collect().await.map(Collected::to_bytes);
-                    ReplyContent::Whole(codec::answer(&head, false), whole)
-                }
+                Body::Whole(whole) => ReplyContent::Whole(codec::answer(&head, false), whole),
                 Body::Stream(..) => {
                     ReplyContent::Chunks(codec::answer(&head, true), chunks_of(body))
                 }

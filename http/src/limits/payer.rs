@@ -53,14 +53,14 @@ impl<O: Output> Output for Paid<O> {
     }
 }
 
-/// Counts a request for the party in its response, unless it was counted before.
+/// Counts a request for the party of its response, unless it was counted before.
 pub(crate) fn count_response(
     app: &App,
     context: &mut RequestContext<'_>,
     response: Response,
 ) -> Result<Response, Error> {
     if let (None, Some(endpoint)) = (context.counted, context.endpoint)
-        && let Some(subject) = response.extensions().get::<RateLimitSubject>()
+        && let Some(subject) = &context.subject
     {
         let (status, taken) = app.limits.take(endpoint.limit, subject);
         context.counted = Some(status);

@@ -6,10 +6,11 @@ use http::Version;
 use janua_actors::error::VerifiedCredentials;
 use janua_actors::tenant::TenantRef;
 
+use crate::checks::CheckKey;
 use crate::endpoint::Endpoint;
 use crate::error::Error;
 use crate::forwarding;
-use crate::limits::RateLimitStatus;
+use crate::limits::{RateLimitStatus, RateLimitSubject};
 use crate::output::Response;
 
 /// State of one request, kept across forwarding attempts.
@@ -21,6 +22,10 @@ pub(crate) struct RequestContext<'a> {
     /// Status of the rate limit after the request was counted. The inner `None` means that the
     /// limit is off.
     pub counted: Option<Option<RateLimitStatus>>,
+    /// Key of a token check in the cache.
+    pub check_key: Option<CheckKey>,
+    /// The party that pays for a successful token check.
+    pub subject: Option<RateLimitSubject>,
     /// The error of the rate limit, if a revocation continues beyond it.
     pub exceeded: Option<Error>,
     /// Verified credentials, which other nodes need not verify again.

@@ -1,7 +1,8 @@
-//! Request pipeline: `router::find → caller::resolve → limits::take → access::check → body::read →
-//! handler`. Every response then receives the common headers.
+//! Request pipeline: `router::find → checks::answer → caller::resolve → limits::take → access::check →
+//! body::read → handler`. Every response then receives the common headers.
 
 mod context;
+mod steps;
 
 use std::net::IpAddr;
 use std::panic::AssertUnwindSafe;
@@ -16,31 +17,25 @@ use http::{HeaderValue, Method, Request, Version};
 use hyper::body::Body;
 use janua_base::ids::TenantNumber;
 use janua_services::trace::{self, TraceContext};
-use parking_lot::Mutex;
 use tokio::time::Instant;
 
 pub(crate) use self::context::RequestContext;
 use crate::app::{App, Listener};
 use crate::body::{RequestBody, Stream};
-use crate::call::Call;
-use crate::caller::{Caller, Credential};
-use crate::endpoint::{Endpoint, Limit};
+use crate::endpoint::Endpoint;
 use crate::error::Error;
 use crate::forwarding::{LeaderForwarder, RetryReason};
-use crate::identification::identify;
 use crate::limits::counted::nearest;
 use crate::limits::key::Network;
-use crate::limits::payer::{self, Counter};
+use crate::limits::payer;
 use crate::limits::{RateLimitStatus, RateLimitSubject};
-use crate::lines::Chunks;
 use crate::observe::{Finished, InFlightGuard};
 use crate::output::Response;
 use crate::request_head::RequestHead;
 use crate::request_span::RequestSpan;
-use crate::same_origin::is_foreign_simple_request;
 use crate::{
-    access, client_address, cors, event_stream, fetch_destination, head_checks, idempotency,
-    long_redirect, loopback, observe, request_id, response_headers, session_stream,
+    checks, client_address, cors, event_stream, fetch_destination, head_checks, long_redirect,
+    loopback, observe, request_id, response_headers, session_stream,
 };
 
 /// Returns the response to a request from `peer` on a listener.
@@ -137,7 +132,7 @@ pub(crate) async fn attempt<'a, B: Stream>(
     context: &mut RequestContext<'a>,
     deadline: Instant,
 ) -> Result<Response, RetryReason> {
-    (context.tenant, context.named, context.handled) = Default::default();
+    (context.tenant, context.subject, context.named, context.handled) = Default::default();
     // Pinned here, because each wrapper would otherwise contain a copy of the large future.
     let answered = {
         let handling = pin!(handle(app, request, body, context));
@@ -195,88 +190,26 @@ async fn handle<'a, B: Stream>(
         return Ok(redirect);
     }
 
-    let (resolved, client) = identify(app, endpoint, request, body, context).await;
-    let counter = payer::counter(app, endpoint, request, body, &resolved, context).await;
-    count(app, endpoint, request, client, &resolved, counter, context)?;
-    let caller = resolved?;
-    context.tenant = caller.tenant.clone();
-    context.credentials.operator |= matches!(caller.credential, Credential::Operator);
-    access::check_tenant_in_path(&parameters, &caller)?;
-    access::check(endpoint, &caller)?;
-
-    let selected =
-        access::select_organization(endpoint.access, request, client, &parameters, &caller).await;
-    let may_be_repeated = endpoint.protocol.allows_retry_without_permission()
-        && (context.admitted || idempotency::is_given(&request.headers));
-    let (organization, refusal) = match selected {
-        Ok(organization) => (organization, None),
-        Err(error) if error.retry_reason().is_none() && may_be_repeated => {
-            (parameters.get("orgId").and_then(|id| id.parse().ok()), Some(error))
-        }
-        Err(error) => return Err(error),
-    };
-    let mut authorization = caller.authorization(endpoint.access);
-    authorization.organization = organization;
-
-    let whole = if endpoint.takes_body {
-        body.whole(endpoint, &request.headers, &app.settings).await?
-    } else {
-        Bytes::new()
-    };
-    let call = Call {
-        app: Arc::clone(app),
-        idempotency: idempotency::of(request, endpoint, &caller, &whole)?,
-        operation: request.operation.filter(|_| !endpoint.idempotent),
-        authorization,
-        caller,
-        allows_impersonation: endpoint.allows_impersonation,
-        is_head: request.method == Method::HEAD,
-        query: request.uri.query().unwrap_or_default().to_owned(),
-        headers: request.headers.clone(),
-        parameters,
-        client,
-        request_id: request.request_id.clone(),
-        limited_for: context.exceeded.as_ref().and_then(Error::retry_after),
-        chunks: Mutex::default(),
-        named: context.named.clone(),
-    };
-    if let Some(error) = refusal
-        && !call.tenant()?.is_repeated(&call.context()).await?
+    if context.check_key.is_none() {
+        context.check_key = checks::key_of(app, endpoint, request, body).await;
+    }
+    let key = context.check_key;
+    if let Some(key) = key
+        && let Some(response) = checks::answer(app, key, context).await?
     {
-        return Err(error);
+        return Ok(response);
     }
-    (context.admitted, context.handled) = (true, true);
-    if endpoint.takes_lines {
-        return Box::pin(handle_lines(endpoint, call, body)).await;
-    }
-    let Credential::Client(client) = &call.caller.credential else {
-        return endpoint.handle(call, whole).await;
+    // Boxed to keep the future of a cached check small.
+    let running = Box::pin(steps::run(app, endpoint, parameters, request, body, context));
+    let (mut response, dependencies) = match key {
+        Some(_) => checks::compute(app, running).await?,
+        None => (running.await?, None),
     };
-    let client = Arc::clone(client);
-    let result = endpoint.handle(call, whole).await;
-    // After an error with a retry reason, another node handles the request.
-    if !result.as_ref().is_err_and(|error| error.retry_reason().is_some()) {
-        let observing = client.observe(request, result.as_ref());
-        observing.await;
+    context.subject = response.extensions_mut().remove().or(context.subject);
+    if let (Some(key), Some(subject), Some(dependencies)) = (key, context.subject, dependencies) {
+        checks::store(app, key, &response, subject, dependencies);
     }
-    result
-}
-
-/// Runs a handler while the body is still being received.
-async fn handle_lines<B: Stream>(
-    endpoint: &Endpoint,
-    call: Call,
-    body: &mut RequestBody<B>,
-) -> Result<Response, Error> {
-    let (sender, chunks) = Chunks::channel();
-    *call.chunks.lock() = Some(chunks);
-    let (app, headers) = (call.app.clone(), call.headers.clone());
-    let mut arriving = pin!(body.stream_to_handler(&headers, &app.settings, sender));
-    let mut handling = pin!(endpoint.handle(call, Bytes::new()));
-    tokio::select! {
-        answer = &mut handling => answer,
-        () = &mut arriving => handling.await,
-    }
+    Ok(response)
 }
 
 /// Returns the timeout of a request.
@@ -286,57 +219,6 @@ fn request_timeout(app: &App, endpoint: Option<&Endpoint>) -> Duration {
         Some(endpoint) if endpoint.takes_lines => timeouts.import,
         _ => timeouts.request,
     }
-}
-
-/// Counts a request, unless another node has counted it. Requests with failed authentication count
-/// too, because authentication is the most expensive step. A request that must be forwarded is
-/// counted on the other node.
-fn count(
-    app: &App,
-    endpoint: &Endpoint,
-    request: &RequestHead,
-    client: IpAddr,
-    resolved: &Result<Caller, Error>,
-    counter: Counter,
-    context: &mut RequestContext<'_>,
-) -> Result<(), Error> {
-    if context.counted.is_some() {
-        return Ok(());
-    }
-    let network = Network::of(client);
-    let subject = match resolved {
-        Ok(caller) => {
-            let of_a_tenant = endpoint.access.has_tenant();
-            if caller.tenant.is_none() && of_a_tenant && endpoint.limit != Limit::Free {
-                // The request counts against the default tenant, whose leader keeps the counter.
-                app.runtime()?.require_leadership(TenantNumber::DEFAULT)?;
-            }
-            caller.rate_limit_subject(network)
-        }
-        Err(error) => match error.retry_reason() {
-            Some(_) => return Ok(()),
-            None => anonymous(network),
-        },
-    };
-    let (limit, subject) = match counter {
-        Counter::Caller => (endpoint.limit, subject),
-        Counter::Visitor(api) => {
-            (endpoint.limit, RateLimitSubject { api, api_rate: None, user: None, ..subject })
-        }
-        Counter::Session { session: api, user } => {
-            (endpoint.limit, RateLimitSubject { api, api_rate: None, user: Some(user), ..subject })
-        }
-        Counter::Nobody => (Limit::Free, subject),
-        Counter::InResponse => return Ok(()),
-    };
-    let is_foreign = limit == Limit::Authentication && is_foreign_simple_request(&request.headers);
-    let (limit_status, taken) = app.limits.take(limit, &RateLimitSubject { is_foreign, ..subject });
-    context.counted = Some(limit_status);
-    if matches!(endpoint.limit, Limit::Revocation | Limit::ClientRevocation(_)) {
-        context.exceeded = taken.err();
-        return Ok(());
-    }
-    taken
 }
 
 fn options(app: &App, request: &RequestHead) -> Result<Response, Error> {

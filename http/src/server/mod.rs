@@ -207,7 +207,7 @@ impl Server {
     }
 
     async fn tidy(self: Arc<Self>) {
-        self.each(TIDY_EVERY, || self.app.limits.tidy()).await;
+        self.each(TIDY_EVERY, || self.app.tidy()).await;
     }
 
     async fn reload(self: Arc<Self>, mut certificate: Certificate) {

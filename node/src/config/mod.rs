@@ -116,6 +116,7 @@ sections! {
     storage: Storage {
         reserve_bytes: Number<{ 8 << 20 }, { 1 << 50 }>,
         cache_bytes: CacheBytes,
+        check_cache_bytes: Number<0, { 1 << 40 }>,
         purge_within: Span,
         snapshot_log_bytes: Bytes,
         key_file: Option<PathBuf>,

@@ -347,6 +347,9 @@ pub fn http_settings(config: &Config) -> Result<Http, Error> {
             drain: http.shutdown_timeout.0,
             ..Timeouts::default()
         },
+        check_cache_bytes: usize::try_from(config.storage.cache_bytes.0 / 4)
+            .unwrap_or(usize::MAX)
+            .min(saturate(config.storage.check_cache_bytes)),
         connections: Connections {
             total: saturate(http.max_connections),
             per_address: saturate(http.max_connections_per_address),

@@ -3,6 +3,7 @@
 
 pub mod caches;
 pub mod codec;
+pub mod dependencies;
 pub mod email;
 pub mod encryption;
 pub mod error;

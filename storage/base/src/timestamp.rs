@@ -1,5 +1,6 @@
 //! Points in time: Unix milliseconds internally, RFC 3339 in UTC externally.
 
+use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
@@ -8,34 +9,58 @@ use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
+use crate::dependencies::{report_calculation, report_comparison};
+
 /// The last moment of the year 9999, the latest that RFC 3339 can represent (§5.6).
 const LAST_MS: u64 = 253_402_300_799_999;
 
 /// Unix milliseconds. The text form is `2025-01-15T10:30:00Z`: whole seconds, UTC.
-#[derive(
-    Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
-)]
+///
+/// Comparisons and calculations report to [`crate::dependencies`], so that a cached value ends exactly on time.
+/// A rule that a token check uses must therefore not calculate with the bare number of the present time.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Timestamp(pub u64);
 
+impl Ord for Timestamp {
+    #[inline]
+    fn cmp(&self, other: &Self) -> Ordering {
+        report_comparison([*self, *other]);
+        self.0.cmp(&other.0)
+    }
+}
+
+impl PartialOrd for Timestamp {
+    #[inline]
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
 impl Timestamp {
+    /// The number for a calculation.
+    fn millis(self) -> u64 {
+        report_calculation(self);
+        self.0
+    }
+
     /// Unix seconds, rounded down.
-    pub const fn unix_seconds(self) -> u64 {
-        self.0 / 1000
+    pub fn unix_seconds(self) -> u64 {
+        self.millis() / 1000
     }
 
     /// Adds `span`.
     pub fn after(self, span: Duration) -> Self {
-        Self(self.0.saturating_add(u64::try_from(span.as_millis()).unwrap_or(u64::MAX)))
+        Self(self.millis().saturating_add(u64::try_from(span.as_millis()).unwrap_or(u64::MAX)))
     }
 
     /// The absolute difference between two moments.
     pub fn distance(self, other: Self) -> Duration {
-        Duration::from_millis(self.0.abs_diff(other.0))
+        Duration::from_millis(self.millis().abs_diff(other.millis()))
     }
 
     /// Time since `earlier`; zero if that is in the future.
     pub fn since(self, earlier: Self) -> Duration {
-        Duration::from_millis(self.0.saturating_sub(earlier.0))
+        Duration::from_millis(self.millis().saturating_sub(earlier.millis()))
     }
 }
 

@@ -380,6 +380,7 @@ impl View {
 
 impl Records for View {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
+        self.0.watches.watch_key(key);
         self.0.get(key)
     }
 
@@ -389,6 +390,7 @@ impl Records for View {
         after: Option<&[u8]>,
         visit: Visit<'_>,
     ) -> Result<(), StorageError> {
+        self.0.watches.watch_prefix(prefix);
         self.0.scan(prefix, after, visit)
     }
 }

@@ -1,6 +1,7 @@
 //! The matrix of `docs/behaviour/removals.md`: each kind of credential after each cause, at the other three of four nodes.
 
 mod credentials;
+mod load;
 mod services;
 
 use janua_base::secret::Purpose;
@@ -132,7 +133,8 @@ async fn one_removal_ends_everything_that_the_published_matrix_says() {
         let holder = Holder::create(node, &issuer, &founder, column, *name != FIRST_PROOF).await;
         let credentials = holder.credentials(node, &issuer).await;
         assert_eq!(credentials.len(), rows.len());
-        cause(name, node, &holder).await;
+        let removal = cause(name, node, &holder);
+        let checked = load::check_during(removal, cluster.nodes(), &holder, &credentials).await;
         for ((kind, usage), node) in credentials.into_iter().zip(nodes.iter().cycle()) {
             let row = rows
                 .iter()
@@ -145,7 +147,11 @@ async fn one_removal_ends_everything_that_the_published_matrix_says() {
             );
             let (is_accepted, response) = usage.attempt(node, &holder).await;
             assert!(response.status < 500 && response.status != 429, "{kind}: {}", response.text);
-            if is_accepted != (column == 0 || reason.is_some()) {
+            let continues = column == 0 || reason.is_some();
+            if checked.contains(&(kind, !continues)) {
+                differences.push(format!("{kind} after {name}, under a load of checks"));
+            }
+            if is_accepted != continues {
                 differences.push(format!(
                     "{kind} after {name}: {} {:.120}",
                     response.status, response.text

@@ -1,6 +1,6 @@
 //! Forward authentication: the check of each request that a reverse proxy receives for an application.
 //!
-//! Invariant: nothing is cached. Each check reads the family and all records on which it depends.
+//! Invariant: a check reads the family and all records on which it depends.
 
 mod headers;
 mod login;
@@ -109,7 +109,7 @@ impl ProxiedSite {
         timeouts: &Timeouts,
     ) -> Result<(), RequestError> {
         let (tenant, now) = (&self.provider.tenant, self.provider.now());
-        if now.since(session.last_active) >= Duration::from_millis(timeouts.resolution())
+        if session.last_active.after(Duration::from_millis(timeouts.resolution())) <= now
             || !timeouts.allows_lost_activity(session, now)
         {
             Box::pin(tenant.check(session.user, session.id, Usage::Activity)).await?;

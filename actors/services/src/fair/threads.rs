@@ -6,6 +6,7 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread::{self, ThreadId};
 use std::time::Duration;
 
+use janua_base::dependencies;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
@@ -52,6 +53,8 @@ impl<S: Default + 'static> Threads<S> {
         slot: Slot,
         work: impl FnOnce(&mut S) -> T + Send + 'static,
     ) -> Result<T, PoolError> {
+        // The reads of another thread are not recorded.
+        dependencies::forbid_reuse();
         let (sender, result) = oneshot::channel();
         let work: Work<S> = Box::new(move |state| drop(sender.send(work(state))));
         let failed = || PoolError::Thread(format!("a {} thread failed", self.name));

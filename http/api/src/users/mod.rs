@@ -45,7 +45,7 @@ pub fn capability() -> Capability {
 fn endpoints() -> Vec<Endpoint> {
     let own = vec![
         get("/users/me", Access::Session, Limit::Api, me)
-            .served_by_replicas()
+            .token_check()
             .allows_restricted_session()
             .describes("Get the current user's profile"),
         put("/users/me", Access::Session, Limit::Api, update)

@@ -31,7 +31,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         get("/tenants/{tenantId}/forward-auth/{clientId}/nginx", Access::Client, LIMIT, for_nginx),
     ];
     let both = both.map(|one| one.describes("Check a request for a reverse proxy"));
-    both.map(|one| one.with_protocol(&ForwardAuthProtocol).served_by_replicas()).into()
+    both.map(|one| one.with_protocol(&ForwardAuthProtocol).token_check()).into()
 }
 
 /// nginx turns a redirect into 500. Its configuration redirects after a 401 with `Location`.

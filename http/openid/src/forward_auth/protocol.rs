@@ -49,6 +49,10 @@ impl Protocol for ForwardAuthProtocol {
         true
     }
 
+    fn allows_cached_response(&self, headers: &HeaderMap) -> bool {
+        !is_at(headers, ForwardAuth::LOGOUT) && !is_at(headers, ForwardAuth::CALLBACK)
+    }
+
     fn prepare(&self, _: &App, endpoint: &Endpoint, head: &mut Parts) {
         select_tenant(endpoint, head);
         for name in &IGNORED {

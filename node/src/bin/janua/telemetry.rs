@@ -46,6 +46,7 @@ const COUNTERS: &[(&str, &str)] = &[
     ("janua_messages_total", "Attempts to send a mail or a text message"),
     ("janua_raft_elections_total", "Elections that this node has started"),
     ("janua_raft_late_beats_total", "Heartbeats that came late because the machine was too busy"),
+    ("janua_token_checks_total", "Answered token checks, by hit or miss of their cache"),
     (
         "janua_replica_reads_total",
         "Requests that a replica on this node answered instead of the leader",

@@ -79,7 +79,7 @@ impl Core {
 
     /// Replaces the current tree and drops the old one.
     pub fn exchange(&self, tree: Arc<Tree>) {
-        let old = self.tree.write().replace(tree);
+        let old = replace(&mut self.tree.write(), tree);
         if let Some(old) = old {
             self.store.drop_tree(&old);
         }
@@ -94,7 +94,7 @@ impl Core {
     fn exchange_from(&self, own: &Arc<Tree>, tree: &Arc<Tree>) -> Result<(), StorageError> {
         let mut present = self.tree.write();
         if present.as_ref().is_some_and(|present| Arc::ptr_eq(present, own)) {
-            *present = Some(tree.clone());
+            replace(&mut present, tree.clone());
             return Ok(());
         }
         drop(present);
@@ -228,6 +228,11 @@ impl Core {
 
 /// The waiting proposer of an entry, if there is one, and the reply to the entry.
 type PendingReply = (Option<ApplyResponder<Types>>, Option<AppliedEntry>);
+
+/// Replaces a tree. The values that were computed from the old one are invalid before the new one is visible.
+fn replace(present: &mut Option<Arc<Tree>>, tree: Arc<Tree>) -> Option<Arc<Tree>> {
+    present.replace(tree).inspect(|old| old.watches.close())
+}
 
 /// Sends the replies. `factor` is the time of the whole run, divided by that of its logic.
 fn answer(replies: Vec<PendingReply>, factor: f64) {

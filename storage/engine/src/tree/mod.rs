@@ -32,6 +32,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use janua_base::dependencies::Watches;
 use parking_lot::{Mutex, RwLock};
 use sled::IVec;
 use tokio::sync::Notify;
@@ -83,6 +84,7 @@ pub struct Tree {
     kinds: TreeCache,
     cleaner: Arc<Cleaner>,
     pending: Pending,
+    pub watches: Watches,
     deferred: RwLock<Deferred>,
     progress: Mutex<Progress>,
     /// Copy from `progress`, for readers that must not wait for a commit.
@@ -126,6 +128,7 @@ impl Tree {
             kinds,
             cleaner,
             pending,
+            watches: Watches::default(),
             deferred: RwLock::new(deferred),
             progress,
             next_index,
@@ -171,6 +174,7 @@ impl Tree {
     /// Rejects all further reads and writes. Returns once no commit is running.
     pub fn retire(&self, why: &str) {
         let _no_commit = self.progress.lock();
+        self.watches.close();
         // An earlier damage has the same effect.
         drop(self.damage.set(format!("tree of shard {}: {why}", self.shard)));
         self.damaged.notify_waiters();
@@ -248,7 +252,7 @@ impl Tree {
             now.into_iter().for_each(|hash| digest.add(hash));
             run.push((shared_key, value.as_deref().map(IVec::from)));
         }
-        self.pending.add(run);
+        self.watches.change(writes.keys(), || self.pending.add(run));
         let meta = &mut progress.meta;
         (meta.digest, meta.bytes) = (digest, bytes);
         self.bytes.store(bytes, Ordering::Relaxed);

@@ -111,6 +111,12 @@ impl Timeout {
         Timestamp(latest.saturating_add(with_tolerance(self.duration_ms)))
     }
 
+    /// True if the recorded activity alone delays the deadline by a full timeout from `now`.
+    fn allows_lost_activity(&self, session: &Session, now: Timestamp) -> bool {
+        let deadline = self.deadline(session).0;
+        deadline == u64::MAX || now <= Timestamp(deadline.saturating_sub(self.duration_ms))
+    }
+
     fn has_elapsed(&self, session: &Session, now: Timestamp) -> bool {
         self.deadline(session) <= now
     }
@@ -181,7 +187,7 @@ impl Timeouts {
     pub fn allows_lost_activity(&self, session: &Session, now: Timestamp) -> bool {
         self.0.iter().all(|timeout| {
             (!timeout.is_managed && session.timed_out.contains(&timeout.organization))
-                || timeout.deadline(session).0 >= now.0.saturating_add(timeout.duration_ms)
+                || timeout.allows_lost_activity(session, now)
         })
     }
 

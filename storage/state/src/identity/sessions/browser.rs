@@ -233,7 +233,7 @@ impl RecordVisit {
         let resolution = timeouts.resolution();
         let resolution = self.sliding_ttl_ms.map_or(resolution, |ttl| resolution.min(ttl / 10));
         let interval = Duration::from_millis(resolution.max(MIN_VISIT_INTERVAL));
-        session.as_browser().is_some_and(|browser| now.since(browser.visited) >= interval)
+        session.as_browser().is_some_and(|browser| browser.visited.after(interval) <= now)
     }
 
     /// True if a visit has to be recorded. It is then subject to the same rule as a refresh.

@@ -1,0 +1,180 @@
+//! The steps of a routed request that no cache answers: caller, rate limit, access, body and handler.
+
+use std::net::IpAddr;
+use std::pin::pin;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use http::Method;
+use janua_base::dependencies;
+use janua_base::ids::TenantNumber;
+use parking_lot::Mutex;
+
+use super::{RequestContext, anonymous};
+use crate::app::App;
+use crate::body::{RequestBody, Stream};
+use crate::call::Call;
+use crate::caller::{Caller, Credential};
+use crate::endpoint::{Endpoint, Limit};
+use crate::error::Error;
+use crate::identification::identify;
+use crate::limits::RateLimitSubject;
+use crate::limits::key::Network;
+use crate::limits::payer::{self, Counter};
+use crate::lines::Chunks;
+use crate::output::Response;
+use crate::request_head::RequestHead;
+use crate::router::Parameters;
+use crate::same_origin::is_foreign_simple_request;
+use crate::{access, idempotency};
+
+/// Runs the steps in their order.
+pub(super) async fn run<B: Stream>(
+    app: &Arc<App>,
+    endpoint: &Endpoint,
+    parameters: Parameters,
+    request: &RequestHead,
+    body: &mut RequestBody<B>,
+    context: &mut RequestContext<'_>,
+) -> Result<Response, Error> {
+    let (resolved, client) = identify(app, endpoint, request, body, context).await;
+    let counter = payer::counter(app, endpoint, request, body, &resolved, context).await;
+    count(app, endpoint, request, client, &resolved, counter, context)?;
+    let caller = resolved?;
+    context.tenant = caller.tenant.clone();
+    context.credentials.operator |= matches!(caller.credential, Credential::Operator);
+    if endpoint.is_token_check {
+        context.subject = Some(caller.rate_limit_subject(Network::of(client)));
+        if matches!(caller.credential, Credential::Operator | Credential::Administrator(_)) {
+            // These credentials are records of shard 0, which another node may have verified.
+            dependencies::forbid_reuse();
+        }
+    }
+    access::check_tenant_in_path(&parameters, &caller)?;
+    access::check(endpoint, &caller)?;
+
+    let selected =
+        access::select_organization(endpoint.access, request, client, &parameters, &caller).await;
+    let may_be_repeated = endpoint.protocol.allows_retry_without_permission()
+        && (context.admitted || idempotency::is_given(&request.headers));
+    let (organization, refusal) = match selected {
+        Ok(organization) => (organization, None),
+        Err(error) if error.retry_reason().is_none() && may_be_repeated => {
+            (parameters.get("orgId").and_then(|id| id.parse().ok()), Some(error))
+        }
+        Err(error) => return Err(error),
+    };
+    let mut authorization = caller.authorization(endpoint.access);
+    authorization.organization = organization;
+
+    let whole = if endpoint.takes_body {
+        body.whole(endpoint, &request.headers, &app.settings).await?
+    } else {
+        Bytes::new()
+    };
+    let call = Call {
+        app: Arc::clone(app),
+        idempotency: idempotency::of(request, endpoint, &caller, &whole)?,
+        operation: request.operation.filter(|_| !endpoint.idempotent),
+        authorization,
+        caller,
+        allows_impersonation: endpoint.allows_impersonation,
+        is_head: request.method == Method::HEAD,
+        query: request.uri.query().unwrap_or_default().to_owned(),
+        headers: request.headers.clone(),
+        parameters,
+        client,
+        request_id: request.request_id.clone(),
+        limited_for: context.exceeded.as_ref().and_then(Error::retry_after),
+        chunks: Mutex::default(),
+        named: context.named.clone(),
+    };
+    if let Some(error) = refusal
+        && !call.tenant()?.is_repeated(&call.context()).await?
+    {
+        return Err(error);
+    }
+    (context.admitted, context.handled) = (true, true);
+    if endpoint.takes_lines {
+        return Box::pin(handle_lines(endpoint, call, body)).await;
+    }
+    let Credential::Client(client) = &call.caller.credential else {
+        return endpoint.handle(call, whole).await;
+    };
+    let client = Arc::clone(client);
+    let result = endpoint.handle(call, whole).await;
+    // After an error with a retry reason, another node handles the request.
+    if !result.as_ref().is_err_and(|error| error.retry_reason().is_some()) {
+        let observing = client.observe(request, result.as_ref());
+        observing.await;
+    }
+    result
+}
+
+/// Runs a handler while the body is still being received.
+async fn handle_lines<B: Stream>(
+    endpoint: &Endpoint,
+    call: Call,
+    body: &mut RequestBody<B>,
+) -> Result<Response, Error> {
+    let (sender, chunks) = Chunks::channel();
+    *call.chunks.lock() = Some(chunks);
+    let (app, headers) = (call.app.clone(), call.headers.clone());
+    let mut arriving = pin!(body.stream_to_handler(&headers, &app.settings, sender));
+    let mut handling = pin!(endpoint.handle(call, Bytes::new()));
+    tokio::select! {
+        answer = &mut handling => answer,
+        () = &mut arriving => handling.await,
+    }
+}
+
+/// Counts a request, unless another node has counted it. Requests with failed authentication count
+/// too, because authentication is the most expensive step. A request that must be forwarded is
+/// counted on the other node.
+fn count(
+    app: &App,
+    endpoint: &Endpoint,
+    request: &RequestHead,
+    client: IpAddr,
+    resolved: &Result<Caller, Error>,
+    counter: Counter,
+    context: &mut RequestContext<'_>,
+) -> Result<(), Error> {
+    if context.counted.is_some() {
+        return Ok(());
+    }
+    let network = Network::of(client);
+    let subject = match resolved {
+        Ok(caller) => {
+            let of_a_tenant = endpoint.access.has_tenant();
+            if caller.tenant.is_none() && of_a_tenant && endpoint.limit != Limit::Free {
+                // The request counts against the default tenant, whose leader keeps the counter.
+                app.runtime()?.require_leadership(TenantNumber::DEFAULT)?;
+            }
+            caller.rate_limit_subject(network)
+        }
+        Err(error) => match error.retry_reason() {
+            Some(_) => return Ok(()),
+            None => anonymous(network),
+        },
+    };
+    let (limit, subject) = match counter {
+        Counter::Caller => (endpoint.limit, subject),
+        Counter::Visitor(api) => {
+            (endpoint.limit, RateLimitSubject { api, api_rate: None, user: None, ..subject })
+        }
+        Counter::Session { session: api, user } => {
+            (endpoint.limit, RateLimitSubject { api, api_rate: None, user: Some(user), ..subject })
+        }
+        Counter::Nobody => (Limit::Free, subject),
+        Counter::InResponse => return Ok(()),
+    };
+    let is_foreign = limit == Limit::Authentication && is_foreign_simple_request(&request.headers);
+    let (limit_status, taken) = app.limits.take(limit, &RateLimitSubject { is_foreign, ..subject });
+    context.counted = Some(limit_status);
+    if matches!(endpoint.limit, Limit::Revocation | Limit::ClientRevocation(_)) {
+        context.exceeded = taken.err();
+        return Ok(());
+    }
+    taken
+}

@@ -1,0 +1,313 @@
+//! The fast path of token checks: its allocations, its key, its rate limits and the end of its responses.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures::FutureExt;
+use http::Request;
+use janua_http::app::Listener;
+use janua_http::pipeline;
+use serde_json::{Value, json};
+
+use crate::clock::Machine;
+use crate::support::{TestResponse, complete, send};
+use crate::test_server::{TestServer, bearing, token};
+
+const OAUTH: &str = "/tenants/default/oauth";
+const BACK: &str = "https://app.example/back";
+const FORM: (&str, &str) = ("content-type", "application/x-www-form-urlencoded");
+const JSON: (&str, &str) = ("content-type", "application/json");
+
+/// The end of the access key: ten minutes after the start of the machine.
+const KEY_EXPIRY: &str = "2025-01-15T10:40:00Z";
+
+/// Maximum allocations of each check in the pipeline, from the cache and without it. Lower them when they fall.
+const ALLOCATIONS: [(&str, u64, u64); 6] = [
+    ("session", 30, 0),
+    ("permission", 30, 0),
+    ("userinfo", 30, 0),
+    ("introspection", 30, 0),
+    ("forward authentication", 30, 0),
+    ("access key", 30, 0),
+];
+
+/// A request that can be repeated. It is a `POST` if it has a body.
+#[derive(Clone, Debug)]
+struct Check {
+    path: String,
+    headers: BTreeMap<&'static str, String>,
+    body: String,
+}
+
+impl Check {
+    fn new(path: &str, headers: &[(&'static str, &str)], body: impl ToString) -> Self {
+        let headers = headers.iter().map(|(name, value)| (*name, (*value).to_owned())).collect();
+        Self { path: path.into(), headers, body: body.to_string() }
+    }
+
+    fn with(&self, name: &'static str, value: &str) -> Self {
+        let mut changed = self.clone();
+        changed.headers.insert(name, value.into());
+        changed
+    }
+
+    fn request(&self) -> http::request::Builder {
+        let request = Request::builder().method(if self.body.is_empty() { "GET" } else { "POST" });
+        self.headers
+            .iter()
+            .fold(request.uri(&self.path), |it, (name, value)| it.header(*name, value))
+    }
+
+    async fn send(&self, server: &TestServer) -> TestResponse {
+        send(&server.app, self.request(), &self.body).await
+    }
+
+    async fn is_accepted(&self, server: &TestServer) -> bool {
+        let response = self.send(server).await;
+        let text = String::from_utf8_lossy(&response.body);
+        response.status == 200
+            && !text.contains(r#""active":false"#)
+            && !text.contains(r#""valid":false"#)
+    }
+
+    /// Counts the allocations of a request. It must complete without waiting.
+    fn allocations(&self, server: &TestServer) -> u64 {
+        let request = complete(self.request(), &self.body);
+        let answer =
+            pipeline::answer(&server.app, Listener::Public, [192, 0, 2, 1].into(), request);
+        let run = || assert_eq!(answer.now_or_never().unwrap().status(), 200);
+        allocation_counter::measure(run).count_total
+    }
+
+    /// Repeats the request until the cache answers it. Its activity may have to be written first.
+    async fn warm(&self, server: &TestServer) {
+        janua_tests::wait::until(&format!("{} is cached", self.path), async || {
+            assert!(self.is_accepted(server).await, "{self:?}");
+            let max = ALLOCATIONS.iter().map(|(_, cached, _)| *cached).max()?;
+            (self.allocations(server) <= max).then_some(())
+        })
+        .await;
+    }
+}
+
+/// A user with one credential for each check of `ALLOCATIONS`.
+struct Scene {
+    machine: Machine,
+    server: TestServer,
+    user: String,
+    checks: [Check; 6],
+}
+
+fn text(value: &Value) -> String {
+    value.as_str().unwrap().into()
+}
+
+async fn manage(server: &TestServer, method: &str, path: &str, body: Value) -> Value {
+    let request = Request::builder().method(method).uri(path).header("x-api-key", &server.secret);
+    let response = server.send(request, &body).await;
+    assert!(response.status < 300, "{response:?}");
+    response.json()["data"].take()
+}
+
+impl Scene {
+    async fn new() -> Self {
+        let machine = Machine::default();
+        let server = machine.server().await;
+        let settings = json!({ "settings": { "accessKeys": { "enabled": true } } });
+        server
+            .send(bearing(Request::patch("/admin/tenants/default"), &server.operator), &settings)
+            .await;
+        let login = server.register("alice@example.com").await;
+        let (user, session) = (text(&login["user"]["id"]), format!("Bearer {}", token(&login)));
+        let of_user = [("authorization", session.as_str()), JSON];
+        let create = async |path: &str, body: Value| {
+            let response = Check::new(path, &of_user, body).send(&server).await;
+            assert_eq!(response.status, 201, "{response:?}");
+            response.json()["data"].take()
+        };
+        let organization =
+            create("/organizations", json!({ "name": "Acme", "slug": "acme" })).await;
+        let key = json!({ "name": "CI", "organizationId": organization["id"], "permissions": ["content:read"], "expiresAt": KEY_EXPIRY });
+        let key = create("/users/me/access-keys", key).await;
+
+        let client = json!({ "name": "Notes", "redirectUris": [BACK], "firstParty": true, "requireVerifiedEmail": false, "forwardAuth": { "origin": "https://app.example" } });
+        let client = manage(&server, "POST", "/clients", client).await;
+        let (id, cookies) = (text(&client["id"]), server.sign_in("alice@example.com").await);
+        let query = |of: &TestResponse| of.header("location").split_once('?').unwrap().1.to_owned();
+        let authorize = async |request: String| {
+            let page =
+                Check::new(&format!("{OAUTH}/authorize?{request}"), &[("cookie", &cookies)], "");
+            query(&page.send(&server).await)
+        };
+        let of_client = format!("client_id={id}&client_secret={}", text(&client["secret"]));
+        let code = authorize(format!(
+            "client_id={id}&response_type=code&redirect_uri={BACK}&scope=openid+profile+groups"
+        ))
+        .await;
+        let grant = format!("{of_client}&grant_type=authorization_code&redirect_uri={BACK}&{code}");
+        let tokens = Check::new(&format!("{OAUTH}/token"), &[FORM], grant).send(&server).await;
+        let access = text(&tokens.json()["access_token"]);
+
+        let cookie =
+            |of: &TestResponse| of.header("set-cookie").split(';').next().unwrap().to_owned();
+        let page = [("accept", "text/html"), ("x-forwarded-uri", "/")];
+        let proxy = Check::new(&format!("/tenants/default/forward-auth/{id}"), &page, "");
+        let started = proxy.send(&server).await;
+        let callback = format!("/.janua/callback?{}", authorize(query(&started)).await);
+        let finished = proxy.with("cookie", &cookie(&started)).with("x-forwarded-uri", &callback);
+        let checks = [
+            Check::new("/users/me", &of_user, ""),
+            Check::new(
+                &format!("/users/{user}/permissions/check"),
+                &of_user,
+                json!({ "permissions": ["content:read"] }),
+            ),
+            Check::new(
+                &format!("{OAUTH}/userinfo"),
+                &[("authorization", &format!("Bearer {access}"))],
+                "",
+            ),
+            Check::new(
+                &format!("{OAUTH}/introspect"),
+                &[FORM],
+                format!("{of_client}&token={access}"),
+            ),
+            proxy.with("cookie", &cookie(&finished.send(&server).await)),
+            Check::new(
+                "/access-keys/verify",
+                &[("x-api-key", &server.secret), JSON],
+                json!({ "key": key["key"] }),
+            ),
+        ];
+        for check in &checks {
+            assert!(check.is_accepted(&server).await, "{check:?}");
+        }
+        machine.pass(1000);
+        Self { machine, server, user, checks }
+    }
+
+    async fn warm() -> Self {
+        let scene = Self::new().await;
+        for check in &scene.checks {
+            check.warm(&scene.server).await;
+        }
+        scene
+    }
+}
+
+#[tokio::test]
+async fn the_allocations_of_each_check_do_not_grow() {
+    let Scene { machine, server, checks, .. } = Scene::new().await;
+    let mut grown = Vec::new();
+    for (check, (name, max_cached, max_computed)) in checks.iter().zip(ALLOCATIONS) {
+        // A new header name results in a new key. The minimum excludes the growth of tables.
+        let names = ["x-a", "x-b", "x-c", "x-d"];
+        let computed = names.map(|name| check.with(name, "1").allocations(&server));
+        let computed = computed.into_iter().min().unwrap();
+        // Neither time, nor the writes of others, nor the headers of a proxy end a response.
+        machine.pass(1000);
+        server.register(&format!("{}@example.com", name.replace(' ', ""))).await;
+        let cached = check.with("x-d", "2").allocations(&server);
+        if cached > max_cached || computed > max_computed {
+            grown.push((name, cached, computed));
+        }
+    }
+    assert!(grown.is_empty(), "{grown:?}");
+}
+
+#[tokio::test]
+async fn a_cached_check_shows_each_change_at_once() {
+    let Scene { server, user, checks, .. } = Scene::warm().await;
+    let [session, _, userinfo, _, proxy, _] = &checks;
+    manage(&server, "PATCH", &format!("/users/{user}"), json!({ "firstName": "Ada" })).await;
+    assert_eq!(session.send(&server).await.json()["data"]["firstName"], "Ada");
+    assert_eq!(userinfo.send(&server).await.json()["given_name"], "Ada");
+
+    proxy.warm(&server).await;
+    let group = text(&manage(&server, "POST", "/groups", json!({ "name": "staff" })).await["id"]);
+    manage(&server, "PUT", &format!("/groups/{group}/members/{user}"), json!({})).await;
+    assert_eq!(userinfo.send(&server).await.json()["groups"], json!(["staff"]));
+    assert!(proxy.send(&server).await.headers.values().any(|value| value == "staff"));
+
+    for check in &checks {
+        check.warm(&server).await;
+    }
+    manage(&server, "POST", &format!("/users/{user}/suspend"), json!({})).await;
+    for check in &checks {
+        assert!(!check.is_accepted(&server).await, "{check:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_change_of_the_settings_ends_a_cached_check() {
+    let Scene { server, checks: [.., key], .. } = Scene::warm().await;
+    let settings = json!({ "settings": { "accessKeys": { "enabled": false } } });
+    server
+        .send(bearing(Request::patch("/admin/tenants/default"), &server.operator), &settings)
+        .await;
+    assert!(!key.is_accepted(&server).await);
+}
+
+#[tokio::test]
+async fn a_cached_check_ends_in_the_millisecond_of_the_expiry() {
+    let Scene { machine, server, checks, .. } = Scene::new().await;
+    let [session, permission, userinfo, introspection, _, key] = &checks;
+    let described = introspection.send(&server).await.json();
+    let ttl = described["exp"].as_u64().unwrap() - described["iat"].as_u64().unwrap();
+    let all =
+        [(600, key), (ttl, userinfo), (ttl, introspection), (3600, session), (3600, permission)];
+    let mut elapsed = 1000;
+    for seconds in BTreeSet::from(all.map(|(seconds, _)| seconds)) {
+        let ending = || all.iter().filter(|(end, _)| *end == seconds).map(|(_, check)| check);
+        // The first step records the activity.
+        for step in [seconds * 1000 - elapsed - 2000, 1000, 999] {
+            machine.pass(step);
+            for check in ending() {
+                check.warm(&server).await;
+            }
+        }
+        machine.pass(1);
+        elapsed = seconds * 1000;
+        for check in ending() {
+            assert!(!check.is_accepted(&server).await, "{check:?}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_cached_check_counts_in_its_rate_limit() {
+    let Scene { server, checks, .. } = Scene::warm().await;
+    for check in &checks {
+        let remaining = async |check: &Check| {
+            check.send(&server).await.header("x-ratelimit-remaining").parse::<u32>().unwrap()
+        };
+        let computed = remaining(&check.with("x-a", "1")).await;
+        assert_eq!([remaining(check).await, remaining(check).await], [computed - 1, computed - 2]);
+    }
+    for _ in 0..1000 {
+        checks[0].send(&server).await;
+    }
+    checks[0].send(&server).await.expect_error(429, "rate_limit_exceeded");
+}
+
+#[tokio::test]
+async fn a_cached_check_answers_no_other_request() {
+    let Scene { server, checks, .. } = Scene::warm().await;
+    let [session, permission, _, introspection, proxy, key] = &checks;
+    let of_tenant = session.with("x-tenant-id", "default");
+    of_tenant.warm(&server).await;
+    let others = [
+        of_tenant.with("x-tenant-id", "other"),
+        session.with("authorization", "Bearer x"),
+        permission.with("content-type", "text/plain"),
+        Check { body: introspection.body.replace("secret=", "secret=x"), ..introspection.clone() },
+        key.with("x-api-key", &server.publishable),
+        proxy.with("cookie", "a=b"),
+        proxy.with("x-forwarded-uri", "/.janua/callback"),
+        proxy.with("x-forwarded-uri", "/.janua/logout"),
+        // The logout has ended the cookie.
+        proxy.clone(),
+    ];
+    for other in others {
+        assert!(!other.is_accepted(&server).await, "{other:?}");
+    }
+}
