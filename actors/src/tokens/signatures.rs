@@ -1,4 +1,4 @@
-//! Signatures and key pairs for extensions. RSA occupies a core, so they have a pool of their own.
+//! Signatures and key pairs for extensions. RSA occupies a core, so it has a pool of their own.
 
 use std::num::NonZeroUsize;
 use std::sync::Arc;
@@ -78,16 +78,24 @@ impl SignatureJob {
     /// Signs on this node.
     pub async fn run(self, node: &Arc<LocalNode>) -> Result<Vec<u8>, RequestError> {
         let (Self { party, tenant_key, key, message }, shared) = (self, node.clone());
-        let sign = move || {
-            let id = (key.kid.clone(), key.algorithm);
-            let signer = shared.signatures.signers.get_or_insert_with(&id, || {
-                let tenant_key = decrypt_tenant_key(&shared.cluster_key, &tenant_key)?;
-                Ok::<_, RequestError>(Arc::new(Signer::decrypt(&key, &tenant_key)?))
-            })?;
-            Ok(signer.sign(message.as_bytes(), false)?)
-        };
+        let sign = move || sign_here(&shared, &tenant_key, &key, &message);
         node.signatures.run(party, sign).await
     }
+}
+
+/// Signs on the calling thread.
+fn sign_here(
+    node: &LocalNode,
+    tenant_key: &Encrypted,
+    key: &SigningKey,
+    message: &str,
+) -> Result<Vec<u8>, RequestError> {
+    let id = (key.kid.clone(), key.algorithm);
+    let signer = node.signatures.signers.get_or_insert_with(&id, || {
+        let tenant_key = decrypt_tenant_key(&node.cluster_key, tenant_key)?;
+        Ok::<_, RequestError>(Arc::new(Signer::decrypt(key, &tenant_key)?))
+    })?;
+    Ok(signer.sign(message.as_bytes(), false)?)
 }
 
 impl TenantRef {
@@ -104,10 +112,16 @@ impl TenantRef {
     }
 
     /// Signs with a key of `generate_key`. If another node received the request, that node may sign.
+    ///
+    /// Decision: only RSA moves to another thread or node. Other signatures cost less than the transfer.
     pub async fn sign(&self, key: &SigningKey, message: &str) -> Result<Vec<u8>, RequestError> {
+        let cached = self.cached().await?;
+        if key.algorithm != Algorithm::RS256 {
+            return sign_here(self.node(), &cached.tenant.key, key, message);
+        }
         let job = SignatureJob {
             party: self.party(None),
-            tenant_key: self.cached().await?.tenant.key.clone(),
+            tenant_key: cached.tenant.key.clone(),
             key: key.clone(),
             message: message.into(),
         };

@@ -3,22 +3,27 @@
 from uuid import uuid4
 
 import httpx
+import jwt
 import pytest
 from conftest import PASSWORD, URLS, new_address
 
 from janua import InvalidTokenError, JanuaClient, params
 
 
-def test_a_token_of_the_provider_is_verified_for_its_resource_server(janua: JanuaClient) -> None:
+@pytest.mark.parametrize("algorithm", ["RS256", "ES256"])
+def test_a_token_of_the_provider_is_verified_for_its_resource_server(janua: JanuaClient, algorithm: str) -> None:
     audience, provider = f"https://api.example/{uuid4()}", f"{URLS[0]}/tenants/default"
     claims: list[params.CustomClaim] = [{"name": "organization_id", "value": "'own'", "in_": ["accessToken"]}]
-    janua.resource_servers.create(name="API", identifier=audience, scopes=[{"name": "read"}], claims=claims)
+    janua.resource_servers.create(
+        name="API", identifier=audience, scopes=[{"name": "read"}], claims=claims, access_token_algorithm=algorithm
+    )
     client = janua.clients.create(
         name="Job", grant_types=["client_credentials"], resources=[{"identifier": audience, "scopes": ["read"]}]
     )
     issuer = httpx.get(f"{provider}/.well-known/openid-configuration").json()["issuer"]
     form = {"grant_type": "client_credentials", "client_id": client.id, "client_secret": client.secret}
     token = httpx.post(f"{provider}/oauth/token", data=form).json()["access_token"]
+    assert jwt.get_unverified_header(token)["alg"] == algorithm
 
     verified = janua.verify_oauth_token(token, issuer=issuer, audience=audience)
     assert (verified.client_id, verified.scopes) == (client.id, ["read"])

@@ -138,6 +138,12 @@ test('a token of the OpenID provider is verified for its resource server', async
   const token = await issue();
   const verified = await janua.verifyOAuthToken(token, { issuer, audience });
   assert.deepEqual([verified.client_id, verified.tier], [clientId, 2]);
+  for (const accessTokenAlgorithm of ['ES256', 'RS256']) {
+    await janua.clients.update(clientId, { accessTokenAlgorithm });
+    const signed = await issue();
+    assert.equal(JSON.parse(Buffer.from(signed.split('.')[0], 'base64url')).alg, accessTokenAlgorithm);
+    await janua.verifyOAuthToken(signed, { issuer, audience });
+  }
 
   const { user, session } = await janua.auth.register({ email: newEmail(), password });
   assert.deepEqual(await janua.claims.preview({ userId: user.id, claims }), { claims: { tier: 2 }, errors: [] });
