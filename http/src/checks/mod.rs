@@ -8,12 +8,12 @@ mod cache;
 mod key;
 
 use std::future::poll_fn;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures::future::BoxFuture;
 use http::{HeaderName, HeaderValue, StatusCode};
 use janua_base::caches;
 use janua_base::dependencies::{self, Dependencies};
@@ -133,7 +133,7 @@ pub(crate) async fn answer(
 /// Runs a check, and returns its dependencies if it has completed without waiting.
 pub(crate) async fn compute(
     app: &App,
-    mut check: BoxFuture<'_, Result<Response, Error>>,
+    mut check: Pin<Box<impl Future<Output = Result<Response, Error>>>>,
 ) -> Result<(Response, Option<Dependencies>), Error> {
     let now = app.runtime()?.clock().now();
     let end = now.after(MAX_AGE);
