@@ -1,11 +1,12 @@
 //! The admin console: its static files, the pages on which an administrator signs in, and the endpoints for
 //! administrators. The console itself is a client of the REST API.
 //!
-//! Invariant: all addresses are relative, and all pages are directly below `/console/`. The console therefore works behind
+//! Invariant: all addresses are relative, and its own pages are directly below `/console/`. The console therefore works behind
 //! any proxy and base path.
 
 pub mod administrators;
 mod assets;
+mod documentation;
 mod modules;
 mod page;
 mod passkeys;
@@ -22,6 +23,7 @@ pub use self::protocol::ConsoleProtocol;
 pub fn capability() -> Capability {
     let all = [
         assets::endpoints(),
+        documentation::endpoints(),
         sign_in::endpoints(),
         setup::endpoints(),
         passkeys::endpoints(),

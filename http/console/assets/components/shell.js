@@ -62,6 +62,7 @@ export function Shell({ navigation, tenant, children }) {
   const selectTenant = () => showFinder({ title: t('Select a tenant'), useGroups: (text) => [useTenantMatches(text)] });
   const toggleMenu = () => setMenuOpen(!isMenuOpen);
   const name = tenant?.name ?? tenantId;
+  const help = groups.flatMap(({ pages }) => pages).find(({ name }) => name === page)?.help ?? 'console';
   return html`
     <div class="shell console ${isMenuOpen ? 'menu-open' : ''}">
       <header class="topbar">
@@ -76,6 +77,7 @@ export function Shell({ navigation, tenant, children }) {
         <button class="plain find" aria-haspopup="dialog" aria-keyshortcuts="/ Control+K" onClick=${search}>
           <${Icon} name="search" /><span>${t('Search')}</span><kbd aria-hidden="true">Ctrl K</kbd>
         </button>
+        <${ExternalLink} href=${`docs/${help}.md`}>${t('Help')}<//>
       </header>
       <${Sidebar} groups=${groups} current=${page} onClick=${() => setMenuOpen(false)} />
       <main ref=${main} tabindex="-1">

@@ -514,6 +514,7 @@ export default {
   'Health': 'Estado',
   'Healthy': 'En buen estado',
   'Held': 'Retenida',
+  'Help': 'Ayuda',
   'Help users to sign in': 'Ayudar a los usuarios a iniciar sesión',
   'Hide': 'Ocultar',
   'Hide whether an address has an account': 'Ocultar si una dirección tiene cuenta',

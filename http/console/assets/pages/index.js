@@ -27,6 +27,7 @@ import { Webhook, Webhooks } from './webhooks.js';
 /**
  * @typedef {object} PageEntry
  * @property {string} name segment of the address
+ * @property {string} help path of a page in `docs`, without `.md`
  * @property {string} label
  * @property {IconName} icon
  * @property {AdminRole} role
@@ -43,9 +44,10 @@ import { Webhook, Webhooks } from './webhooks.js';
 export const NAVIGATION = [
   {
     pages: [
-      { name: 'overview', label: t('Overview'), icon: 'home', role: 'viewer', component: Overview },
+      { name: 'overview', help: 'console', label: t('Overview'), icon: 'home', role: 'viewer', component: Overview },
       {
         name: 'users',
+        help: 'concepts/users',
         label: t('Users'),
         icon: 'users',
         role: 'viewer',
@@ -53,16 +55,32 @@ export const NAVIGATION = [
         detail: User,
         places: () => [{ label: t('Awaiting approval'), params: { status: 'pending' } }],
       },
-      { name: 'groups', label: t('Groups'), icon: 'layers', role: 'viewer', component: Groups, detail: Group },
+      {
+        name: 'groups',
+        help: 'concepts/groups',
+        label: t('Groups'),
+        icon: 'layers',
+        role: 'viewer',
+        component: Groups,
+        detail: Group,
+      },
       {
         name: 'organizations',
+        help: 'concepts/organizations',
         label: t('Organizations'),
         icon: 'building',
         role: 'viewer',
         component: Organizations,
         detail: Organization,
       },
-      { name: 'audit', label: t('Audit log'), icon: 'list', role: 'viewer', component: AuditLog },
+      {
+        name: 'audit',
+        help: 'behaviour/audit',
+        label: t('Audit log'),
+        icon: 'list',
+        role: 'viewer',
+        component: AuditLog,
+      },
     ],
   },
   {
@@ -70,6 +88,7 @@ export const NAVIGATION = [
     pages: [
       {
         name: 'applications',
+        help: 'concepts/applications',
         label: t('Applications'),
         icon: 'apps',
         role: 'viewer',
@@ -77,9 +96,18 @@ export const NAVIGATION = [
         detail: Application,
         places: applicationPlaces,
       },
-      { name: 'sign-in', label: t('Sign-in'), icon: 'signIn', role: 'viewer', component: SignIn, places: signInPlaces },
+      {
+        name: 'sign-in',
+        help: 'behaviour/sign-up',
+        label: t('Sign-in'),
+        icon: 'signIn',
+        role: 'viewer',
+        component: SignIn,
+        places: signInPlaces,
+      },
       {
         name: 'ldap',
+        help: 'guides/ldap',
         label: 'LDAP',
         icon: 'server',
         role: 'viewer',
@@ -89,6 +117,7 @@ export const NAVIGATION = [
       },
       {
         name: 'branding',
+        help: 'guides/branding',
         label: t('Branding'),
         icon: 'brush',
         role: 'viewer',
@@ -97,6 +126,7 @@ export const NAVIGATION = [
       },
       {
         name: 'texts',
+        help: 'behaviour/texts',
         label: t('Texts'),
         icon: 'globe',
         role: 'viewer',
@@ -105,40 +135,86 @@ export const NAVIGATION = [
       },
       {
         name: 'delivery',
+        help: 'guides/smtp',
         label: t('Email delivery'),
         icon: 'mail',
         role: 'viewer',
         component: Delivery,
         places: () => [{ label: t('Set up SMTP'), keywords: 'webhook mail.smtpUrl' }],
       },
-      { name: 'permissions', label: t('Permissions'), icon: 'lock', role: 'viewer', component: Permissions },
+      {
+        name: 'permissions',
+        help: 'behaviour/roles',
+        label: t('Permissions'),
+        icon: 'lock',
+        role: 'viewer',
+        component: Permissions,
+      },
       {
         name: 'api-keys',
+        help: 'behaviour/api-keys',
         label: t('API keys'),
         icon: 'key',
         role: 'viewer',
         component: ApiKeys,
         places: () => [{ label: t('Rate limit') }],
       },
-      { name: 'webhooks', label: t('Webhooks'), icon: 'send', role: 'viewer', component: Webhooks, detail: Webhook },
+      {
+        name: 'webhooks',
+        help: 'guides/webhooks',
+        label: t('Webhooks'),
+        icon: 'send',
+        role: 'viewer',
+        component: Webhooks,
+        detail: Webhook,
+      },
       {
         name: 'hooks',
+        help: 'guides/hooks',
         label: t('Hooks'),
         icon: 'code',
         role: 'admin',
         component: Hooks,
         places: () => [{ label: t('Hook'), keywords: 'registration login password migration' }],
       },
-      { name: 'administrators', label: t('Administrators'), icon: 'shield', role: 'viewer', component: Administrators },
+      {
+        name: 'administrators',
+        help: 'behaviour/administrators',
+        label: t('Administrators'),
+        icon: 'shield',
+        role: 'viewer',
+        component: Administrators,
+      },
     ],
   },
   {
     label: t('Operate'),
     pages: [
-      { name: 'tenants', label: t('Tenants'), icon: 'layers', role: 'operator', component: Tenants },
-      { name: 'cluster', label: t('Cluster'), icon: 'server', role: 'operator', component: Cluster },
-      { name: 'backups', label: t('Backups'), icon: 'archive', role: 'operator', component: Backups },
-      { name: 'mail', label: t('Mail'), icon: 'mail', role: 'operator', component: Mail },
+      {
+        name: 'tenants',
+        help: 'concepts/tenants',
+        label: t('Tenants'),
+        icon: 'layers',
+        role: 'operator',
+        component: Tenants,
+      },
+      {
+        name: 'cluster',
+        help: 'operations/cluster',
+        label: t('Cluster'),
+        icon: 'server',
+        role: 'operator',
+        component: Cluster,
+      },
+      {
+        name: 'backups',
+        help: 'operations/backups',
+        label: t('Backups'),
+        icon: 'archive',
+        role: 'operator',
+        component: Backups,
+      },
+      { name: 'mail', help: 'guides/smtp', label: t('Mail'), icon: 'mail', role: 'operator', component: Mail },
     ],
   },
 ];
