@@ -37,6 +37,8 @@ fn every_document_is_reachable_from_the_index() {
     let mut unreached: BTreeSet<_> = documents(&root().join("docs")).into_iter().collect();
     unreached.extend(entries(&root()).filter(|path| is_document(path)));
     let mut pending = vec![root().join("docs/README.md")];
+    // The navigation of the site is no page.
+    unreached.remove(&root().join("docs/SUMMARY.md"));
     while let Some(document) = pending.pop() {
         if unreached.remove(&document) {
             pending.extend(links(&document).into_iter().map(|link| link.file));

@@ -10,6 +10,7 @@ mod documents;
 mod errors;
 mod events;
 mod floors;
+mod generated_pages;
 mod layout;
 mod links;
 mod members;
