@@ -47,6 +47,21 @@ fn every_document_is_reachable_from_the_index() {
     assert!(unreached.is_empty(), "no link leads to {unreached:#?}");
 }
 
+/// The API reference names a domain and a repository that this project does not control.
+#[test]
+fn only_tests_name_the_domain_and_the_repository_of_the_api_reference() {
+    let names = Regex::new(r"janua\.dev\b|madfam-io").unwrap();
+    let (tests, mut pending) = (root().join("tests"), vec![root(), root().join(".github")]);
+    let mut found = Vec::new();
+    while let Some(path) = pending.pop() {
+        pending.extend(entries(&path).filter(|entry| *entry != tests));
+        if fs::read_to_string(&path).is_ok_and(|text| names.is_match(&text)) {
+            found.push(path);
+        }
+    }
+    assert!(found.is_empty(), "{found:#?}");
+}
+
 pub fn root() -> PathBuf {
     workspace().canonicalize().expect("the workspace")
 }

@@ -29,7 +29,7 @@ async fn pass_with_failing_cluster(mut tests: Command) {
 async fn pass(mut tests: Command, nodes: &[&Node], keys: Keys) {
     let addresses: Vec<_> = nodes.iter().map(|node| node.api.base()).collect();
     tests.env("JANUA_URL", addresses.join(","));
-    tests.env("JANUA_API_KEY", keys.secret).env("JANUA_OPERATOR_TOKEN", keys.operator);
+    tests.env("JANUA_SECRET_KEY", keys.secret).env("JANUA_OPERATOR_TOKEN", keys.operator);
     let running = tokio::task::spawn_blocking(move || tests.output());
     let output = running.await.expect("the task ends").expect("the test runner starts");
     let text =

@@ -32,9 +32,6 @@ use crate::error::{Code, Error};
 use crate::fields::string;
 use crate::input::{JSON, Schemas};
 
-/// URL of the project's repository.
-const REPOSITORY: &str = "https://github.com/madfam-io/janua";
-
 /// URL of the license text.
 const LICENSE: &str = "https://www.apache.org/licenses/LICENSE-2.0";
 
@@ -130,7 +127,7 @@ fn document(app: &App, public_url: &str) -> OpenApi {
         TagBuilder::new().name(name).description(Some(description)).build()
     };
     OpenApiBuilder::new()
-        .info(info())
+        .info(info(public_url))
         .tags(Some(app.tags.iter().copied().map(described)))
         // The relative server is first, so that the interactive documentation calls the server that
         // it was loaded from.
@@ -143,8 +140,9 @@ fn document(app: &App, public_url: &str) -> OpenApi {
         .build()
 }
 
-fn info() -> Info {
-    let contact = ContactBuilder::new().name(Some("Janua")).url(Some(REPOSITORY)).build();
+fn info(public_url: &str) -> Info {
+    let reference = format!("{public_url}/docs");
+    let contact = ContactBuilder::new().name(Some("Janua")).url(Some(reference)).build();
     let license = LicenseBuilder::new().name(env!("CARGO_PKG_LICENSE")).url(Some(LICENSE)).build();
     InfoBuilder::new()
         .title("Janua API")

@@ -7,7 +7,7 @@ from fastapi.security import HTTPAuthorizationCredentials, HTTPBearer
 
 from janua import AccessToken, AsyncJanuaClient, InvalidTokenError
 
-janua = AsyncJanuaClient(api_key=os.environ["JANUA_API_KEY"], base_url=os.environ["JANUA_URL"])
+janua = AsyncJanuaClient(api_key=os.environ["JANUA_SECRET_KEY"], base_url=os.environ["JANUA_URL"])
 app = FastAPI()
 
 Bearer = Annotated[HTTPAuthorizationCredentials, Depends(HTTPBearer())]

@@ -10,7 +10,7 @@ import pytest
 from janua import AsyncJanuaClient, JanuaClient
 
 URLS = os.environ["JANUA_URL"].split(",")
-API_KEY = os.environ["JANUA_API_KEY"]
+API_KEY = os.environ["JANUA_SECRET_KEY"]
 OPERATOR_TOKEN = os.environ["JANUA_OPERATOR_TOKEN"]
 PASSWORD = "SecurePassword123!"
 
@@ -38,15 +38,14 @@ def operator() -> Iterator[JanuaClient]:
 
 @pytest.fixture
 def production(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Lets the node answer for https://api.janua.dev, so that published examples run without a change."""
+    """Sends all requests to the node, so that published examples run without a change."""
     build = httpx.Request.__init__
 
     def redirected(request: httpx.Request, method: str, url: httpx.URL | str, **arguments: object) -> None:
         build(request, method, httpx.URL(url), **arguments)  # type: ignore[arg-type]
-        if request.url.host.endswith("janua.dev"):
-            node = httpx.URL(URLS[0])
-            request.url = request.url.copy_with(scheme=node.scheme, host=node.host, port=node.port)
-            request.headers["Host"] = node.netloc.decode()
+        node = httpx.URL(URLS[0])
+        request.url = request.url.copy_with(scheme=node.scheme, host=node.host, port=node.port)
+        request.headers["Host"] = node.netloc.decode()
         if request.headers.get("X-API-Key") == "your-api-key":
             request.headers["X-API-Key"] = API_KEY
 

@@ -53,7 +53,7 @@ def test_every_code_block_of_the_readme_runs(capsys: pytest.CaptureFixture[str])
 
 def test_the_api_protects_its_routes(janua: JanuaClient, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("JANUA_URL", URLS[0])
-    monkeypatch.setenv("JANUA_API_KEY", API_KEY)
+    monkeypatch.setenv("JANUA_SECRET_KEY", API_KEY)
     source = PROJECT / "examples" / "api.py"
     assert len(source.read_text().splitlines()) < 60
     monkeypatch.syspath_prepend(str(source.parent))

@@ -13,7 +13,7 @@ PROGRAM = """
 import importlib.metadata, pathlib, janua
 assert importlib.metadata.version("janua") == janua.__version__
 assert (pathlib.Path(janua.__file__).parent / "py.typed").exists()
-janua.JanuaClient(base_url="https://api.janua.dev")
+janua.JanuaClient(base_url="https://id.example.com")
 """
 
 

@@ -86,11 +86,12 @@ def test_an_access_key_is_accepted_as_a_bearer_token(new_client: Callable[[], An
     organization, keys = SERVER.organizations.create(name="Acme").id, SERVER.access_keys.organizations
     member, viewer = (keys.create(organization, name="CI", role=role) for role in ("member", "viewer"))
 
-    def get(key: str | None) -> Any:
-        return new_client().get("/articles", headers={"Authorization": f"Bearer {key}", "Accept": "text/html"})
+    def get(key: str | None, route: str = "/articles") -> Any:
+        return new_client().get(route, headers={"Authorization": f"Bearer {key}", "Accept": "text/html"})
 
     response = get(member.key)
     assert (response.content.decode(), response.headers["Cache-Control"]) == (organization, "private, no-store")
+    assert get(member.key, "/public").status_code == 403
     keys.revoke(organization, member.id)
     assert [get(key).status_code for key in (viewer.key, member.key)] == [403, 401]
     assert JanuaClient(base_url="http://janua.invalid").access_keys.verify(key="jak_1_" + "0" * 51) is None

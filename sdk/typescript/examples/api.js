@@ -1,7 +1,7 @@
 import { JanuaClient, JanuaError } from '@janua/sdk';
 import express from 'express';
 
-const janua = new JanuaClient({ baseUrl: process.env.JANUA_URL, apiKey: process.env.JANUA_API_KEY });
+const janua = new JanuaClient({ baseUrl: process.env.JANUA_URL, apiKey: process.env.JANUA_SECRET_KEY });
 
 const requireToken = (permission) => async (request, response, next) => {
   const token = request.get('Authorization')?.replace(/^Bearer /i, '') ?? '';

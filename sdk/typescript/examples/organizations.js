@@ -1,6 +1,6 @@
 import { JanuaClient } from '@janua/sdk';
 
-const server = new JanuaClient({ baseUrl: process.env.JANUA_URL, apiKey: process.env.JANUA_API_KEY });
+const server = new JanuaClient({ baseUrl: process.env.JANUA_URL, apiKey: process.env.JANUA_SECRET_KEY });
 
 export async function definePermissions() {
   await server.permissions.create({ id: 'projects:read', name: 'Read projects', roles: ['viewer'] });

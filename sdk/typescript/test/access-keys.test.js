@@ -26,6 +26,7 @@ test('the middleware accepts an access key as a bearer token', async (context) =
   assert.equal(accepted.headers.get('Cache-Control'), 'private, no-store');
   assert.equal((await accepted.json()).organizationId, id);
   assert.equal((await send(key, 'content:write')).status, 403);
+  assert.equal((await send(key)).status, 403);
   assert.equal((await send(key, 'content:read', '198.51.100.1')).status, 401);
   await accessKeys.organizations.revoke(id, keyId);
   assert.equal((await send(key)).status, 401);
@@ -36,7 +37,7 @@ test('the middleware accepts an access key as a bearer token', async (context) =
 });
 
 test('the first example of the guide works', async () => {
-  process.env.JANUA_API_KEY = tenant.secretKey;
+  process.env.JANUA_SECRET_KEY = tenant.secretKey;
   const [, code] = (await readFile('../../docs/guides/access-keys.md', 'utf8')).match(/```js\n(.*?)```/s);
   await mkdir('test/tmp', { recursive: true });
   await writeFile('test/tmp/access-keys.js', `${code}\nexport { janua };`);

@@ -64,7 +64,7 @@ test('the commands of the guides configure a tenant', async () => {
     const tenant = await createTenant();
     const { code } = (await blocksOf(guide)).find((block) => block.code.startsWith('curl'));
     const command = code.replace('http://localhost:3000', baseUrl).replace('tenants/default', `tenants/${tenant.id}`);
-    const env = { ...process.env, JANUA_API_KEY: tenant.secretKey };
+    const env = { ...process.env, JANUA_SECRET_KEY: tenant.secretKey };
     const { success, data } = JSON.parse(execFileSync('sh', ['-c', command], { env, stdio: 'pipe' }));
     assert.ok(success, guide);
     assert.equal(
@@ -76,7 +76,7 @@ test('the commands of the guides configure a tenant', async () => {
 
 test('the steps of the guide about organizations work', async () => {
   const tenant = await createTenant();
-  process.env.JANUA_API_KEY = tenant.secretKey;
+  process.env.JANUA_SECRET_KEY = tenant.secretKey;
   const guide = await import('../examples/organizations.js');
   const [owner, member] = [
     await signUp({ apiKey: tenant.publishableKey }),

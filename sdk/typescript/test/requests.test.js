@@ -6,7 +6,7 @@ import { JanuaClient, JanuaError } from '@janua/sdk';
 import { baseUrl, createTenant, newEmail, password, server } from './support/node.js';
 import { startProxy } from './support/proxy.js';
 
-const apiKey = process.env.JANUA_API_KEY;
+const apiKey = process.env.JANUA_SECRET_KEY;
 
 test('an error has the code, the rejected fields and the id of the request', async () => {
   const error = await server.auth.register({ email: 'nobody', password }).catch((error) => error);

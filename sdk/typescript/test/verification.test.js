@@ -38,7 +38,7 @@ for (const signingAlgorithm of ['ES256', 'EdDSA', 'RS256']) {
 test('access tokens are verified with older keys while the server is unavailable', async (context) => {
   let isAvailable = true;
   const interruptedFetch = (url, init) => (isAvailable ? fetch(url, init) : Promise.reject(new TypeError('no route')));
-  const janua = new JanuaClient({ baseUrl, apiKey: process.env.JANUA_API_KEY, fetch: interruptedFetch, maxRetries: 0 });
+  const janua = new JanuaClient({ baseUrl, apiKey: process.env.JANUA_SECRET_KEY, fetch: interruptedFetch, maxRetries: 0 });
   const { user, session } = await janua.auth.register({ email: newEmail(), password });
   isAvailable = false;
   await assert.rejects(janua.verifyAccessToken(session.accessToken), { code: 'connection_failed' });

@@ -19,7 +19,7 @@ async fn the_commands_of_the_guide_lead_to_a_login() {
             .next()
             .unwrap()
             .replace("$ORGANIZATION", &acme.id)
-            .replace("$SECRET_KEY", &node.keys().secret)
+            .replace("$JANUA_SECRET_KEY", &node.keys().secret)
             .replace("$CONNECTION", result["id"].as_str().unwrap_or_default())
             .replace("https://idp.acme.example/metadata", &provider.metadata_url());
         let response = run_commands(&command, &node.api.address()).await;

@@ -56,7 +56,7 @@ test('a retry of two requests connects an application with one key', async () =>
   await page.route('**/api-keys', (route) => route.fetch().then(() => route.abort()), { times: 1 });
   await visitor.button('Connect').click();
   await visitor.button('Try again').click();
-  await visitor.see('JANUA_API_KEY=jsk_');
+  await visitor.see('JANUA_SECRET_KEY=jsk_');
   assert.equal((await shop.api('GET /api-keys')).apiKeys.filter(({ name }) => name.startsWith('Django')).length, 1);
   await visitor.check('connected', /ERR_FAILED/);
   await visitor.button('Done').click();

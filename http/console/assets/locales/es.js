@@ -294,7 +294,7 @@ export default {
   'Changed the role of {name}.': 'Se ha cambiado el rol de {name}.',
   'Changes everything in this tenant.': 'Cambia todo en este tenant.',
   'Check a user': 'Comprobar un usuario',
-  'CHECKOUT is your clone of Janua, with the built SDK.': 'CHECKOUT es tu clon de Janua, con el SDK compilado.',
+  'CHECKOUT is your clone of Janua.': 'CHECKOUT es tu clon de Janua.',
   'Choose your framework or product.': 'Elige tu framework o producto.',
   'Clear filters': 'Quitar filtros',
   'Client authentication': 'Autenticación del cliente',

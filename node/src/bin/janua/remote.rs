@@ -17,8 +17,8 @@ use crate::output::{print_error, print_result, printable};
 /// Variable with the operator token. Other users could read a flag.
 const TOKEN: &str = "JANUA_OPERATOR_TOKEN";
 
-/// Variables with a secret key, for the commands that accept one.
-const SECRET_KEYS: [&str; 2] = ["JANUA_SECRET_KEY", "JANUA_API_KEY"];
+/// Variable with a secret key, for the commands that accept one.
+const SECRET_KEY: &str = "JANUA_SECRET_KEY";
 
 /// Timeout for connecting, and for each read.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -108,8 +108,8 @@ impl Remote {
         tenant: Option<TenantId>,
     ) -> Result<OperatorClient, Failure> {
         let value = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
-        let Some(token) = value(TOKEN).or_else(|| SECRET_KEYS.into_iter().find_map(value)) else {
-            return Err(Failure::Usage(format!("set {TOKEN}, or {}", SECRET_KEYS[0])));
+        let Some(token) = value(TOKEN).or_else(|| value(SECRET_KEY)) else {
+            return Err(Failure::Usage(format!("set {TOKEN}, or {SECRET_KEY}")));
         };
         let node = self.with_token(token)?;
         let tenant = tenant.or((!node.has_secret_key()).then(TenantId::default_tenant));

@@ -103,7 +103,7 @@ class Nodes:
         urls = [base_url] if isinstance(base_url, str) else base_url
         self._urls = [url.rstrip("/") for url in urls]
         if not self._urls or not all(url.startswith(("http://", "https://")) for url in self._urls):
-            raise ValueError("base_url must be a URL such as https://api.janua.dev, or a list of them")
+            raise ValueError("base_url must be a URL such as https://id.example.com, or a list of them")
         self._current = 0
         self.clock = ServerClock()
 

@@ -40,7 +40,7 @@ class JanuaMiddleware:
 
 
 def require_auth(permission: str | None = None) -> Callable[[View], View]:
-    """Returns a decorator of views. It accepts only users and access keys with the permission, if there is one."""
+    """Returns a decorator of views. It admits users or, with a permission, the users and access keys that have it."""
     if callable(permission):
         raise TypeError("write @require_auth() with parentheses")
 

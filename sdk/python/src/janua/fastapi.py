@@ -56,7 +56,7 @@ async def current_visitor(request: Request) -> Visitor:
 
 
 def require_auth(permission: str | None = None, /) -> Callable[[Request], Awaitable[SessionUser | ValidAccessKey]]:
-    """Returns a dependency that returns the user or the access key. They need the permission, if there is one.
+    """Returns a dependency that returns the user. With a permission, it returns the user or access key that has it.
 
     Decision: the parameter is positional only. `Depends(require_auth)` without a call then fails, and admits nobody.
     """

@@ -47,7 +47,7 @@ export function januaMiddleware(options?: AuthOptions | JanuaAuth): Middleware {
   });
 }
 
-/** Accepts only signed-in users and valid access keys, with the permission if there is one. */
+/** Admits signed-in users. With a permission, it admits the users and access keys that have it. */
 export function requireAuth(permission?: string): Middleware {
   return middleware(async ({ visitor }) => {
     if (!visitor) throw new Error('requireAuth needs app.use(januaMiddleware()) before it');

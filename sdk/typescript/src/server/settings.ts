@@ -4,7 +4,7 @@ import type { TransportOptions } from '../transport.js';
 export interface AuthOptions extends Pick<TransportOptions, 'fetch' | 'maxRetries' | 'timeout'> {
   /** Address of Janua, or of several nodes. Browsers must reach it too. `JANUA_URL` */
   baseUrl?: string | string[];
-  /** Secret key of the tenant. `JANUA_API_KEY` */
+  /** Secret key of the tenant. `JANUA_SECRET_KEY` */
   apiKey?: string;
   /** Id of the tenant; `default` by default. `JANUA_TENANT_ID` */
   tenantId?: string;
@@ -55,7 +55,7 @@ export function settingsOf({ fetch, maxRetries = 2, timeout = 5_000, ...options 
   return {
     // A visitor can exhaust the own limit. Waiting requests would then occupy the application.
     client: { baseUrl, tenantId, fetch, maxRetries, timeout, retriesRateLimit: false },
-    apiKey: required('apiKey', 'JANUA_API_KEY'),
+    apiKey: required('apiKey', 'JANUA_SECRET_KEY'),
     origin: new URL(appUrl).origin,
     secrets,
     cookieName,

@@ -82,7 +82,7 @@ export class Visitor {
   /**
    * Returns `undefined` for a user or access key with the permission, and else the response that rejects the request:
    * a redirect to the login or to the step of an organization for a page, 401, 403 or 503.
-   * It also rejects changes that a page of another origin requests.
+   * It also rejects changes that a page of another origin requests. Without a permission, it admits only users.
    */
   async guard(permission?: string, context?: PermissionContext): Promise<Response | undefined> {
     if (this.#authentication.hasKey) return this.#guardKey(permission, context);
@@ -110,7 +110,9 @@ export class Visitor {
     }
     if (this.error) return failure(request, this.error);
     if (!this.accessKey) return reject(request, 401, 'invalid_token', 'The access key is invalid.');
-    if (permission === undefined || (await this.has(permission, context))) return undefined;
+    // Decision: a key is limited to its permissions, so a route that names none is closed to it.
+    if (permission === undefined) return reject(request, 403, 'insufficient_permissions', 'This route needs a login.');
+    if (await this.has(permission, context)) return undefined;
     return reject(request, 403, 'insufficient_permissions', `The access key needs the permission ${permission}.`);
   }
 

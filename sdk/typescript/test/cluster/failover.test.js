@@ -3,10 +3,10 @@ import test from 'node:test';
 
 import { JanuaClient } from '@janua/sdk';
 
-const { JANUA_URL, JANUA_API_KEY, JANUA_LEADER_PID } = process.env;
+const { JANUA_URL, JANUA_SECRET_KEY, JANUA_LEADER_PID } = process.env;
 
 test('when a node is killed, each of 1,000 calls succeeds and takes effect once', async () => {
-  const janua = new JanuaClient({ baseUrl: JANUA_URL.split(','), apiKey: JANUA_API_KEY });
+  const janua = new JanuaClient({ baseUrl: JANUA_URL.split(','), apiKey: JANUA_SECRET_KEY });
   const names = Array.from({ length: 1000 }, (_, number) => `key ${number}`);
   const waiting = names.values();
   const client = async () => {

@@ -39,7 +39,7 @@ export async function startExample(context, name, tenant, variables = {}) {
   const env = {
     ...process.env,
     PORT: port,
-    JANUA_API_KEY: tenant.secretKey,
+    JANUA_SECRET_KEY: tenant.secretKey,
     JANUA_TENANT_ID: tenant.id,
     JANUA_APP_URL: url,
     JANUA_COOKIE_SECRET: newSecret(),

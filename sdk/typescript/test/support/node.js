@@ -6,7 +6,7 @@ import { JanuaClient, memoryStorage } from '@janua/sdk';
 export const baseUrl = process.env.JANUA_URL;
 
 /** A client with the secret key. */
-export const server = new JanuaClient({ baseUrl, apiKey: process.env.JANUA_API_KEY });
+export const server = new JanuaClient({ baseUrl, apiKey: process.env.JANUA_SECRET_KEY });
 
 export const operator = server.withToken(process.env.JANUA_OPERATOR_TOKEN);
 

@@ -160,7 +160,7 @@ function connectFramework(tenant, { name, callback, install, files }) {
     result: (/** @type {Values} */ { key }, values) => [
       key && shownOnce(),
       instructions({
-        [t('Install')]: install && `# ${t('CHECKOUT is your clone of Janua, with the built SDK.')}\n${install}`,
+        [t('Install')]: install && `# ${t('CHECKOUT is your clone of Janua.')}\n${install}`,
         [t('Environment variables')]: key && variables(tenant, key, urlOf(values).origin),
         ...files(tenant, callbackOf(values)),
       }),
@@ -172,7 +172,7 @@ function connectFramework(tenant, { name, callback, install, files }) {
 function variables({ publicUrl, id }, key, origin) {
   return `export JANUA_URL=${publicUrl}
 export JANUA_TENANT_ID=${id}
-export JANUA_API_KEY=${key}
+export JANUA_SECRET_KEY=${key}
 export JANUA_APP_URL=${origin}
 export JANUA_COOKIE_SECRET=${btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(33))))}`;
 }

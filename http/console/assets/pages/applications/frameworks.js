@@ -11,7 +11,7 @@
 
 export const SDK_CALLBACK = '/auth/callback';
 
-const NPM = 'npm install CHECKOUT/sdk/typescript/janua-sdk-0.1.0.tgz';
+const NPM = 'npm install "$(npm pack --silent CHECKOUT/sdk/typescript)"';
 
 /** @type {Framework[]} */
 export const FRAMEWORKS = [
@@ -20,7 +20,7 @@ export const FRAMEWORKS = [
     callback: SDK_CALLBACK,
     install: NPM,
     files: () => ({
-      'proxy.js': `import { createAuth } from '@janua/sdk/server';
+      'proxy.ts': `import { createAuth } from '@janua/sdk/server';
 import { NextResponse } from 'next/server';
 
 export default createAuth().middleware(
@@ -48,14 +48,14 @@ app.listen(${new URL(url).port || 4000});`,
     name: 'React',
     install: NPM,
     files: ({ publicUrl, id }) => ({
-      'App.jsx': `import { JanuaProvider, SignedIn, SignedOut, useJanua, useUser } from '@janua/sdk/react';
+      'src/App.tsx': `import { JanuaProvider, SignedIn, SignedOut, useJanua, useUser } from '@janua/sdk/react';
 
 function SignIn() {
   const janua = useJanua();
   return <button onClick={() => janua.signInWithRedirect()}>Sign in</button>;
 }
 
-const Hello = () => <h1>Hello {useUser().user.email}</h1>;
+const Hello = () => <h1>Hello {useUser().user?.email}</h1>;
 
 export default () => (
   <JanuaProvider baseUrl="${publicUrl}" tenantId="${id}">

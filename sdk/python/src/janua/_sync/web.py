@@ -94,7 +94,7 @@ class Visitor:
         """Returns `None` for a user or access key with the permission, and else the response that rejects the request.
 
         That is a redirect to the login or to the step of an organization for a page, 401, 403 or 503. It also rejects
-        changes that a page of another origin requests.
+        changes that a page of another origin requests. Without a permission, it admits only users.
         """
         request, settings = self._request, self._auth._settings
         if request.access_key:
@@ -125,7 +125,10 @@ class Visitor:
             return failure(request, self.error)
         if self.access_key is None:
             return reject(request, 401, "invalid_token", "The access key is invalid.")
-        if permission is None or self.has(permission):
+        # Decision: a key is limited to its permissions, so a route that names none is closed to it.
+        if permission is None:
+            return reject(request, 403, "insufficient_permissions", "This route needs a login.")
+        if self.has(permission):
             return None
         return reject(request, 403, "insufficient_permissions", f"The access key needs the permission {permission}.")
 

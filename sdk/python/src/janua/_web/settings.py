@@ -15,7 +15,7 @@ class AuthOptions(TypedDict, total=False):
     base_url: str | Sequence[str]
     """Address of Janua, or of several nodes. Browsers must reach it too. `JANUA_URL`"""
     api_key: str
-    """Secret key of the tenant. `JANUA_API_KEY`"""
+    """Secret key of the tenant. `JANUA_SECRET_KEY`"""
     tenant_id: str
     """Id of the tenant; `default` by default. `JANUA_TENANT_ID`"""
     app_url: str
@@ -44,7 +44,7 @@ class Settings:
         if unknown := options.keys() - AuthOptions.__optional_keys__:
             raise TypeError(f"unknown options: {', '.join(sorted(unknown))}")
         self.base_urls = _list(_required(options, "base_url", "JANUA_URL"))
-        self.api_key: str = _required(options, "api_key", "JANUA_API_KEY")
+        self.api_key: str = _required(options, "api_key", "JANUA_SECRET_KEY")
         self.tenant_id = options.get("tenant_id") or os.environ.get("JANUA_TENANT_ID") or "default"
         self.secrets = _list(_required(options, "cookie_secret", "JANUA_COOKIE_SECRET"))
         if any(len(secret) < 32 for secret in self.secrets):
