@@ -1,4 +1,6 @@
 //! The fast path of token checks: its allocations, its key, its rate limits and the end of its responses.
+//!
+//! The counter of allocations is a global allocator. So this test program also shows that the library installs none.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -80,10 +80,6 @@ fn process_state() -> (String, String, u64) {
     (field("Umask:").into(), fs::read_to_string("/proc/self/limits").unwrap(), handled)
 }
 
-/// This test program links only if the library has no allocator.
-#[global_allocator]
-static ALLOCATOR: std::alloc::System = std::alloc::System;
-
 #[tokio::test]
 async fn a_node_installs_nothing_in_the_process() {
     let before = process_state();
