@@ -129,11 +129,14 @@ impl ShardHandle {
         client: Option<IpAddr>,
         now: Timestamp,
     ) -> Result<bool, RequestError> {
+        // Administrators can log in for longer than users.
+        let last =
+            if tenant == TenantNumber::CLUSTER { SpaceLevel::Scarce } else { SpaceLevel::Low };
         match (self.0.space_level(now), client) {
-            (SpaceLevel::Low, Some(client)) => {
+            (level, Some(client)) if (SpaceLevel::Low..=last).contains(&level) => {
                 Ok(view::View::new(&self.follow()?, tenant).is_share_used_up(client, now)?)
             }
-            (level, _) => Ok(level > SpaceLevel::Low),
+            (level, _) => Ok(level > last),
         }
     }
 

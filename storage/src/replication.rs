@@ -81,8 +81,12 @@ async fn write_into_reserve(
 ) -> Result<(Outcome, Duration), Unavailable> {
     let proposal = Proposal { is_space_low: true, ..proposal.clone() };
     let (records, started) = (shard.read().await?, Instant::now());
-    let has_room = level == SpaceLevel::Low
-        || (level == SpaceLevel::Critical && state_machine::is_urgent(&proposal));
+    let has_room = match level {
+        SpaceLevel::Sufficient | SpaceLevel::Low => true,
+        SpaceLevel::Scarce => state_machine::is_urgent(&proposal),
+        SpaceLevel::Critical => state_machine::may_use_last_space(&proposal),
+        SpaceLevel::Full => false,
+    };
     let mut outcome =
         idempotency::find(&View::new(&records, proposal.tenant), &proposal.idempotency_keys)
             .map_err(unavailable)?;
@@ -96,7 +100,7 @@ async fn write_into_reserve(
         proposal.authorization.principal,
         Principal::Operator | Principal::System | Principal::Administrator { .. }
     );
-    if outcome.is_none() && (!operates_cluster || level == SpaceLevel::Critical) {
+    if outcome.is_none() && (!operates_cluster || level > SpaceLevel::Low) {
         outcome =
             state_machine::outcome_without_effect(&records, &proposal).map_err(unavailable)?;
     }

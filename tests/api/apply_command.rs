@@ -115,3 +115,15 @@ async fn the_stored_resources_of_a_plan_have_a_memory_limit() {
     let request = node.server(Method::PUT, "/tenant/configuration").json(&json!({}));
     answer(request).await.expect_error(413, "payload_too_large");
 }
+
+#[tokio::test]
+async fn janua_config_check_warns_of_a_fault_in_the_file_of_a_tenant() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let file = directory.path().join("acme.yaml");
+    std::fs::write(&file, ACME.replace("name:", "colour:")).expect("a file");
+    let setting = format!("bootstrap.configuration={}", file.display());
+    let check =
+        Janua::command(["config", "check", "--set", setting.as_str()]).with("SECRET", SECRET);
+    let output = check.run().await.expect_success().stdout;
+    assert!(output.contains("acme.yaml:5: clients.wiki.colour"), "{output}");
+}

@@ -213,6 +213,22 @@ async fn a_directory_approves_no_stranger_who_has_registered_the_address() {
 }
 
 #[tokio::test]
+async fn the_scope_of_scim_approves_nobody_by_a_suspension() {
+    let scene = Scene::start().await;
+    let node = &scene.node;
+    node.configure(json!({ "registration": "approval" })).await;
+    let user = scene.enter("password", "a@corp.example").await.data()["user"].clone();
+    let path = format!("/scim/v2/Users/{}", user["id"].as_str().expect("an id"));
+    let key = json!({ "name": "SCIM", "type": "secret", "scopes": ["scim:write"] });
+    let key = node.manage(Method::POST, "/api-keys", key).await.text_of("key");
+    for (is_active, status) in [(true, 403), (false, 200), (true, 403)] {
+        let body = json!({ "userName": user["email"], "active": is_active });
+        let request = node.api.request(Method::PUT, &path).header("X-API-Key", &key).json(&body);
+        janua_tests::node::answer(request).await.expect_http(status);
+    }
+}
+
+#[tokio::test]
 async fn registration_domains_apply_to_new_addresses_when_their_token_is_used() {
     let scene = Scene::start().await;
     let node = &scene.node;

@@ -195,6 +195,32 @@ async fn a_node_outlasts_a_file_that_takes_the_last_byte() {
 }
 
 #[tokio::test]
+async fn the_last_space_of_a_disk_remains_for_revocations_and_deletions_by_the_tenant() {
+    let disk = SmallDisk::of(64);
+    let node = Node::prepare().with_data_in(disk.path().join("data")).start().await;
+    let stranger = node.register("stranger").await;
+    let last_space = disk.path().join("last");
+    fs::write(&last_space, vec![0; 1800 << 10]).expect("a file");
+    wait::until("logins end", async || {
+        disk.fill();
+        (stranger.guess(PASSWORD).await.status == 507).then_some(())
+    })
+    .await;
+    disk.fill();
+    fs::remove_file(last_space).expect("a file");
+    wait::until("the node reports the last space", async || {
+        as_operator(&node, "/admin/cluster").await.text.contains("by administrators").then_some(())
+    })
+    .await;
+    stranger.session.log_out().await.expect_error(507, "insufficient_storage");
+    for path in ["/sessions", ""] {
+        answer(node.server(Method::DELETE, &format!("/users/{}{path}", stranger.id)))
+            .await
+            .expect_ok(200);
+    }
+}
+
+#[tokio::test]
 async fn the_full_disk_of_a_follower_stops_growth_while_it_runs() {
     let disks = [64; 3].map(SmallDisk::of);
     let (paths, next) =

@@ -107,7 +107,12 @@ impl Provider {
         else {
             return Ok(None);
         };
-        claims.set("username", exchange.client.settings.username.of(&user.profile));
+        let (settings, profile) = (&exchange.client.settings, &user.profile);
+        let username = settings.username.of(profile);
+        let is_unverified = !profile.email_verified && profile.email.as_ref() == Some(&username);
+        if !(settings.requires_verified_email && is_unverified) {
+            claims.set("username", username);
+        }
         claims.set("act", json!(token.act));
         Ok(Some((claims, exchange.scopes)))
     }

@@ -105,15 +105,24 @@ impl Oaep {
 }
 
 /// RSADP (RFC 8017 §5.1.2) with a key in PKCS #8. Each [`KeyPair`](crate::KeyPair) has 2048 bits.
+///
+/// Invariant: a random factor blinds the ciphertext, so the private exponent meets no value that a sender has chosen.
 fn decrypt_raw(private_key: &[u8], ciphertext: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
     let (_, info) = parse_der(private_key).ok()?;
     let (_, key) = parse_der(info.as_sequence().ok()?.get(2)?.as_slice().ok()?).ok()?;
-    let [_, modulus, _, exponent, ..] = &key.as_sequence().ok()?[..] else { return None };
+    let [_, modulus, public_exponent, exponent, ..] = &key.as_sequence().ok()?[..] else {
+        return None;
+    };
     let modulus = integer(modulus.as_slice().ok()?)?;
     let exponent = Zeroizing::new(integer(exponent.as_slice().ok()?)?);
     let ciphertext = integer(ciphertext).filter(|value| *value < modulus)?;
     let parameters = FixedMontyParams::new_vartime(Odd::new(modulus).into_option()?);
-    let plaintext = FixedMontyForm::new(&ciphertext, &parameters).pow(&*exponent).retrieve();
+    let mut random = Zeroizing::new([0_u8; U2048::BYTES - 1]);
+    aws_lc_rs::rand::fill(&mut random[..]).ok()?;
+    let factor = FixedMontyForm::new(&integer(&random[..])?, &parameters);
+    let blinding = factor.pow_vartime(&integer(public_exponent.as_slice().ok()?)?);
+    let blinded = FixedMontyForm::new(&ciphertext, &parameters).mul(&blinding);
+    let plaintext = blinded.pow(&*exponent).mul(&factor.invert().into_option()?).retrieve();
     Some(plaintext.to_be_bytes().to_vec().into())
 }
 

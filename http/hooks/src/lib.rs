@@ -19,6 +19,7 @@ use janua_http::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::serialize;
 use janua_state::frame::permission::Permission;
+use janua_state::identity::impact::Impact;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -247,7 +248,10 @@ impl Section for HookSection {
             let (point, secret) = (hook.point.name(), Hooks::secret_hash(&plan.key, &hook)?);
             let resource =
                 plan.resource::<records::Hook>(point, &hook, point, &Hook::from(hook.clone()))?;
-            found.extend(resource.map(|resource| resource.with_secret("secret", Some(secret))));
+            let impact = (hook.point == Point::Password).then_some(Impact::ReceivePasswords);
+            found.extend(
+                resource.map(|one| Resource { impact, ..one }.with_secret("secret", Some(secret))),
+            );
         }
         Ok(found)
     }
@@ -268,7 +272,6 @@ impl Section for HookSection {
         let is_generated = before.is_none() && given.is_none();
         let (set, secret) = hooks.prepare(point, fields.into(), given, before.as_ref()).await?;
         plan.run(set)?;
-        plan.needs_all_scopes = point == Point::Password;
         plan.generated_secret = is_generated.then_some(secret);
         Ok(key.into())
     }

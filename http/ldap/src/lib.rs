@@ -20,6 +20,7 @@ use janua_http::query::Query;
 use janua_ldap_actors::Ldap;
 use janua_ldap_state as records;
 use janua_state::frame::permission::Permission;
+use janua_state::identity::impact::Impact;
 
 use self::requests::{LdapConnectionRequest, LdapTestRequest};
 use self::responses::{LdapConnection, LdapConnections, LdapTest};
@@ -129,7 +130,6 @@ struct ConnectionSection;
 
 impl Section for ConnectionSection {
     const OUTLINE: Outline = Outline {
-        enabling_permission: Some("users:write"),
         secrets: &["bindPassword"],
         ..Outline::new(
             SECTION,
@@ -151,7 +151,9 @@ impl Section for ConnectionSection {
             let resource = plan.resource(stored.id, &stored, &stored.settings.name, &shown)?;
             // `save` keeps the ciphertext of an unchanged password.
             let hash = SecretHash::of_bytes(&codec::encode(&stored.bind_password)?);
-            found.extend(resource.map(|it| it.with_secret("bindPassword", Some(hash))));
+            found.extend(resource.map(|it| {
+                it.with_impact(Impact::RouteLogins).with_secret("bindPassword", Some(hash))
+            }));
         }
         Ok(found)
     }

@@ -15,6 +15,7 @@ use janua_base::transaction::Transaction;
 use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::command::{Command, EncodedCommand};
 use janua_state::frame::context::ApplyContext;
+use janua_state::frame::permission::Permissions;
 use janua_state::frame::record::{self, Record};
 use janua_state::frame::size::MAX_READ_BYTES;
 use janua_state::frame::view::View;
@@ -46,8 +47,6 @@ pub struct Plan<'r> {
     pub generated_secret: Option<Secret>,
     /// The value of [`Section::GIVEN_SECRET`](super::Section::GIVEN_SECRET) in the current resource.
     pub given_secret: Option<Secret>,
-    /// True if a change of the current resource, or only of its mark, needs the scope `*`.
-    pub needs_all_scopes: bool,
     /// The given API keys that need a route to the tenant before the plan applies.
     pub unrouted_keys: Vec<SecretHash>,
     /// True if the document may restore what was revoked.
@@ -78,7 +77,6 @@ impl<'r> Plan<'r> {
             settings: cached.settings.clone(),
             generated_secret: None,
             given_secret: None,
-            needs_all_scopes: false,
             unrouted_keys: Vec::new(),
             is_forced: false,
             described: BTreeSet::new(),
@@ -138,7 +136,15 @@ impl<'r> Plan<'r> {
             let message = "The resources of the tenant exceed the 96 MiB of memory of a plan";
             return Err(Error::new(Code::PayloadTooLarge, message));
         }
-        Ok(Some(Resource { record, definition, key: key.into(), fields, secrets: Vec::new() }))
+        Ok(Some(Resource {
+            record,
+            definition,
+            key: key.into(),
+            fields,
+            secrets: Vec::new(),
+            impact: None,
+            scopes: Permissions::default(),
+        }))
     }
 }
 

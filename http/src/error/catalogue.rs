@@ -280,6 +280,10 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
             let reason = format!("The configuration document of the source \"{source}\"");
             return Some(format!("{reason} manages this; change it there").into());
         }
+        Rejection::StaleRevision { given, applied } => {
+            let reason = format!("The source has applied revision {applied}");
+            return Some(format!("{reason}, and this document has {given}; raise it").into());
+        }
         Rejection::FeatureNotEnabled(any_of) => {
             let names: Vec<_> = any_of.iter().map(|feature| feature.name()).collect();
             let rule = format!("The organization needs the feature {}", names.join(" or "));

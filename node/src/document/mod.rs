@@ -113,11 +113,16 @@ impl Document {
         if faults.is_empty() { Ok(()) } else { Err(faults) }
     }
 
+    /// Finds the faults that show without a tenant, such as unknown fields.
+    pub fn check_form(&self) -> Result<(), Vec<Fault>> {
+        check_form(&sections(), self.resolved.clone())
+            .map_err(|error| self.faults(&json!({ "details": error.details() })))
+    }
+
     /// Returns the request that creates the tenant, unless the document has a fault that shows without a tenant. The name
     /// is also the id, so the file determines the issuer.
     pub fn new_tenant(&self, name: &TenantId) -> Result<Value, Vec<Fault>> {
-        check_form(&sections(), self.resolved.clone())
-            .map_err(|error| self.faults(&json!({ "details": error.details() })))?;
+        self.check_form()?;
         Ok(json!({ "id": name.as_str(), "slug": name.as_str() }))
     }
 

@@ -51,7 +51,8 @@ async fn apply(file: &Path, mount: &Mount) -> Result<(), Vec<Fault>> {
     match call(mount, request, Some(&document.resolved)).await {
         Ok(plan) => log_plan(&tenant, &plan),
         Err(error) if error["code"] == "stale_revision" => {
-            tracing::info!(%tenant, "bootstrap.configuration is ignored: a newer revision is applied");
+            let reason = error["message"].as_str();
+            tracing::warn!(%tenant, reason, "bootstrap.configuration is ignored: a newer revision is applied");
         }
         Err(error) => return Err(document.faults(&error)),
     }
@@ -83,7 +84,7 @@ fn log_plan(tenant: &TenantId, plan: &Value) {
     let (skipped, changes): (Vec<_>, Vec<_>) = listed.partition(|change| change["skipped"] == true);
     tracing::info!(%tenant, changes = changes.len(), "bootstrap.configuration is applied");
     for path in skipped.iter().filter_map(|change| change["path"].as_str()) {
-        tracing::warn!(path, "the resource stays disabled; `janua apply --force` enables it");
+        tracing::warn!(path, "this stays disabled or rotated; `janua apply --force` restores it");
     }
     for (path, _) in plan["secrets"].as_object().into_iter().flatten() {
         tracing::warn!(%path, "a generated secret is not shown; set one in the file, or rotate it");

@@ -105,6 +105,7 @@ impl Reply for AuthorshipStep {
 impl Command for EndAuthorship {
     const NAME: &'static str = "administrators.end_authorship";
     const PRIORITY: Option<Priority> = Some(Priority::Revocation);
+    const IS_URGENT: Option<fn(&[u8]) -> bool> = Some(|_| true);
     type Reply = AuthorshipStep;
 
     fn apply(mut self, context: &mut ApplyContext<'_, '_>) -> Result<AuthorshipStep, ApplyError> {

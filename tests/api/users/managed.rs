@@ -198,9 +198,11 @@ async fn a_server_changes_what_users_cannot() {
     let taken = patch(&node, &alice.id, json!({ "email": bob.email, "firstName": "Eve" })).await;
     taken.expect_error(409, "email_already_exists");
     assert_eq!(alice.session.me().await.data()["firstName"], Value::Null);
-    let cleared = patch(&node, &alice.id, json!({ "lastName": null, "phoneVerified": true })).await;
+    let cleared = patch(&node, &alice.id, json!({ "lastName": null })).await;
     assert_eq!(cleared.data()["lastName"], Value::Null);
-    assert_eq!(cleared.data()["phoneVerified"], false, "there is no number to be verified");
+    patch(&node, &alice.id, json!({ "phoneVerified": true }))
+        .await
+        .expect_error(400, "validation_error");
 }
 
 #[tokio::test]

@@ -205,3 +205,77 @@ async fn a_weak_key_cannot_make_the_next_document_enable_a_provider() {
         assert_eq!(product.send(&weak, PUT, body).await.status, 403);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_the_authority_of_the_whole_source_raises_its_revision() {
+    let product = Product::new().await;
+    let at = |revision: u64, text: &str| {
+        let groups = json!({ "staff": { "description": text } });
+        json!({ "revision": revision, "groups": groups, "settings": { "registration": "invite" } })
+    };
+    product.must(PUT, at(1, "First")).await;
+    let weak = product.key_with(&["groups:write"]).await;
+    for changes in [1, 0] {
+        let plan = data(product.send(&weak, PUT, at(99, "Weak")).await);
+        assert_eq!(plan["changes"].as_array().unwrap().len(), changes);
+    }
+    let successor = product.key_with(&["groups:write", "tenant:write"]).await;
+    for revision in [2, 3] {
+        assert_eq!(product.send(&successor, PUT, at(revision, "Next")).await.status, 200);
+    }
+    let message = text(&product.call(PUT, at(2, "Old")).await.json()["error"]["message"]);
+    assert!(message.contains("revision 3, and this document has 2"), "{message}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_mark_changes_only_with_the_authority_to_create_its_resource() {
+    let product = Product::new().await;
+    let client =
+        json!({ "clientId": "app", "name": "App", "redirectUris": ["https://app.example/"] });
+    product.must("POST /clients", client.clone()).await;
+    let with = |field: &str, value: Value| {
+        let mut document = json!({ "clients": { "app": client } });
+        document["clients"]["app"][field] = value;
+        document
+    };
+    let weak = product.key_with(&["clients:write", "api_keys:write"]).await;
+    let line = format!("{PUT}?allowDelete=true");
+    assert_eq!(product.send(&weak, PUT, with("name", json!("App"))).await.status, 403);
+    product.must(PUT, with("name", json!("App"))).await;
+    let keys =
+        json!({ "source": "keys", "apiKeys": { "ci": { "type": "secret", "scopes": ["*"] } } });
+    product.must(PUT, keys).await;
+    let all = product.get("/api-keys").await;
+    let key = all["apiKeys"].as_array().unwrap().iter().find(|key| key["name"] == "ci").unwrap();
+    assert_eq!(
+        product.call(&format!("DELETE /api-keys/{}", text(&key["id"])), Value::Null).await.status,
+        200
+    );
+    for (body, status) in [
+        (with("enabled", json!(false)), 403),
+        (with("secret", json!("a-secret-that-the-weak-key-has-chosen")), 403),
+        (json!({}), 403),
+        (json!({ "source": "keys" }), 403),
+        (with("name", json!("Renamed")), 200),
+    ] {
+        assert_eq!(product.send(&weak, &line, body.clone()).await.status, status, "{body}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_equal_revision_does_not_restore_a_replaced_secret() {
+    let product = Product::new().await;
+    for (revision, secret, is_skipped) in [
+        (2, "first", false),
+        (2, "second", false),
+        (2, "first", true),
+        (3, "first", false),
+        (3, "second", true),
+    ] {
+        let mut document = with_secret(secret);
+        document["revision"] = json!(revision);
+        let plan = product.must(PUT, document).await;
+        let change = &plan["changes"][0];
+        assert!(change.is_object() && (change["skipped"] == true) == is_skipped, "{plan}");
+    }
+}

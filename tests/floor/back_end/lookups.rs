@@ -140,3 +140,9 @@ async fn an_unknown_field_of_a_tenant_is_rejected() {
     assert_eq!(tenants["totalCount"], 1);
     assert_ne!(tenants["tenants"][0]["name"], "New");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_user_without_a_phone_number_cannot_have_a_verified_one() {
+    let new = json!({ "email": "jim@example.com", "phoneVerified": true });
+    Product::new().await.call("POST /users", new).await.expect_error(400, "validation_error");
+}

@@ -89,6 +89,9 @@ impl Users<'_> {
             let name = email
                 .or(username.filter(|_| settings.usernames.email_optional))
                 .ok_or_else(|| RequestError::field("email", EMAIL_REQUIRED))?;
+            if new.phone_verified && new.phone_number.is_none() {
+                return Err(RequestError::field("phoneVerified", "requires a phone number"));
+            }
             let permit = self.tenant.enter(LimitKey::Registrations(name.into()), 1).await?;
             // This check only avoids an unnecessary hash: `apply` decides.
             if context.idempotency.is_none()
@@ -169,6 +172,12 @@ impl Users<'_> {
                         "username",
                         "is required without an email address",
                     ));
+                }
+            }
+            if phone_verified == Some(true) {
+                let stored = self.get(user).await?.profile.phone_number;
+                if changes.phone_number.as_ref().unwrap_or(&stored).is_none() {
+                    return Err(RequestError::field("phoneVerified", "requires a phone number"));
                 }
             }
             let email = email.map(|email| email.map(|email| email.to_string()));

@@ -38,7 +38,11 @@ impl Section for ApiKeySection {
             let shown =
                 super::ApiKey::from(ApiKeyInfo { key: key.clone(), usage: Usage::default() });
             let resource = plan.resource::<ApiKey>(hash, &key, &key.name, &shown)?;
-            found.extend(resource.map(|resource| resource.with_secret("key", Some(hash))));
+            found.extend(
+                resource.map(|one| {
+                    Resource { scopes: key.scopes, ..one }.with_secret("key", Some(hash))
+                }),
+            );
         }
         Ok(found)
     }
@@ -59,8 +63,6 @@ impl Section for ApiKeySection {
             }
             let revoked = plan.view().get::<RevokedSecret>(given.hash())?;
             let is_revoked = revoked.is_some_and(|RevokedSecret(owner)| Some(owner) != id);
-            // The next document gives a restored secret its former scopes, which are not stored.
-            plan.needs_all_scopes = is_revoked;
             if is_revoked && !plan.is_forced {
                 return Err(RequestError::field("key", "was revoked; generate another one").into());
             }

@@ -20,7 +20,7 @@ use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{EncodedCommand, Rejection};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::configuration::{
-    ApplyDocument, DocumentCount, DocumentStep, Requirement, SourceRevision,
+    ApplyDocument, DocumentCount, DocumentStep, GivenSecrets, Requirement, SourceRevision,
 };
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
@@ -149,8 +149,8 @@ impl Rules {
             let permission = endpoint.access.tenant_permission()?.clone();
             let further = outline.further_permission.map(Permission::new);
             Some(Requirement {
-                permission,
-                further,
+                permissions: further.into_iter().chain([permission]).collect(),
+                impact: None,
                 needs_recent_login: endpoint.needs_recent_login,
             })
         };
@@ -179,6 +179,8 @@ pub(super) struct Planner<'r> {
     pub keys: Keys,
     pub command: ApplyDocument,
     pub applied: Applied,
+    /// The revision that the source has applied.
+    stored_revision: Option<u64>,
     /// The values that the entity tag covers.
     digest: Sha256,
 }
@@ -199,8 +201,17 @@ impl<'r> Planner<'r> {
         let (inventories, keys) = Inventory::read_all(&plan).await?;
         let header = json!([plan.tenant.number().0, command.source, command.revision]);
         let digest = Sha256::new_with_prefix(header.to_string());
-        let mut planner =
-            Self { plan, options, keys, command, applied: Applied::default(), digest };
+        let stored_revision =
+            plan.view().get::<SourceRevision>(command.source.as_str())?.map(|stored| stored.0);
+        let mut planner = Self {
+            plan,
+            options,
+            keys,
+            command,
+            applied: Applied::default(),
+            stored_revision,
+            digest,
+        };
         // Deletions come first: they release names and limits, and later references to them fail.
         for inventory in inventories.iter().rev() {
             planner.delete_omitted(inventory, document.section(&inventory.section.outline))?;
@@ -214,27 +225,42 @@ impl<'r> Planner<'r> {
         for inventory in &inventories[early..] {
             planner.save_section(inventory, document.section(&inventory.section.outline)).await?;
         }
-        planner.save_revision(&inventories)?;
+        planner.save_revision()?;
         planner.finish()
     }
 
-    /// A new revision blocks older documents. Alone, it needs the permission to change one of the source's sections.
-    fn save_revision(&mut self, inventories: &[Inventory]) -> Result<(), Error> {
-        let ApplyDocument { source, revision, steps, .. } = &self.command;
-        let stored = self.plan.view().get::<SourceRevision>(source.as_str())?;
-        if !steps.is_empty() || *revision <= stored.map(|stored| stored.0) {
+    /// Adds the step for a higher revision without changes. That of an empty source counts as a setting.
+    fn save_revision(&mut self) -> Result<(), Error> {
+        if !self.command.steps.is_empty() || self.command.revision <= self.stored_revision {
             return Ok(());
         }
-        let mut requirement = Rules::of(self.plan.app, &settings::OUTLINE)?.update;
-        for Inventory { section, marks, .. } in inventories {
-            let update = Rules::of(self.plan.app, &section.outline)?.update;
-            if marks.values().any(|mark| mark.source == *source)
-                && require(&self.plan, &update).is_ok()
-            {
-                requirement = update;
-            }
+        let authority = self.plan.view().source_authority(&self.command.source)?;
+        let is_held = |one: &Requirement| require(&self.plan, one).is_ok();
+        // A caller with a part of the authority repeats its document, whose revision `apply` does not store.
+        if authority.iter().any(is_held) && !authority.iter().all(is_held) {
+            return Ok(());
         }
-        self.add_step(DocumentStep::new(requirement))
+        let of_settings = Rules::of(self.plan.app, &settings::OUTLINE)?.update;
+        self.add_step(DocumentStep::new(authority.into_iter().next().unwrap_or(of_settings)))
+    }
+
+    /// Records a given secret. Returns false for one that has been replaced, and must not apply.
+    ///
+    /// Invariant: without `force`, an unchanged document never restores a secret, which may have leaked.
+    pub fn accept_secret(
+        &self,
+        given: &mut GivenSecrets,
+        hash: SecretHash,
+        is_change: bool,
+    ) -> bool {
+        let digest = self.plan.key.derive("given secret").mac(&hash.0);
+        let has_applied_revision =
+            self.stored_revision.is_some() && self.command.revision == self.stored_revision;
+        if is_change && !self.options.force && given.is_repeated(&digest, has_applied_revision) {
+            return false;
+        }
+        given.add(digest);
+        true
     }
 
     fn finish(self) -> Result<(ApplyDocument, Applied, Vec<SecretHash>), Error> {

@@ -7,9 +7,10 @@ use janua_base::secret::{Secret, SecretHash};
 use janua_http::configuration::Resource;
 use janua_http::error::{Code, Error};
 use janua_state::frame::command::{EncodedCommand, Rejection};
-use janua_state::frame::permission::Permission;
 use janua_state::frame::size::MAX_CHANGES;
-use janua_state::identity::configuration::{DocumentStep, Mark, Requirement, require_source};
+use janua_state::identity::configuration::{
+    DocumentStep, GivenSecrets, Mark, Requirement, require_source,
+};
 use serde_json::{Value, json};
 
 use super::inventory::{Inventory, remove_secrets};
@@ -34,8 +35,7 @@ struct Draft {
     id: String,
     commands: Vec<EncodedCommand>,
     generated_secret: Option<Secret>,
-    given_secret: Option<[u8; 32]>,
-    needs_all_scopes: bool,
+    given_secrets: GivenSecrets,
 }
 
 impl Planner<'_> {
@@ -53,16 +53,9 @@ impl Planner<'_> {
             }
             self.admit(&rules)?;
             self.authorize(&rules.delete)?;
-            let mut step = DocumentStep::new(requirement_of(inventory, key, &rules.delete));
+            let mut step = DocumentStep::new(rules.delete.clone());
             step.marks.push((Mark::path(outline.name, &mark.id), None));
             if let Some(stored) = inventory.resources.get(key) {
-                // Without the mark, the next document would restore a secret that a rotation has ended.
-                let is_rotated = mark.given_secret.is_some_and(|given| {
-                    stored.secrets.iter().all(|one| self.secret_digest(one.1) != given)
-                });
-                if let Some(name) = outline.enabling_permission.filter(|_| is_rotated) {
-                    step.requirement.further = Some(Permission::new(name));
-                }
                 let path = format!("{}.{key}", outline.name);
                 let deleted = (inventory.section.delete)(&mut self.plan, &mark.id);
                 deleted.map_err(|error| locate(error, outline, &path))?;
@@ -169,49 +162,41 @@ impl Planner<'_> {
             // Invariant: only a caller who may change the resource learns whether a given secret is the stored one.
             self.authorize(&rules.update)?;
         }
-        let given_secret = self
-            .skip_rotated_secret(inventory, rules, key, &mut fields)
-            .or(mark.and_then(|mark| mark.given_secret));
+        let mut given_secrets = mark.map(|mark| mark.given_secrets.clone()).unwrap_or_default();
+        if id.is_none() || require(&self.plan, &rules.update).is_ok() {
+            self.skip_rotated_secret(inventory, key, &mut fields, &mut given_secrets);
+        }
         let saving = (inventory.section.save)(&mut self.plan, key, id, &fields)?;
         let id = saving.await?;
         self.keys.insert(outline.name, key, &id);
         self.plan.described.insert((outline.name, id.clone()));
         let (commands, generated_secret) =
             (self.plan.take_commands(), self.plan.generated_secret.take());
-        let (key, needs_all_scopes) =
-            (key.to_owned(), std::mem::take(&mut self.plan.needs_all_scopes));
-        Ok(Some(Draft { key, id, commands, generated_secret, given_secret, needs_all_scopes }))
+        Ok(Some(Draft { key: key.to_owned(), id, commands, generated_secret, given_secrets }))
     }
 
-    /// Returns the digest under which a mark stores a given secret.
-    pub(super) fn secret_digest(&self, hash: SecretHash) -> [u8; 32] {
-        self.plan.key.derive("given secret").mac(&hash.0)
-    }
-
-    /// Removes a given secret that a rotation has replaced, and returns the digest of any given one.
-    ///
-    /// Invariant: without `force`, an unchanged document never restores a secret, which may have leaked.
+    /// Records a given secret, or removes it from the fields if a rotation has replaced it.
     fn skip_rotated_secret(
         &mut self,
         inventory: &Inventory,
-        rules: &Rules,
         key: &str,
         fields: &mut Value,
-    ) -> Option<[u8; 32]> {
-        let name = ROTATING_SECRETS.into_iter().find(|name| fields[*name].is_string())?;
-        let hash = SecretHash::of(fields[name].as_str()?);
-        let digest = Some(self.secret_digest(hash));
-        let Some(stored) = inventory.resources.get(key) else { return digest };
-        require(&self.plan, &rules.update).ok()?;
-        let was_given = inventory.marks.get(key).is_some_and(|mark| mark.given_secret == digest);
-        let is_replaced = stored.secrets.iter().any(|one| one.0 == name && one.1 != hash);
-        if was_given && is_replaced && !self.options.force {
-            fields.as_object_mut()?.remove(name);
-            let path = format!("{}.{key}.{name}", inventory.section.outline.name);
-            let change = Change { action: Action::Update, path, fields: Vec::new(), skipped: true };
-            self.report(change, &Value::Null, vec!["rotated".into()]);
+        given: &mut GivenSecrets,
+    ) {
+        let Value::Object(fields) = fields else { return };
+        let stored = inventory.resources.get(key).map_or(&[][..], |stored| &stored.secrets[..]);
+        for name in ROTATING_SECRETS {
+            let Some(text) = fields.get(name).and_then(Value::as_str) else { continue };
+            let hash = SecretHash::of(text);
+            let is_change = stored.iter().any(|one| one.0 == name && one.1 != hash);
+            if !self.accept_secret(given, hash, is_change) {
+                fields.remove(name);
+                let path = format!("{}.{key}.{name}", inventory.section.outline.name);
+                let change =
+                    Change { action: Action::Update, path, fields: Vec::new(), skipped: true };
+                self.report(change, &Value::Null, vec!["rotated".into()]);
+            }
         }
-        digest
     }
 
     /// Lists the change of a saved resource, and adds its step. `interim` has its fields after the earlier sections.
@@ -223,7 +208,7 @@ impl Planner<'_> {
         interim: &Value,
         after: &Resource,
     ) -> Result<(), Error> {
-        let Draft { key, id, commands, generated_secret, given_secret, needs_all_scopes } = draft;
+        let Draft { key, id, commands, generated_secret, given_secrets } = draft;
         let section = inventory.section.outline.name;
         let (before, old_mark) = (inventory.resources.get(&key), inventory.marks.get(&key));
         let old_fields = before.map_or(&Value::Null, |before| &before.fields);
@@ -246,17 +231,17 @@ impl Planner<'_> {
             }
         }
         let is_changed = before.is_none() || !fields.is_empty() || !secrets.is_empty();
-        let (action, mut requirement) = match before {
-            Some(_) => (Action::Update, requirement_of(inventory, &key, &rules.update)),
+        let (action, requirement) = match before {
+            Some(_) => (Action::Update, rules.update.clone()),
             None => (Action::Create, rules.create.clone()),
         };
-        if needs_all_scopes {
-            requirement.further = Some(Permission::ALL);
-        }
         let path = format!("{section}.{key}");
         let values = json!([before.map(|before| &before.definition.id), old_fields, after.fields]);
         self.report(Change { action, path: path.clone(), fields, skipped }, &values, secrets);
-        let mark = Mark { id, source: self.command.source.clone(), key, is_disabled, given_secret };
+        let mut authority = Requirement { impact: after.impact, ..rules.create.clone() };
+        authority.permissions.extend(after.scopes.iter().cloned());
+        let source = self.command.source.clone();
+        let mark = Mark { id, source, key, is_disabled, given_secrets, authority };
         if skipped || (!is_changed && old_mark == Some(&mark)) {
             return Ok(());
         }
@@ -265,24 +250,14 @@ impl Planner<'_> {
             .extend(generated_secret.map(|secret| (path, secret.expose().to_owned())));
         let record = before.unwrap_or(after).record.clone();
         let expected = Some((record, before.map(|before| before.definition.clone())));
-        // The replacement of a revoked resource has another id.
-        let mut marks = Vec::from_iter(old_mark.map(|old| (Mark::path(section, &old.id), None)));
-        marks.push((Mark::path(section, &mark.id), Some(mark)));
+        let mut marks = Vec::new();
+        if old_mark != Some(&mark) {
+            // The replacement of a revoked resource has another id.
+            marks.extend(old_mark.map(|old| (Mark::path(section, &old.id), None)));
+            marks.push((Mark::path(section, &mark.id), Some(mark)));
+        }
         let commands = if is_changed { commands } else { Vec::new() };
         self.add_step(DocumentStep { requirement, expected, commands, marks })
-    }
-}
-
-/// The requirement for a change of a stored resource. If an endpoint has disabled it, only its mark keeps the next
-/// document from enabling it.
-fn requirement_of(inventory: &Inventory, key: &str, usual: &Requirement) -> Requirement {
-    let is_held = inventory.marks.get(key).is_some_and(|mark| !mark.is_disabled)
-        && inventory.resources.get(key).is_some_and(|stored| stored.definition.is_disabled);
-    match inventory.section.outline.enabling_permission {
-        Some(name) if is_held => {
-            Requirement { further: Some(Permission::new(name)), ..usual.clone() }
-        }
-        _ => usual.clone(),
     }
 }
 

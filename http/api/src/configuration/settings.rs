@@ -3,19 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use janua_actors::error::RequestError;
 use janua_actors::settings::{decrypt_setting, merge, own_catalogue};
 use janua_actors::tenant::CachedTenant;
 use janua_base::secret::SecretHash;
 use janua_http::configuration::{Outline, Reference};
 use janua_http::error::Error;
 use janua_identity::tenants::{TenantChanges, TenantConfiguration};
-use janua_state::frame::command::Command;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::configuration::{DocumentStep, Mark, Requirement, require_source};
 use janua_state::identity::groups::ScimGroup;
 use janua_state::identity::tenants::{
-    Configure, Tenant, is_secret_setting, is_switched_off, setting_values,
+    Tenant, impact_of_setting, is_secret_setting, is_switched_off, setting_values,
 };
 use serde_json::{Value, json};
 
@@ -81,10 +79,9 @@ impl Planner<'_> {
         let before = cached.tenant.own_settings();
         let mut step = DocumentStep::new(rules.update.clone());
         // Each secret decides where logins or codes go, so its change needs this permission too.
-        let routing =
-            Requirement { permission: Permission::new("users:write"), ..rules.update.clone() };
-        let may_compare =
-            require(&self.plan, &rules.update).and(require(&self.plan, &routing)).is_ok();
+        let mut routing = rules.update.clone();
+        routing.permissions.insert(Permission::new("users:write"));
+        let may_compare = require(&self.plan, &routing).is_ok();
         let (mut paths, mut skipped) = (BTreeSet::<String>::new(), Vec::new());
         let mut rotated = Vec::new();
         let mut wanted = setting_values(&patch);
@@ -104,34 +101,26 @@ impl Planner<'_> {
                 skipped.push(path);
                 continue;
             }
-            let mut given_secret = old.and_then(|old| old.given_secret);
-            if may_compare && is_secret_setting(&path) {
-                let digest = value.as_str().map(|text| self.secret_digest(SecretHash::of(text)));
-                if is_same_secret(&cached, stored, &value)? {
+            let mut given_secrets = old.map(|old| old.given_secrets.clone()).unwrap_or_default();
+            if let Some(text) = value.as_str().filter(|_| may_compare && is_secret_setting(&path)) {
+                let is_change = !is_same_secret(&cached, stored, &value)?;
+                let is_accepted =
+                    self.accept_secret(&mut given_secrets, SecretHash::of(text), is_change);
+                rotated.extend((!is_accepted).then(|| path.clone()));
+                if !is_change || !is_accepted {
                     remove(&mut patch, &path);
-                } else if digest.is_some() && digest == given_secret && !self.options.force {
-                    remove(&mut patch, &path);
-                    rotated.push(path.clone());
                 }
-                given_secret = digest;
             }
             paths.extend(old.is_none().then(|| path.clone()));
             let is_disabled = is_switched_off(&path, &value);
-            let mark = Mark { id: path.clone(), source, key: path, is_disabled, given_secret };
+            let authority =
+                Requirement { impact: Some(impact_of_setting(&path)), ..rules.update.clone() };
+            let mark =
+                Mark { id: path.clone(), source, key: path, is_disabled, given_secrets, authority };
             if old != Some(&mark) {
                 step.marks.push((Mark::path(OUTLINE.name, &mark.id), Some(mark)));
             }
         }
-        for (path, old) in marks {
-            let is_held = !old.is_disabled && is_switched_off(path, find(&before, path));
-            // Without this mark, the next document would enable the feature again.
-            if is_held && step.marks.iter().any(|one| one.0 == Mark::path(OUTLINE.name, path)) {
-                step.requirement.further = Some(routing.permission.clone());
-            }
-        }
-        let adopted = paths.iter().filter(|path| !find(&before, path).is_null());
-        let adopted = adopted.map(|path| Mark::path(OUTLINE.name, path)).collect();
-        self.authorize_adoption(&cached.tenant, adopted)?;
         let after = self.run_patch(&cached, &patch).await?;
         step.commands = self.plan.take_commands();
         let all = setting_values(&before).into_keys().chain(setting_values(&after).into_keys());
@@ -157,27 +146,6 @@ impl Planner<'_> {
         self.report(change(fields, false), &values, secrets);
         self.report(change(skipped, true), &Value::Null, rotated);
         Ok(())
-    }
-
-    /// The next document of the source may reset an adopted setting, so its adoption needs the authority of a change.
-    fn authorize_adoption(&self, stored: &Tenant, paths: Vec<String>) -> Result<(), Error> {
-        if self.options.dry_run || paths.is_empty() {
-            return Ok(());
-        }
-        let change = Configure {
-            revision: stored.revision,
-            name: stored.name.clone(),
-            settings: stored.settings.clone(),
-            storage_quota: None,
-            paths,
-            changes_values: true,
-            providers: Vec::new(),
-        };
-        let tenant = self.plan.tenant;
-        let (records, now) = (tenant.shard().follow()?, tenant.node().clock.now());
-        let (view, authorization) = (tenant.view(&records), &self.plan.context.authorization);
-        let checked = authorization.check_with(&view, now, |context| change.apply(context));
-        Ok(checked.map_err(RequestError::from)?)
     }
 
     /// Adds the settings that the source no longer has to a patch, and returns the removals of their marks.

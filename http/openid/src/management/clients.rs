@@ -15,6 +15,7 @@ use janua_openid_state::{
     self as records, ClientId, CreateClient, DeleteClient, RotateSecret, UpdateClient,
 };
 use janua_state::identity::groups::ScimGroup;
+use janua_state::identity::impact::Impact;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -162,7 +163,6 @@ pub(super) struct ClientSection;
 
 impl Section for ClientSection {
     const OUTLINE: Outline = Outline {
-        enabling_permission: Some("users:write"),
         key_field: Some("clientId"),
         secrets: &["secret"],
         omitted: &["claims.lastFailure"],
@@ -196,7 +196,9 @@ impl Section for ClientSection {
         for client in records::Client::of_servers(&plan.view())? {
             let shown = Client::from(without_deleted(&plan.view(), client.clone())?);
             let resource = plan.resource(client.id, &client, &client.client_id(), &shown)?;
-            found.extend(resource.map(|it| it.with_secret("secret", client.secret)));
+            found.extend(resource.map(|it| {
+                it.with_impact(Impact::RouteLogins).with_secret("secret", client.secret)
+            }));
         }
         Ok(found)
     }

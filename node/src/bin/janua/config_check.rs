@@ -1,6 +1,7 @@
 //! `janua config check`: reports whether a configuration is valid, as text or JSON.
 
-use janua::config;
+use janua::config::{self, Config};
+use janua::document::Document;
 use serde_json::json;
 
 use crate::cli::Settings;
@@ -11,10 +12,12 @@ use crate::output::print;
 pub fn run(settings: &Settings, json: bool) -> Result<(), Failure> {
     let inputs = settings.inputs();
     let loaded = config::load_to_serve(&inputs);
+    let warnings =
+        |config: &Config| [config::warnings(config, &inputs), check_document(config)].concat();
     match (loaded, json) {
-        (Ok(config), false) => print(&report(&config::warnings(&config, &inputs), settings)),
+        (Ok(config), false) => print(&report(&warnings(&config), settings)),
         (Ok(config), true) => {
-            let warnings = config::warnings(&config, &inputs);
+            let warnings = warnings(&config);
             let result =
                 json!({ "valid": true, "problems": [], "warnings": warnings, "settings": config });
             print(&format!("{result}\n"))
@@ -25,6 +28,19 @@ pub fn run(settings: &Settings, json: bool) -> Result<(), Failure> {
             Err(Failure::ConfigurationReported)
         }
     }
+}
+
+/// Checks the syntax, references and field names of the tenant's file. Only a node can check its values.
+///
+/// Decision: its faults are warnings. A refused file does not stop a node, and systemd runs this check before each start.
+fn check_document(config: &Config) -> Vec<String> {
+    let Some(file) = &config.bootstrap.configuration else { return Vec::new() };
+    let faults = Document::read(file).and_then(|document| document.check_form()).err();
+    faults
+        .iter()
+        .flatten()
+        .map(|fault| format!("bootstrap.configuration will be refused: {fault}"))
+        .collect()
 }
 
 fn report(warnings: &[String], settings: &Settings) -> String {

@@ -10,7 +10,7 @@ mod waiting;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
 
 use janua_base::error::StorageError;
 use janua_base::timestamp::Timestamp;
@@ -24,7 +24,9 @@ pub(crate) use self::waiting::{Waiting, take_snapshot};
 use crate::files::{Disk, DiskSpace};
 use crate::{MIB, Options, Shard, Shards};
 
-/// Free bytes that sled and snapshots leave to the log.
+/// Free bytes that the logins of users leave.
+const SCARCE_BYTES: u64 = 4 * MIB;
+/// Free bytes that strangers, sled and snapshots leave to the log.
 const CRITICAL_BYTES: u64 = 2 * MIB;
 /// Free bytes that proposals leave to votes, markers and the next start.
 const FULL_BYTES: u64 = MIB;
@@ -33,7 +35,7 @@ const MAX_BALLAST: u64 = 1024 * MIB;
 /// Maximum age of the measurement that a proposal uses, in milliseconds.
 const MAX_AGE_MS: u64 = 20;
 
-/// State of a disk, from good to bad.
+/// State of a disk, from good to bad. The cluster stores the position of a variant.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SpaceLevel {
     #[default]
@@ -41,6 +43,8 @@ pub enum SpaceLevel {
     /// Only the reserve is left. The data must not grow.
     Low,
     /// The reserve is used up. The log has room for a few urgent entries.
+    Scarce,
+    /// The rest of the log belongs to those who administer the cluster or a tenant.
     Critical,
     /// No entry may be proposed.
     Full,
@@ -63,8 +67,8 @@ pub struct Space {
     is_low: AtomicBool,
     /// Time of the last proposal that has measured the space.
     measured_ms: AtomicU64,
-    /// For each shard, the number of other voters whose space is low.
-    low_voters: Vec<AtomicU32>,
+    /// For each shard, the level that the disks of the other voters impose.
+    voter_levels: Vec<AtomicU8>,
     /// True from the end of the start to the beginning of the stop.
     allows_waiting: AtomicBool,
     /// Signals writes near the reserve.
@@ -79,7 +83,7 @@ impl Space {
             disk: disk.space(&dir).map(|_| disk.clone()),
             ballast: Mutex::new(Ballast::new(&dir, MAX_BALLAST.min(min_reserve / 3))),
             reserve: min_reserve.into(),
-            low_voters: (0..options.shards).map(|_| AtomicU32::new(0)).collect(),
+            voter_levels: (0..options.shards).map(|_| AtomicU8::new(0)).collect(),
             min_reserve,
             dir,
             ..Self::default()
@@ -161,6 +165,8 @@ impl Space {
 }
 
 impl SpaceLevel {
+    const ALL: [Self; 5] = [Self::Sufficient, Self::Low, Self::Scarce, Self::Critical, Self::Full];
+
     /// Returns the next level. A shortage ends only a fifth above the reserve, so that each purge of the log does not
     /// end it.
     fn after(self, free: u64, reserve: u64) -> Self {
@@ -168,6 +174,7 @@ impl SpaceLevel {
         match free {
             0..FULL_BYTES => Self::Full,
             FULL_BYTES..CRITICAL_BYTES => Self::Critical,
+            CRITICAL_BYTES..SCARCE_BYTES => Self::Scarce,
             _ if free < reserve.saturating_add(margin) => Self::Low,
             _ => Self::Sufficient,
         }
@@ -192,46 +199,42 @@ impl Shards {
 }
 
 impl Shard {
-    /// Returns the level for a proposal of this time: that of this node, or `Low` if another voter lacks space.
+    /// Returns the level for a proposal of this time: that of this node, or a worse one of the other voters.
     pub fn space_level(&self, proposed: Timestamp) -> SpaceLevel {
         let space = self.core.store.space();
         if space.measured_ms.load(Ordering::Relaxed).abs_diff(proposed.0) > MAX_AGE_MS {
             space.measure();
             space.measured_ms.store(proposed.0, Ordering::Relaxed);
         }
-        if space.is_low.load(Ordering::Relaxed) {
-            space.level()
-        } else if self.low_voters().is_some_and(|count| count.load(Ordering::Relaxed) > 0) {
-            SpaceLevel::Low
-        } else {
-            SpaceLevel::Sufficient
+        let of_voters = self.voter_level().map_or(0, |level| level.load(Ordering::Relaxed));
+        let of_voters = SpaceLevel::ALL[usize::from(of_voters)];
+        if space.is_low.load(Ordering::Relaxed) { space.level().max(of_voters) } else { of_voters }
+    }
+
+    /// Sets the level that the disks of the other voters impose.
+    pub fn set_voter_level(&self, level: SpaceLevel) {
+        if let Some(stored) = self.voter_level() {
+            stored.store(level as u8, Ordering::Relaxed);
         }
     }
 
-    /// Sets the number of other voters that lack space.
-    pub fn set_low_voters(&self, voters: u32) {
-        if let Some(count) = self.low_voters() {
-            count.store(voters, Ordering::Relaxed);
-        }
-    }
-
-    fn low_voters(&self) -> Option<&AtomicU32> {
-        self.core.store.space().low_voters.get(usize::from(self.id().0))
+    fn voter_level(&self) -> Option<&AtomicU8> {
+        self.core.store.space().voter_levels.get(usize::from(self.id().0))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::SpaceLevel::{Critical, Full, Low, Sufficient};
+    use super::SpaceLevel::{Critical, Full, Low, Scarce, Sufficient};
     use super::*;
 
     #[test]
     fn a_shortage_starts_at_the_reserve_and_ends_above_it() {
         let mut level = Sufficient;
-        let levels = [50, 49, 1, 0, 59, 60].map(|free| {
+        let levels = [50, 49, 3, 1, 0, 59, 60].map(|free| {
             level = level.after(free * MIB, 50 * MIB);
             level
         });
-        assert_eq!(levels, [Sufficient, Low, Critical, Full, Low, Sufficient]);
+        assert_eq!(levels, [Sufficient, Low, Scarce, Critical, Full, Low, Sufficient]);
     }
 }

@@ -1,6 +1,10 @@
 //! Configuration documents: the command that applies one, and the rule that protects its resources.
+//!
+//! Invariant: marks and revisions decide what the next document of a source restores, resets, deletes or ignores. Any
+//! caller may name any source. So a mark changes only with its [authority](Mark::authority), and a revision only with
+//! that of all marks of its source.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use janua_base::error::StorageError;
 use serde::{Deserialize, Serialize};
@@ -16,6 +20,7 @@ use crate::frame::permission::Permission;
 use crate::frame::record::{self, Bound, Record};
 use crate::frame::size::Growth;
 use crate::frame::view::View;
+use crate::identity::impact::Impact;
 use crate::identity::tenants::{Erase, Tenant};
 
 /// Registration of the capability.
@@ -49,8 +54,29 @@ pub struct Mark {
     pub key: String,
     /// True if the document itself has disabled the resource.
     pub is_disabled: bool,
-    /// Keyed digest of the last secret that the document has given.
-    pub given_secret: Option<[u8; 32]>,
+    pub given_secrets: GivenSecrets,
+    /// All that a caller needs to create the resource, or to change the setting.
+    pub authority: Requirement,
+}
+
+/// Keyed digests of the last secrets that documents have given to a resource, newest first.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GivenSecrets(Vec<[u8; 32]>);
+
+impl GivenSecrets {
+    const MAX: usize = 8;
+
+    /// Records a secret as the newest one.
+    pub fn add(&mut self, digest: [u8; 32]) {
+        self.0.retain(|former| *former != digest);
+        self.0.insert(0, digest);
+        self.0.truncate(Self::MAX);
+    }
+
+    /// True if a document only repeats a secret. With the applied revision, any earlier one is an outdated variable.
+    pub fn is_repeated(&self, digest: &[u8; 32], has_applied_revision: bool) -> bool {
+        self.0.first() == Some(digest) || (has_applied_revision && self.0.contains(digest))
+    }
 }
 
 impl Record for Mark {
@@ -87,28 +113,26 @@ impl Record for DocumentCount {
     type Key<'a> = ();
 }
 
-/// The rules of access of an endpoint.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// The rules of access of an endpoint, or of a mark.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Requirement {
-    pub permission: Permission,
-    /// A permission that the use case demands besides that of the endpoint.
-    pub further: Option<Permission>,
+    pub permissions: BTreeSet<Permission>,
+    pub impact: Option<Impact>,
     /// True if an administrator needs a recent login.
     pub needs_recent_login: bool,
 }
 
 impl Requirement {
-    /// Rejects a principal that the endpoint would reject.
+    /// Rejects a principal that does not meet the requirement.
     pub fn check(&self, context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let held = context.principal.permissions(context)?;
-        let mut needed = std::iter::once(&self.permission).chain(&self.further);
-        if let Some(missing) = needed.find(|one| !held.covers(one)) {
+        if let Some(missing) = self.permissions.iter().find(|one| !held.covers(one)) {
             return Err(Rejection::MissingPermission(missing.clone()).into());
         }
         if self.needs_recent_login && context.has_old_login() {
             return Err(Rejection::OldConsoleLogin.into());
         }
-        Ok(())
+        self.impact.map_or(Ok(()), |impact| context.require(impact))
     }
 }
 
@@ -144,8 +168,10 @@ impl ApplyDocument {
     /// Rejects a plan that is based on other records than the present ones.
     pub fn require_current(&self, view: &View<'_>) -> Result<(), ApplyError> {
         let stored = view.get::<SourceRevision>(self.source.as_str())?;
-        if self.revision.zip(stored).is_some_and(|(given, stored)| given < stored.0) {
-            return Err(Rejection::StaleRevision.into());
+        if let Some((given, SourceRevision(applied))) = self.revision.zip(stored)
+            && given < applied
+        {
+            return Err(Rejection::StaleRevision { given, applied }.into());
         }
         if view.get::<DocumentCount>(())?.unwrap_or_default() != self.count {
             return Err(Rejection::Stale.into());
@@ -157,6 +183,23 @@ impl ApplyDocument {
         }
         Ok(())
     }
+
+    /// Returns the revision if the caller has the authority of the whole source.
+    ///
+    /// Decision: the permitted changes of another caller apply without their revision, as they would at the endpoints.
+    fn authorized_revision(
+        &self,
+        context: &ApplyContext<'_, '_>,
+    ) -> Result<Option<u64>, ApplyError> {
+        let Some(revision) = self.revision else { return Ok(None) };
+        for authority in context.view().source_authority(&self.source)? {
+            match authority.check(context) {
+                Err(ApplyError::Rejected(_)) => return Ok(None),
+                checked => checked?,
+            }
+        }
+        Ok(Some(revision))
+    }
 }
 
 impl Command for ApplyDocument {
@@ -165,11 +208,17 @@ impl Command for ApplyDocument {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         self.require_current(&context.view())?;
+        let revision = self.authorized_revision(context)?;
         let mut is_exempt = true;
         for step in self.steps {
             // An earlier step may have revoked or narrowed the key that acts.
             Authorization::from(context.principal).verify(context)?;
             step.requirement.check(context)?;
+            for (path, new) in &step.marks {
+                let old = context.get::<Mark>(path.as_str())?;
+                old.iter().chain(new).try_for_each(|mark| mark.authority.check(context))?;
+                require_source(old, Some(self.source.as_str()))?;
+            }
             is_exempt &= !step.commands.is_empty();
             for command in step.commands {
                 let command_type = registry().command(&command.name)?;
@@ -178,7 +227,6 @@ impl Command for ApplyDocument {
                 is_exempt &= context.charge == Charge::Exempt;
             }
             for (path, mark) in step.marks {
-                require_source(context.get::<Mark>(path.as_str())?, Some(self.source.as_str()))?;
                 match mark {
                     Some(mark) => context.put::<Mark>(path.as_str(), &mark)?,
                     None => context.delete::<Mark>(path.as_str()),
@@ -190,7 +238,7 @@ impl Command for ApplyDocument {
         context.charge = if is_exempt { Charge::Exempt } else { Charge::Shared };
         context.growth = if is_exempt { Growth::Measured } else { Growth::Strict };
         let mut event = PendingEvent::new(APPLIED, None).with("source", self.source.as_str());
-        if let Some(revision) = self.revision {
+        if let Some(revision) = revision {
             context.put::<SourceRevision>(self.source.as_str(), &SourceRevision(revision))?;
             event = event.with("revision", Detail::Number(revision));
         }
@@ -265,6 +313,12 @@ impl View<'_> {
     pub fn marks(&self, section: &str) -> Result<BTreeMap<String, Mark>, StorageError> {
         let marks = self.list::<Mark>(Mark::path(section, "").as_str())?;
         Ok(marks.into_iter().map(|mark| (mark.id.clone(), mark)).collect())
+    }
+
+    /// The distinct authorities of a source's marks.
+    pub fn source_authority(&self, source: &str) -> Result<BTreeSet<Requirement>, StorageError> {
+        let marks = self.list::<Mark>(())?.into_iter().filter(|mark| mark.source == source);
+        Ok(marks.map(|mark| mark.authority).collect())
     }
 
     /// The sources of the managed settings, by paths such as `settings.login.mfa`.

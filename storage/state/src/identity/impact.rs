@@ -3,13 +3,15 @@
 //! Invariant: authority follows the effect, by whatever route. The code that causes an effect states it with
 //! [`ApplyContext::require`], and only this file decides what it needs. An unchanged value has no impact.
 
+use serde::{Deserialize, Serialize};
+
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::permission::{Permission, Permissions};
 
 /// An effect that needs a scope of a secret key, or a recent login of an administrator.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Impact {
     /// Decides where logins, tokens or codes go, or whose claims about a user count.
     RouteLogins,

@@ -6,6 +6,7 @@
 mod tests;
 
 use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
 use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
@@ -134,17 +135,36 @@ pub fn lacks_space(records: &dyn Records, proposal: &Proposal) -> Result<bool, S
     Ok(outcome.result == Err(Rejection::InsufficientStorage))
 }
 
-/// True if a proposal may use the last space of the log: it ends access, or operates the cluster.
+/// True if a proposal may write after the reserve is used up: it ends access, or belongs to the cluster or its console.
 pub fn is_urgent(proposal: &Proposal) -> bool {
     let command = capability::registry().command(&proposal.command.name);
     let authorization = &proposal.authorization;
     matches!(
         authorization.principal,
         Principal::Operator | Principal::System | Principal::Administrator { .. }
-    ) || command.is_ok_and(|known| {
-        Priority::of(known, authorization) == Priority::Revocation
-            || known.is_urgent.is_some_and(|is_urgent| is_urgent(&proposal.command.content))
-    })
+    ) || proposal.tenant == TenantNumber::CLUSTER
+        || is_declared_urgent(&proposal.command)
+        || command.is_ok_and(|known| Priority::of(known, authorization) == Priority::Revocation)
+}
+
+fn is_declared_urgent(command: &EncodedCommand) -> bool {
+    let known = capability::registry().command(&command.name);
+    known.is_ok_and(|known| known.is_urgent.is_some_and(|is_urgent| is_urgent(&command.content)))
+}
+
+/// True if a proposal may use the last space of the log.
+///
+/// Invariant: no stranger can cause such a proposal, neither by a logout nor through a background job of a tenant.
+pub fn may_use_last_space(proposal: &Proposal) -> bool {
+    // The users of this tenant are the administrators.
+    let is_of_cluster = proposal.tenant == TenantNumber::CLUSTER;
+    match proposal.authorization.principal {
+        Principal::Operator | Principal::Administrator { .. } => true,
+        Principal::ApiKey { .. } => is_urgent(proposal),
+        Principal::System => is_of_cluster || is_declared_urgent(&proposal.command),
+        Principal::User { .. } => is_of_cluster,
+        Principal::Anonymous | Principal::Credential { .. } => false,
+    }
 }
 
 fn run(

@@ -43,7 +43,7 @@ pub trait Command: Serialize + DeserializeOwned {
     /// The budget in which the command counts, unless a server proposes it.
     const CHARGE: Charge = Charge::Shared;
 
-    /// A test of the encoded command, if only some contents end access and may use the last space of the log.
+    /// A test for the encoded contents that end access, and may use the last space of the log. A background job needs it.
     const IS_URGENT: Option<fn(&[u8]) -> bool> = None;
 
     /// The result of an accepted command.

@@ -152,7 +152,7 @@ pub enum Rejection {
     /// Only a configuration document of this source changes the resource or setting.
     ManagedBySource(String),
     /// The source has applied a document with a higher revision.
-    StaleRevision,
+    StaleRevision { given: u64, applied: u64 },
     /// The LDAP connection has a run in progress.
     RunInProgress,
     /// The tenant or the user has the maximum number of groups.

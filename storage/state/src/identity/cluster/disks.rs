@@ -13,6 +13,8 @@ use crate::frame::record::{Bound, Record};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LowDisk {
     pub node: u64,
+    /// Position of the engine's `SpaceLevel`. A higher one is worse.
+    pub level: u8,
 }
 
 impl Record for LowDisk {
@@ -21,11 +23,12 @@ impl Record for LowDisk {
     type Key<'a> = u64;
 }
 
-/// Records the start or the end of a shortage.
+/// Records the start, a new level or the end of a shortage.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportDisk {
     pub node: u64,
-    pub is_low: bool,
+    /// See [`LowDisk::level`]; 0 ends the shortage.
+    pub level: u8,
     /// The data directory.
     pub path: String,
     pub free_bytes: u64,
@@ -38,23 +41,23 @@ impl Command for ReportDisk {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let node = context.get::<Node>(self.node)?.ok_or(Rejection::NotFound)?;
-        if context.contains::<LowDisk>(node.id)? == self.is_low {
-            return Ok(());
-        }
-        let event_type = if self.is_low {
-            context.put::<LowDisk>(node.id, &LowDisk { node: node.id })?;
-            STORAGE_INSUFFICIENT
+        let (was_low, is_low) = (context.contains::<LowDisk>(node.id)?, self.level > 0);
+        if is_low {
+            context.put::<LowDisk>(node.id, &LowDisk { node: node.id, level: self.level })?;
         } else {
             context.delete::<LowDisk>(node.id);
-            STORAGE_RECOVERED
-        };
+        }
+        context.tenant_changed();
+        if was_low == is_low {
+            return Ok(());
+        }
+        let event_type = if is_low { STORAGE_INSUFFICIENT } else { STORAGE_RECOVERED };
         let event = node
             .event(event_type)
             .with("diskPath", self.path.as_str())
             .with("diskFreeBytes", Detail::Number(self.free_bytes))
             .with("diskReserveBytes", Detail::Number(self.reserve_bytes));
         context.record(event);
-        context.tenant_changed();
         Ok(())
     }
 }

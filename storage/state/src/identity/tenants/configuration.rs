@@ -83,7 +83,7 @@ impl Command for Configure {
         }
         if self.changes_values {
             for setting in self.paths.iter().filter_map(|path| path.strip_prefix("settings.")) {
-                context.require(impact_of(setting))?;
+                context.require(impact_of_setting(setting))?;
             }
         }
         if self.paths.iter().any(|path| path == Self::QUOTA_PATH) {
@@ -106,7 +106,7 @@ impl Command for Configure {
 }
 
 /// The impact of a changed setting. Each one may weaken a rule.
-fn impact_of(setting: &str) -> Impact {
+pub fn impact_of_setting(setting: &str) -> Impact {
     let (section, name) = setting.split_once('.').unwrap_or((setting, ""));
     let is_without_routing = match registry().settings_section(section) {
         Some(registered) => registered.without_routing.contains(&name),

@@ -144,6 +144,7 @@ impl ApplyContext<'_, '_> {
 impl Command for Erase {
     const NAME: &'static str = "tenants.erase";
     const PRIORITY: Option<Priority> = Some(Priority::Bulk);
+    const IS_URGENT: Option<fn(&[u8]) -> bool> = Some(|_| true);
     type Reply = u32;
 
     /// Invariant: records that grant access are erased first. Their kinds have the lowest numbers.

@@ -36,6 +36,13 @@ pub fn suspend(
     user: &mut User,
     author: SuspendedBy,
 ) -> Result<(), ApplyError> {
+    // The end of this suspension would approve a pending account, so it needs the authority of an approval.
+    let author =
+        match (user.status == Status::Pending).then(|| context.require(Impact::LiftSuspension)) {
+            Some(Err(ApplyError::Rejected(_))) => SuspendedBy::Server,
+            Some(Err(error)) => return Err(error),
+            _ => author,
+        };
     let is_new_author = user.suspended_by.insert(author);
     if user.status != Status::Suspended {
         user.status = Status::Suspended;
@@ -81,9 +88,7 @@ pub fn reactivate(
 /// Approves an account if it is pending, and notifies its user. The caller saves the user.
 pub fn approve(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
     if user.status == Status::Pending {
-        if context.principal.is_server() {
-            context.require(Impact::LiftSuspension)?;
-        }
+        context.require(Impact::LiftSuspension)?;
         user.status = Status::Active;
         context.record(PendingEvent::new(REACTIVATED, user.profile.id));
         Notice::new(NoticeKind::AccountApproved, user)

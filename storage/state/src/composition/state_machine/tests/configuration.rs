@@ -25,12 +25,19 @@ fn a_document_applies_completely_and_only_to_the_planned_records() {
     let mut world = World::new();
     world.must(request(Principal::System, &super::remaining_commands::create_tenant()));
     let requirement = Requirement {
-        permission: Permission::new("tenant:write"),
-        further: None,
+        permissions: [Permission::new("tenant:write")].into(),
+        impact: None,
         needs_recent_login: true,
     };
     let (id, key) = ("registration".into(), "registration".into());
-    let mark = Mark { id, key, source: "git".into(), is_disabled: false, given_secret: None };
+    let mark = Mark {
+        id,
+        key,
+        source: "git".into(),
+        is_disabled: false,
+        given_secrets: Default::default(),
+        authority: requirement.clone(),
+    };
     let command = EncodedCommand::new(&configure(1, r#"{"registration":"invite"}"#));
     let step = DocumentStep {
         commands: vec![command.expect("a command")],

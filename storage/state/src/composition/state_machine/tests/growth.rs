@@ -2,7 +2,7 @@
 
 use super::mails::register;
 use super::*;
-use crate::composition::state_machine::is_urgent;
+use crate::composition::state_machine::{is_urgent, may_use_last_space};
 use crate::features::accounts;
 use crate::frame::administrator::Role;
 use crate::frame::capability::registry;
@@ -86,6 +86,23 @@ fn ordinary_writes_cannot_take_the_space_of_revocations() {
     ] {
         let proposal = world.proposal(TENANT, principal.into(), command);
         assert_eq!(is_urgent(&proposal), expected, "{}", proposal.command.name);
+    }
+}
+
+#[test]
+fn strangers_cannot_take_the_last_space() {
+    let mut world = World::new();
+    let (key, logout) = (world.secret_key(&["*"]), sessions::Revoke { session: session(1) });
+    for (Request { principal, command }, expected) in [
+        (request(Principal::Anonymous, &logout), false),
+        (request(acting(1), &logout), false),
+        (request(Principal::System, &logout), false),
+        (Request { principal: key, command: key_management::rotate(1, 2, DAY) }, false),
+        (Request { principal: key, command: key_management::revoke(1) }, true),
+        (Request { principal: Principal::Operator, command: key_management::revoke(1) }, true),
+    ] {
+        let proposal = world.proposal(TENANT, principal.into(), command);
+        assert_eq!(may_use_last_space(&proposal), expected, "{principal:?}");
     }
 }
 
