@@ -281,7 +281,7 @@ fn two_threads_verify_each_record_once() {
     let (_dir, store) = store();
     let tree = store.fresh(ShardId(0)).expect("a tree");
     for records in [1, 1_024, 10_000_u32] {
-        let record = |number: u32| (number.to_be_bytes().to_vec(), Some(vec![0]));
+        let record = |number: u32| (number.to_be_bytes().to_vec(), Some(vec![0; 100]));
         let writes: Writes = (0..records).map(record).collect();
         tree.commit(&writes, Some(at(records.into())), None).expect("a commit");
         tree.flush().expect("it is written");

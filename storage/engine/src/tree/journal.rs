@@ -8,7 +8,7 @@
 //! Invariant: the journal contains each change of `Deferred`, in the batch that causes it. Only its
 //! oldest blocks are removed, after a sweep has passed all their records.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, btree_set};
 use std::ops::{Bound, Range};
 
 use janua_base::caches::Size;
@@ -62,12 +62,17 @@ impl Deferred {
 
     /// Returns a block with the current values of its records.
     pub fn update(&self, block: Block) -> Block {
-        let keys = (Bound::Included(block.first_key()), Bound::Included(&**block.last_key()));
-        let mut newer = self.records.range::<[u8], _>(keys).peekable();
+        let mut newer = self.of_block(&block).peekable();
         if newer.peek().is_none() {
             return block;
         }
         block.with_values(|key| newer.next_if(|record| record.key() == key)?.value())
+    }
+
+    /// Returns the records that belong to a block, in order.
+    pub fn of_block(&self, block: &Block) -> btree_set::Range<'_, Entry> {
+        let keys = (Bound::Included(block.first_key()), Bound::Included(&**block.last_key()));
+        self.records.range::<[u8], _>(keys)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Access to the blocks of a tree in the database.
 //!
-//! Invariant: each block is found by a search of its own, which sled never runs during a batch. An
-//! iterator of sled keeps a copy of its page, and could miss the first half of a split block.
+//! Invariant: in a tree that is in use, each block is found by a search of its own, which sled never runs during a
+//! batch. An iterator of sled keeps a copy of its page, and could miss the first half of a split block.
 
 use std::collections::BTreeMap;
 use std::ops::{Bound, RangeBounds};
@@ -13,52 +13,48 @@ use super::block::{self, Block};
 use super::journal::JOURNAL;
 use super::{META, Tree};
 
-/// Number of further accesses to a page when a single record is read.
+/// Number of further accesses to a page that was read.
 ///
 /// Decision: sled removes pages from memory only after 64 accesses to one of its 256 parts. With one
 /// access to each page, up to 16,384 unused pages would remain.
 const FURTHER_ACCESSES: usize = 3;
 
 impl Tree {
-    /// Returns the block with the first record from `start` on.
-    pub(super) fn first_block(&self, start: Bound<&[u8]>) -> Result<Option<Block>, StorageError> {
-        let start = if includes(start, META) { Bound::Excluded(META) } else { start };
-        self.find_block((start, Bound::Excluded(JOURNAL)), sled::Iter::next)
-    }
-
-    /// Returns the last block whose records are all before `end`.
-    pub(super) fn last_block(&self, end: Bound<&[u8]>) -> Result<Option<Block>, StorageError> {
-        let end = if end == Bound::Unbounded { Bound::Excluded(JOURNAL) } else { end };
-        self.find_block((Bound::Excluded(META), end), sled::Iter::next_back)
-    }
-
-    /// Returns the block at one end of a range, with the values of its deferred records.
+    /// Returns the block with the first record from `start` on, with the values of its deferred records.
     ///
     /// Invariant: the lock covers the search, so that no record leaves `deferred` after its old block was read.
-    fn find_block(
-        &self,
-        range: (Bound<&[u8]>, Bound<&[u8]>),
-        take: impl Fn(&mut sled::Iter) -> Option<sled::Result<(IVec, IVec)>>,
-    ) -> Result<Option<Block>, StorageError> {
+    pub(super) fn first_block(&self, start: Bound<&[u8]>) -> Result<Option<Block>, StorageError> {
+        let start = if includes(start, META) { Bound::Excluded(META) } else { start };
+        let range = (start, Bound::Excluded(JOURNAL));
         let deferred = self.deferred.read();
         let found =
-            self.guard(|| take(&mut self.records.read().range::<&[u8], _>(range)).transpose())?;
+            self.guard(|| self.records.read().range::<&[u8], _>(range).next().transpose())?;
         let Some((key, stored)) = found else { return Ok(None) };
         // A scan would not terminate.
         if !RangeBounds::<[u8]>::contains(&range, &*key) {
             return Err(self.report_damage("its records are out of order"));
         }
-        let block = Block::open(key, stored)
-            .ok_or_else(|| self.report_damage("a record does not match its checksum"))?;
-        Ok(Some(deferred.update(block)))
+        Ok(Some(deferred.update(self.open_block(key, stored)?)))
+    }
+
+    /// Verifies a key and a value of the database.
+    pub(super) fn open_block(&self, key: IVec, stored: IVec) -> Result<Block, StorageError> {
+        Block::open(key, stored)
+            .ok_or_else(|| self.report_damage("a record does not match its checksum"))
+    }
+
+    /// Lets sled remove the page of a block from memory sooner.
+    pub(super) fn release_page(&self, block: &Block) -> Result<(), StorageError> {
+        for _ in 0..FURTHER_ACCESSES {
+            self.guard(|| self.records.read().get(block.last_key()))?;
+        }
+        Ok(())
     }
 
     /// Reads a record from the database.
     pub(super) fn fetch(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
         let Some(block) = self.first_block(Bound::Included(key))? else { return Ok(None) };
-        for _ in 0..FURTHER_ACCESSES {
-            self.guard(|| self.records.read().get(block.last_key()))?;
-        }
+        self.release_page(&block)?;
         Ok(block.get(key).map(<[u8]>::to_vec))
     }
 

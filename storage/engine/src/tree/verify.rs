@@ -1,4 +1,7 @@
 //! Verification of a tree before it is in use, by two threads that read from both ends until they meet.
+//!
+//! Decision: nothing writes to the tree yet, so the threads use iterators of sled. A search for each block would copy
+//! its page each time.
 
 use std::ops::{Bound, RangeBounds};
 use std::thread;
@@ -7,9 +10,14 @@ use janua_base::error::StorageError;
 use parking_lot::Mutex;
 use sled::IVec;
 
-use super::Tree;
 use super::digest::{self, Digest};
+use super::entry::Entry;
+use super::journal::JOURNAL;
+use super::{META, Tree};
 use crate::log::writer::panic_text;
+
+/// Typical number of blocks in a page of sled.
+const PAGE_BLOCKS: usize = 8;
 
 /// Keys of the blocks that no thread has added yet.
 type Gap = (Bound<IVec>, Bound<IVec>);
@@ -31,21 +39,30 @@ impl Tree {
     }
 
     fn add_up(&self, gap: &Mutex<Gap>, is_backwards: bool) -> Result<Digest, StorageError> {
-        let (mut sum, mut position) = (Digest::default(), Bound::<IVec>::Unbounded);
-        loop {
-            let from = position.as_ref().map(|key| &**key);
-            let next = if is_backwards { self.last_block(from) } else { self.first_block(from) };
-            let Some(block) = next? else { return Ok(sum) };
-            position = Bound::Excluded(block.last_key().clone());
+        let range = (Bound::Excluded(META), Bound::Excluded(JOURNAL));
+        let mut blocks = self.records.read().range::<&[u8], _>(range);
+        let (mut sum, deferred) = (Digest::default(), self.deferred.read());
+        for number in 0_usize.. {
+            let next = if is_backwards { sled::Iter::next_back } else { sled::Iter::next };
+            let Some((key, stored)) = self.guard(|| next(&mut blocks).transpose())? else { break };
+            let block = self.open_block(key, stored)?;
             {
                 let mut gap = gap.lock();
                 if !gap.contains(block.last_key()) {
-                    return Ok(sum);
+                    break;
                 }
                 let end = if is_backwards { &mut gap.1 } else { &mut gap.0 };
-                *end = position.clone();
+                *end = Bound::Excluded(block.last_key().clone());
             }
-            block.for_each(|key, value| sum.add(digest::hash(key, value)));
+            let mut newer = deferred.of_block(&block).peekable();
+            block.for_each(|key, value| {
+                let newer = newer.next_if(|record| record.key() == key).and_then(Entry::value);
+                sum.add(digest::hash(key, newer.unwrap_or(value)));
+            });
+            if number.is_multiple_of(PAGE_BLOCKS) {
+                self.release_page(&block)?;
+            }
         }
+        Ok(sum)
     }
 }

@@ -25,8 +25,8 @@ use crate::log::writer::panic_text;
 use crate::space::Space;
 
 /// Size of sled's cache of pages in bytes. Records that are read again are in `RecordCache`, which needs less memory
-/// for each of them.
-const PAGE_CACHE: u64 = 8 * 1024 * 1024;
+/// for each of them. The pages of small records stay here, such as the index of addresses: each serves hundreds of users.
+const PAGE_CACHE: u64 = 32 * 1024 * 1024;
 
 /// Size of sled's file in bytes above which it is cleaned.
 const CLEANED_ABOVE: u64 = 64 * 1024 * 1024;
@@ -221,8 +221,18 @@ fn open_guarded(dir: &Path) -> Result<sled::Db, StorageError> {
     private_dir(&fence)?;
     let config =
         sled::Config::new().path(fence.join("..")).cache_capacity(PAGE_CACHE).flush_every_ms(None);
+    let _occupied = occupy_free_memory();
     let opened = watchdog::run(Limits::for_size(size(dir)), move || guarded(|| config.open()))?;
     opened.unwrap_or_else(|| Err(StorageError::Damaged("sled hangs while it opens".into())))
+}
+
+/// Occupies the free ranges of the allocator, without touching them.
+///
+/// Decision: sled allocates 27 MB of zeroed tables, and uses almost none of it. The allocator clears a range that it
+/// reuses, which makes it resident. A new range of the system needs no clearing.
+fn occupy_free_memory() -> [Vec<u8>; 48] {
+    const SMALLEST_TABLE: usize = 512 * 1024;
+    std::hint::black_box(std::array::from_fn(|_| Vec::with_capacity(SMALLEST_TABLE)))
 }
 
 fn fence(dir: &Path, number: u32) -> PathBuf {

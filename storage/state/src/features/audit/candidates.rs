@@ -32,7 +32,8 @@ impl<'v> Part<'v> {
     /// Reads the last sequence. The retention removes the oldest events first, so a missing one ends the part.
     fn read_newest(&mut self) -> Result<(), StorageError> {
         if let (None, Some(position)) = (self.newest, self.positions.clone().next_back()) {
-            self.newest = self.list.map_or(Ok(Some(position)), |list| list.sequence(position))?;
+            self.newest =
+                self.list.as_ref().map_or(Ok(Some(position)), |list| list.sequence(position))?;
         }
         Ok(())
     }

@@ -2,6 +2,9 @@
 //! number of results therefore cost the same in a short and in a long log. Addresses have a plain index for the erasure.
 //!
 //! Invariant: the entry that writes or removes an event changes its indexes.
+//!
+//! Decision: the newest entries of a list share one record with its bounds. Most events therefore change that record and
+//! insert none. An insertion among the records of many users reads and rewrites a page of the database.
 
 use std::ops::ControlFlow;
 
@@ -50,11 +53,14 @@ impl Criterion<'_> {
     }
 }
 
-/// Entry of a list: the sequence of an event. The key contains the criterion and the position.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ListEntry(u64);
+/// Number of entries in a chunk.
+const CHUNK: u64 = 16;
 
-impl Record for ListEntry {
+/// Consecutive entries of a list: the sequences of events. The key contains the criterion and the number of the chunk.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ListChunk(Vec<u64>);
+
+impl Record for ListChunk {
     const KIND: u16 = 82;
     const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = ([u8; 17], u64);
@@ -69,7 +75,14 @@ pub struct ListBounds {
     pub end: u64,
 }
 
-impl Record for ListBounds {
+/// The bounds of a list, and its entries after the last complete chunk.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ListTail {
+    bounds: ListBounds,
+    sequences: Vec<u64>,
+}
+
+impl Record for ListTail {
     const KIND: u16 = 83;
     const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = [u8; 17];
@@ -89,10 +102,14 @@ impl Record for AddressEntry {
 pub(super) fn add(context: &mut ApplyContext<'_, '_>, event: &Event) -> Result<(), StorageError> {
     for criterion in criteria(event) {
         let key = criterion.to_bytes();
-        let mut bounds = context.get::<ListBounds>(key)?.unwrap_or_default();
-        context.put::<ListEntry>((key, bounds.end), &ListEntry(event.sequence))?;
-        bounds.end += 1;
-        context.put::<ListBounds>(key, &bounds)?;
+        let mut tail = context.get::<ListTail>(key)?.unwrap_or_default();
+        let chunk = tail.bounds.end / CHUNK;
+        tail.sequences.push(event.sequence);
+        tail.bounds.end += 1;
+        if tail.bounds.end.is_multiple_of(CHUNK) {
+            context.put((key, chunk), &ListChunk(std::mem::take(&mut tail.sequences)))?;
+        }
+        context.put(key, &tail)?;
         match criterion {
             Criterion::Organization(id) => context.events_written(Topic::Organization(id)),
             Criterion::User(id) => context.events_written(Topic::User(id)),
@@ -115,13 +132,16 @@ pub(super) fn remove(
 ) -> Result<(), StorageError> {
     for criterion in criteria(event) {
         let key = criterion.to_bytes();
-        let Some(mut bounds) = context.get::<ListBounds>(key)? else { continue };
-        context.delete::<ListEntry>((key, bounds.first));
-        bounds.first += 1;
-        if bounds.first == bounds.end {
-            context.delete::<ListBounds>(key);
+        let Some(mut tail) = context.get::<ListTail>(key)? else { continue };
+        let chunk = tail.bounds.first / CHUNK;
+        tail.bounds.first += 1;
+        if tail.bounds.first.is_multiple_of(CHUNK) {
+            context.delete::<ListChunk>((key, chunk));
+        }
+        if tail.bounds.first == tail.bounds.end {
+            context.delete::<ListTail>(key);
         } else {
-            context.put::<ListBounds>(key, &bounds)?;
+            context.put(key, &tail)?;
         }
     }
     remove_addresses(context, event);
@@ -158,22 +178,31 @@ fn digest(text: &str) -> [u8; 16] {
 }
 
 /// The events that meet a criterion, in the order of their sequences.
-#[derive(Clone, Copy)]
 pub(crate) struct EventList<'v> {
     view: View<'v>,
     key: [u8; 17],
     pub bounds: ListBounds,
+    tail: Vec<u64>,
 }
 
 impl<'v> EventList<'v> {
     pub fn open(view: View<'v>, criterion: Criterion<'_>) -> Result<Self, StorageError> {
         let key = criterion.to_bytes();
-        Ok(Self { view, key, bounds: view.get(key)?.unwrap_or_default() })
+        let ListTail { bounds, sequences } = view.get::<ListTail>(key)?.unwrap_or_default();
+        Ok(Self { view, key, bounds, tail: sequences })
     }
 
-    /// The sequence at a position. `None` if the event was removed in the meantime.
+    /// The sequences of a chunk. Empty if it was removed in the meantime.
+    fn chunk(&self, number: u64) -> Result<Vec<u64>, StorageError> {
+        if number == self.bounds.end / CHUNK {
+            return Ok(self.tail.clone());
+        }
+        Ok(self.view.get::<ListChunk>((self.key, number))?.map_or_else(Vec::new, |chunk| chunk.0))
+    }
+
+    /// The sequence at a position. May be `None` if the event was removed in the meantime.
     pub fn sequence(&self, position: u64) -> Result<Option<u64>, StorageError> {
-        Ok(self.view.get::<ListEntry>((self.key, position))?.map(|ListEntry(sequence)| sequence))
+        Ok(self.chunk(position / CHUNK)?.get((position % CHUNK) as usize).copied())
     }
 
     /// Position of the first event after a sequence.
@@ -197,8 +226,13 @@ impl<'v> EventList<'v> {
         from: u64,
         mut visit: impl FnMut(u64) -> ControlFlow<()>,
     ) -> Result<(), StorageError> {
-        let before = from.checked_sub(1).map(|position| (self.key, position));
-        self.view.scan(self.key, before, |ListEntry(sequence)| visit(sequence))
+        for number in from / CHUNK..=self.bounds.end / CHUNK {
+            let skipped = from.saturating_sub(number * CHUNK) as usize;
+            if self.chunk(number)?.into_iter().skip(skipped).try_for_each(&mut visit).is_break() {
+                break;
+            }
+        }
+        Ok(())
     }
 }
 

@@ -31,7 +31,7 @@ use sha2::{Digest, Sha256};
 pub use tree::Proof;
 
 use self::canonical::Form;
-use self::index::{AddressEntry, ListBounds, ListEntry};
+use self::index::{AddressEntry, ListChunk, ListTail};
 use self::tree::MerkleNode;
 use super::{statistics, users};
 use crate::frame::authorization::Principal;
@@ -49,8 +49,8 @@ pub const CAPABILITY: Capability = Capability {
     records: &[
         RecordType::of::<Event>(),
         RecordType::of::<Head>(),
-        RecordType::of::<ListEntry>(),
-        RecordType::of::<ListBounds>(),
+        RecordType::of::<ListChunk>(),
+        RecordType::of::<ListTail>(),
         RecordType::of::<AddressEntry>(),
         RecordType::of::<MerkleNode>(),
         RecordType::of::<Checkpoint>(),

@@ -95,6 +95,32 @@ fn erasing_a_value_and_its_salt_leaves_the_chain_whole() {
     assert_eq!(verified(&exported(&memory)), Ok(3));
 }
 
+#[test]
+fn a_list_has_all_remaining_events_and_leaves_no_record() {
+    // The list ends before, at and after the end of a chunk.
+    for length in [31, 32, 33] {
+        let mut memory = Memory::new();
+        let events = (0..length).map(|_| PendingEvent::new(LOGGED_IN, user(1)));
+        append_to(&mut memory, START, events.collect());
+        let (mut transaction, system) = (Transaction::new(&memory), Principal::System.into());
+        let mut context = ApplyContext::new(&mut transaction, TENANT, START, &system);
+        for oldest in View::new(&memory, TENANT).events_after(0, 100).expect("events") {
+            for after in [0, 15, 16, 17, length] {
+                let mut found = Vec::new();
+                let visited = context.view().events_of(user(1), after, |event| {
+                    found.push(event.sequence);
+                    ControlFlow::Continue(())
+                });
+                visited.expect("a list");
+                assert_eq!(found, Vec::from_iter(oldest.sequence.max(after + 1)..=length));
+            }
+            index::remove(&mut context, &oldest).expect("a removal");
+        }
+        assert!(context.list::<ListChunk>(()).expect("chunks").is_empty());
+        assert!(context.list::<ListTail>(()).expect("tails").is_empty());
+    }
+}
+
 fn key() -> AuditKey {
     AuditKey::derive(&Key::new([7; 32])).expect("a key")
 }
