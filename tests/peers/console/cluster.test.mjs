@@ -31,10 +31,9 @@ test('the console shows one lost node, names two, and recovers without a reload'
 
   second.kill();
   await visitor.see(BANNER, WITHIN_5_SECONDS);
-  assert.match(
-    await page.getByRole('link', { name: 'Recovery guide' }).getAttribute('href'),
-    /#recovery-from-a-lost-quorum$/,
-  );
+  const guide = new URL(await page.getByRole('link', { name: 'Recovery guide' }).getAttribute('href'), page.url());
+  assert.equal(guide.hash, '#recovery-from-a-lost-quorum');
+  assert.match(await (await fetch(guide)).text(), /<h2 id="recovery-from-a-lost-quorum">/);
   await visitor.see('The data below was loaded');
   assert.equal(await visitor.button('Rebalance').isDisabled(), true);
   await visitor.check('unavailable', /status of 503/);
