@@ -25,8 +25,8 @@ use crate::log::writer::panic_text;
 use crate::space::Space;
 
 /// Size of sled's cache of pages in bytes. Records that are read again are in `RecordCache`, which needs less memory
-/// for each of them. The pages of small records stay here, such as the index of addresses: each serves hundreds of users.
-const PAGE_CACHE: u64 = 32 * 1024 * 1024;
+/// for each of them.
+const PAGE_CACHE: u64 = 8 * 1024 * 1024;
 
 /// Size of sled's file in bytes above which it is cleaned.
 const CLEANED_ABOVE: u64 = 64 * 1024 * 1024;
