@@ -29,6 +29,8 @@ jobs:
             command: tests/packages
           - name: chart
             command: apt-get update && apt-get install --yes iproute2 && tests/chart
+          - name: guides
+            command: apt-get update && apt-get install --yes default-jdk-headless golang-go jq maven npm python3-venv && tests/guides
           - name: applications
             command: tests/applications
             # The guide is for Dovecot 2.3.

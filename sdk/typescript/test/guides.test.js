@@ -24,7 +24,7 @@ const LOGINS = {
 /** Returns the blocks of code of a guide. The last link to an example before a block names its file. */
 async function blocksOf(guide) {
   const text = await readFile(`${GUIDES}/${guide}.md`, 'utf8');
-  return [...text.matchAll(/^```(jsx?|python|sh)\n(.*?)^```$/gms)].map(({ 1: language, 2: code, index }) => {
+  return [...text.matchAll(/^```(js|tsx?|python|sh)\n(.*?)^```$/gms)].map(({ 1: language, 2: code, index }) => {
     const link = [...text.slice(0, index).matchAll(/]\((\.\.\/\.\.\/sdk\/\w+\/examples\/[^)]+)\)/g)].at(-1);
     return { language, code, file: link && join(GUIDES, link[1]) };
   });
@@ -43,7 +43,7 @@ test('each application has at most 15 lines about login, and its guide shows all
     const within = async (path) => (await readdir(path, { recursive: true })).map((name) => join(path, name));
     const files = (await Promise.all(paths.map((path) => (path.endsWith('.py') ? [path] : within(path))))).flat();
     const texts = await Promise.all(
-      files.filter((file) => /\.(jsx?|py)$/.test(file)).map((file) => readFile(file, 'utf8')),
+      files.filter((file) => /\.(js|tsx?|py)$/.test(file)).map((file) => readFile(file, 'utf8')),
     );
     const lines = texts
       .flatMap((text) => text.split('\n'))

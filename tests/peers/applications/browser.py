@@ -71,26 +71,30 @@ class Browser:
             page = self.request(page.target)
         raise AssertionError(f"too many redirects: {page.url}")
 
-    def sign_in(self, url, until=None):
-        """Opens a URL that leads to the sign-in page, and submits the password."""
-        page = self.open(url)
+    def submit(self, page, until=None, **values):
+        """Submits the form that has the given fields."""
         forms = re.findall(r'<form[^>]* action="(.*?)"(.*?)</form>', page.text, re.S)
-        forms = [form for form in forms if 'name="password"' in form[1]]
+        forms = [form for form in forms if all(f'name="{name}"' in form[1] for name in values)]
         assert forms, page
         action, content = forms[0]
         fields = dict(re.findall(r'type="hidden" name="(.*?)" value="(.*?)"', content))
-        fields.update(email=self.email, password=PASSWORD)
-        page = self.open(urljoin(page.url, html.unescape(action)), fields, until)
+        return self.open(urljoin(page.url, html.unescape(action)), fields | values, until)
+
+    def sign_in(self, url, until=None):
+        """Opens a URL that leads to the sign-in page, and submits the password."""
+        page = self.submit(self.open(url), until, email=self.email, password=PASSWORD)
         if 'value="deny"' in page.text and 'value="allow"' not in page.text:
             raise Denied
         return page
 
-    def tokens(self, issuer, client_id, redirect_uri, scope, **credentials):
+    def tokens(self, issuer, client_id, redirect_uri, scope, needs_consent=False, **credentials):
         """Runs the code flow of a client."""
         verifier = secrets.token_urlsafe(32)
         challenge = base64.urlsafe_b64encode(hashlib.sha256(verifier.encode()).digest()).rstrip(b"=")
         client = {"client_id": client_id, "redirect_uri": redirect_uri}
         query = dict(client, response_type="code", scope=scope, code_challenge=challenge, code_challenge_method="S256")
         callback = self.sign_in(f"{issuer}/oauth/authorize?{urlencode(query)}", until=redirect_uri)
+        if needs_consent:
+            callback = self.submit(callback, redirect_uri, decision="allow")
         form = dict(client, grant_type="authorization_code", code=callback.query()["code"], code_verifier=verifier)
         return self.request(f"{issuer}/oauth/token", form | credentials).json()

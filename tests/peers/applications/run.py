@@ -12,7 +12,7 @@ from products import PRODUCTS
 from site_under_test import REPOSITORY, Site
 
 
-def run(command, description, products):
+def run(command, description, products, scheme="https"):
     """Starts a node, and calls the function of each product that the command line names."""
     parser = argparse.ArgumentParser(prog=command, description=description)
     parser.add_argument("products", nargs="*", default=list(products), help=f"default: {' '.join(products)}")
@@ -28,7 +28,7 @@ def run(command, description, products):
     os.chmod(work, 0o711)
     os.chdir(work)
     failed = []
-    with Site().started(arguments.program or REPOSITORY / "target/debug/janua") as site:
+    with Site(scheme).started(arguments.program or REPOSITORY / "target/debug/janua") as site:
         for name in arguments.products:
             try:
                 products[name](site)

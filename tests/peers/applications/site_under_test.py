@@ -3,6 +3,7 @@
 import os
 import re
 import secrets
+import signal
 import socket
 import subprocess
 import time
@@ -50,7 +51,8 @@ def running(name, script, is_ready):
         assert process.poll() is None, Path(log.name).read_text()
         yield
     finally:
-        process.terminate()
+        with suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGTERM)
         process.wait()
 
 
@@ -64,27 +66,32 @@ def check_roles(is_administrator):
 
 
 class Site:
-    def __init__(self):
+    def __init__(self, scheme):
         self.port = free_port()
-        self.url = f"https://localhost:{self.port}"
+        self.url = f"{scheme}://localhost:{self.port}"
         self.issuer = f"{self.url}/tenants/default"
         self.certificate = Path("certificate.pem").resolve()
         self.users = {}
 
-    @contextmanager
-    def started(self, program):
+    def prepare_tls(self):
+        """Creates and trusts a certificate. Returns the node's settings for it."""
         shell(
             "openssl req -x509 -newkey rsa:2048 -nodes -keyout key.pem -out certificate.pem "
             "-subj /CN=localhost -addext subjectAltName=DNS:localhost -addext basicConstraints=critical,CA:FALSE"
         )
-        key, trusted = f"jsk_{secrets.token_hex(20)}", str(self.certificate)
-        os.environ.update(JANUA_URL=self.url, JANUA_SECRET_KEY=key, SSL_CERT_FILE=trusted, CURL_CA_BUNDLE=trusted)
+        os.environ.update(SSL_CERT_FILE=str(self.certificate), CURL_CA_BUNDLE=str(self.certificate))
+        return 'http.tls_certificate = "certificate.pem"\nhttp.tls_key = "key.pem"'
+
+    @contextmanager
+    def started(self, program):
+        tls = self.prepare_tls() if self.url.startswith("https:") else ""
+        key = f"jsk_{secrets.token_hex(20)}"
+        os.environ.update(JANUA_URL=self.url, JANUA_SECRET_KEY=key)
         os.environ.update(JANUA_OPERATOR_TOKEN=f"jop_{secrets.token_hex(20)}", PATH=f"{Path(program).parent}:{os.environ['PATH']}")
         Path("janua.toml").write_text(f"""
             http.listen = "127.0.0.1:{self.port}"
             http.public_url = "{self.url}"
-            http.tls_certificate = "certificate.pem"
-            http.tls_key = "key.pem"
+            {tls}
             cluster = {{ listen = "127.0.0.1:0", shards = 1 }}
             bootstrap.secret_key = "{key}"
             bootstrap.operator_token = "{os.environ["JANUA_OPERATOR_TOKEN"]}"

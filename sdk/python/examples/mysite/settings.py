@@ -5,5 +5,6 @@ MIDDLEWARE = [
     "django.middleware.security.SecurityMiddleware",
     "django.middleware.common.CommonMiddleware",
     "django.middleware.csrf.CsrfViewMiddleware",
-    "janua.django.JanuaMiddleware",
 ]
+
+MIDDLEWARE += ["janua.django.JanuaMiddleware"]

@@ -8,6 +8,7 @@ import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
+import * as esbuild from 'esbuild';
 import { chromium } from 'playwright-core';
 
 import { baseUrl } from './node.js';
@@ -62,7 +63,7 @@ export async function startExample(context, name, tenant, variables = {}) {
   });
   if (isCopied) {
     // The copy has the SDK as an installed package, and finds the frameworks in its parent directory.
-    await cp(`examples/${name}`, cwd, { recursive: true });
+    await copyExample(name, cwd);
     for (const part of ['package.json', 'dist']) {
       await cp(part, join(cwd, 'node_modules/@janua/sdk', part), { recursive: true });
     }
@@ -80,6 +81,13 @@ export async function startExample(context, name, tenant, variables = {}) {
     );
   });
   return application;
+}
+
+/** Copies an example. Next.js receives JavaScript, because its type check is slow; `tests/guides` runs that check. */
+function copyExample(name, outdir) {
+  if (name !== 'nextjs') return cp(`examples/${name}`, outdir, { recursive: true });
+  const entryPoints = ['examples/nextjs/*.ts', 'examples/nextjs/app/**/*.tsx'];
+  return esbuild.build({ entryPoints, outdir, jsx: 'preserve' });
 }
 
 export async function launchBrowser() {

@@ -1,4 +1,4 @@
-export default function Layout({ children }) {
+export default function Layout({ children }: LayoutProps<'/'>) {
   return (
     <html lang="en">
       <body>{children}</body>

@@ -1,14 +1,19 @@
 import { headers } from 'next/headers';
 import { redirect } from 'next/navigation';
+import { Suspense } from 'react';
 
-import { auth } from '../../auth.js';
+import { auth } from '../../auth';
 
-export default async function Dashboard() {
+async function Greeting() {
   const { user } = await auth.authenticate(await headers());
   if (!user) redirect('/auth/login?returnTo=/dashboard');
+  return <h1>{`Hello ${user.email}`}</h1>;
+}
+
+export default function Dashboard() {
   return (
     <main>
-      <h1>{`Hello ${user.email}`}</h1>
+      <Suspense fallback={<p>Loading…</p>}><Greeting /></Suspense>
       <form method="post" action="/auth/logout"><button>Sign out</button></form>
     </main>
   );

@@ -1,6 +1,4 @@
 import { JanuaProvider, SignedIn, SignedOut, useJanua, useUser } from '@janua/sdk/react';
-import { StrictMode } from 'react';
-import { createRoot } from 'react-dom/client';
 
 function Home() {
   const janua = useJanua();
@@ -17,7 +15,7 @@ function Dashboard() {
   const { user } = useUser();
   return (
     <main>
-      <h1>Hello {user.email}</h1>
+      <h1>Hello {user?.email}</h1>
       <button onClick={() => janua.auth.logout()}>Sign out</button>
     </main>
   );
@@ -25,11 +23,11 @@ function Dashboard() {
 
 const { VITE_JANUA_URL, VITE_JANUA_TENANT_ID } = import.meta.env;
 
-createRoot(document.getElementById('root')).render(
-  <StrictMode>
+export default function App() {
+  return (
     <JanuaProvider baseUrl={VITE_JANUA_URL} tenantId={VITE_JANUA_TENANT_ID} watchSession>
       <SignedOut><Home /></SignedOut>
       <SignedIn><Dashboard /></SignedIn>
     </JanuaProvider>
-  </StrictMode>,
-);
+  );
+}
