@@ -178,7 +178,7 @@ async fn prepare_keycloak(keycloak: &Keycloak) -> Workload {
 fn realm(users: &[String]) -> Value {
     let user = |name: &String| {
         json!({
-            "id": name, "username": name, "email": format!("{name}@example.com"), "enabled": true,
+            "username": name, "email": format!("{name}@example.com"), "enabled": true,
             "firstName": "John", "lastName": "Doe", "credentials": [{ "type": "password", "value": PASSWORD }],
         })
     };
@@ -204,7 +204,9 @@ fn realm(users: &[String]) -> Value {
 
 /// Checks the parameters of Argon2id and the single use of refresh tokens. Keycloak ignores unknown options of providers.
 async fn expect_equal_settings(keycloak: &Keycloak, user: &str) {
-    let path = format!("/bench/users/{user}/credentials");
+    let tokens = keycloak.request_tokens("bench", "RS256", login_form(user)).await;
+    let claims = part(tokens.member("access_token"), 1);
+    let path = format!("/bench/users/{}/credentials", claims["sub"].as_str().expect("an id"));
     let credentials = answer(keycloak.administer(Method::GET, &path).await).await;
     let hash = credentials.body[0]["credentialData"].as_str().expect("a password");
     for value in [
@@ -215,7 +217,6 @@ async fn expect_equal_settings(keycloak: &Keycloak, user: &str) {
     ] {
         assert!(hash.contains(value), "{hash}");
     }
-    let tokens = keycloak.request_tokens("bench", "RS256", login_form(user)).await;
     let refresh =
         format!("grant_type=refresh_token&refresh_token={}", tokens.member("refresh_token"));
     for status in [200, 400] {
