@@ -101,7 +101,8 @@ struct Callgrind {
 
 impl Callgrind {
     async fn start() -> Self {
-        let mut setup = cheap_logins().with_launcher(&[
+        // The first OAuth client waits for an RSA key, which takes long in callgrind.
+        let mut setup = cheap_logins().with("http.request_timeout", "10min").with_launcher(&[
             "valgrind",
             "--tool=callgrind",
             "--instr-atstart=no",
