@@ -212,7 +212,11 @@ async fn the_last_space_of_a_disk_remains_for_revocations_and_deletions_by_the_t
         as_operator(&node, "/admin/cluster").await.text.contains("by administrators").then_some(())
     })
     .await;
-    stranger.session.log_out().await.expect_error(507, "insufficient_storage");
+    stranger
+        .session
+        .post("/auth/logout", json!({}))
+        .await
+        .expect_error(507, "insufficient_storage");
     for path in ["/sessions", ""] {
         answer(node.server(Method::DELETE, &format!("/users/{}{path}", stranger.id)))
             .await
