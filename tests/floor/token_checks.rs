@@ -24,12 +24,12 @@ const KEY_EXPIRY: &str = "2025-01-15T10:40:00Z";
 
 /// Maximum allocations of each check in the pipeline, from the cache and without it. Lower them when they fall.
 const ALLOCATIONS: [(&str, u64, u64); 6] = [
-    ("session", 30, 0),
-    ("permission", 30, 0),
-    ("userinfo", 30, 0),
-    ("introspection", 30, 0),
-    ("forward authentication", 30, 0),
-    ("access key", 30, 0),
+    ("session", 18, 54),
+    ("permission", 23, 96),
+    ("userinfo", 24, 168),
+    ("introspection", 25, 209),
+    ("forward authentication", 30, 145),
+    ("access key", 17, 81),
 ];
 
 /// A request that can be repeated. It is a `POST` if it has a body.
