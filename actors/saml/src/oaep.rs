@@ -107,6 +107,7 @@ impl Oaep {
 /// RSADP (RFC 8017 §5.1.2) with a key in PKCS #8. Each [`KeyPair`](crate::KeyPair) has 2048 bits.
 ///
 /// Invariant: a random factor blinds the ciphertext, so the private exponent meets no value that a sender has chosen.
+#[expect(clippy::disallowed_methods, reason = "the blinding factor does not change the result")]
 fn decrypt_raw(private_key: &[u8], ciphertext: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
     let (_, info) = parse_der(private_key).ok()?;
     let (_, key) = parse_der(info.as_sequence().ok()?.get(2)?.as_slice().ok()?).ok()?;

@@ -1,4 +1,4 @@
-//! Signatures and key pairs for extensions. RSA occupies a core, so it has a pool of their own.
+//! Signatures and key pairs for extensions. RSA occupies a core, so it has a pool of its own.
 
 use std::num::NonZeroUsize;
 use std::sync::Arc;
