@@ -256,7 +256,7 @@ async fn a_mark_changes_only_with_the_authority_to_create_its_resource() {
         (with("secret", json!("a-secret-that-the-weak-key-has-chosen")), 403),
         (json!({}), 403),
         (json!({ "source": "keys" }), 403),
-        (with("name", json!("Renamed")), 200),
+        (with("name", json!("Renamed")), 403),
     ] {
         assert_eq!(product.send(&weak, &line, body.clone()).await.status, status, "{body}");
     }

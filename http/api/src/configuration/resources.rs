@@ -250,12 +250,11 @@ impl Planner<'_> {
             .extend(generated_secret.map(|secret| (path, secret.expose().to_owned())));
         let record = before.unwrap_or(after).record.clone();
         let expected = Some((record, before.map(|before| before.definition.clone())));
-        let mut marks = Vec::new();
-        if old_mark != Some(&mark) {
-            // The replacement of a revoked resource has another id.
-            marks.extend(old_mark.map(|old| (Mark::path(section, &old.id), None)));
-            marks.push((Mark::path(section, &mark.id), Some(mark)));
-        }
+        // Invariant: each change writes the mark, and so needs its authority. A weak key could otherwise lower the rights
+        // of a resource, take its secret, and wait until the next document raises them again.
+        // The replacement of a revoked resource has another id.
+        let mut marks = Vec::from_iter(old_mark.map(|old| (Mark::path(section, &old.id), None)));
+        marks.push((Mark::path(section, &mark.id), Some(mark)));
         let commands = if is_changed { commands } else { Vec::new() };
         self.add_step(DocumentStep { requirement, expected, commands, marks })
     }
