@@ -8,6 +8,7 @@ use std::{fs, io};
 use janua_tests::cluster::Cluster;
 use janua_tests::command::Backup;
 use janua_tests::node::answer;
+use janua_tests::oauth_client::OAuthClient;
 use janua_tests::requirements::{Requirement, require};
 use janua_tests::users::{PASSWORD, User};
 use janua_tests::write_records::{self, Writers};
@@ -199,6 +200,7 @@ async fn the_last_space_of_a_disk_remains_for_revocations_and_deletions_by_the_t
     let disk = SmallDisk::of(64);
     let node = Node::prepare().with_data_in(disk.path().join("data")).start().await;
     let stranger = node.register("stranger").await;
+    let client = OAuthClient::create(&node, json!({})).await;
     let last_space = disk.path().join("last");
     fs::write(&last_space, vec![0; 1800 << 10]).expect("a file");
     wait::until("logins end", async || {
@@ -217,6 +219,13 @@ async fn the_last_space_of_a_disk_remains_for_revocations_and_deletions_by_the_t
         .post("/auth/logout", json!({}))
         .await
         .expect_error(507, "insufficient_storage");
+    let client = format!("/clients/{}", client.id);
+    node.manage(Method::PATCH, &client, json!({ "enabled": false })).await.expect_ok(200);
+    answer(node.server(Method::DELETE, &client)).await.expect_ok(200);
+    for (action, status) in [("suspend", 200), ("reactivate", 507)] {
+        let path = format!("/users/{}/{action}", stranger.id);
+        assert_eq!(node.manage(Method::POST, &path, json!({})).await.status, status);
+    }
     for path in ["/sessions", ""] {
         answer(node.server(Method::DELETE, &format!("/users/{}{path}", stranger.id)))
             .await

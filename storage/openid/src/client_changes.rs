@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
+use janua_base::codec;
 use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Charge, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::{EventType, PendingEvent};
+use janua_state::frame::priority::Priority;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::size::Growth;
 use janua_state::frame::snapshot::Snapshot;
@@ -149,6 +151,9 @@ impl Command for CreateClient {
 
 impl Command for UpdateClient {
     const NAME: &'static str = "openid.update_client";
+    const IS_URGENT: Option<fn(&[u8]) -> bool> = Some(|content| {
+        codec::decode(content).is_ok_and(|command: Self| !command.settings.is_enabled)
+    });
     type Reply = Client;
 
     fn apply(mut self, context: &mut ApplyContext<'_, '_>) -> Result<Client, ApplyError> {
@@ -209,6 +214,7 @@ impl Command for RotateSecret {
 
 impl Command for DeleteClient {
     const NAME: &'static str = "openid.delete_client";
+    const PRIORITY: Option<Priority> = Some(Priority::Revocation);
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

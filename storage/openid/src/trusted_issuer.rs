@@ -7,6 +7,7 @@ use janua_state::frame::command::{ApplyError, Command, Rejection, Reply};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::definition::{Define, Definition};
 use janua_state::frame::event::{EventType, PendingEvent};
+use janua_state::frame::priority::Priority;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::snapshot::Snapshot;
 use janua_state::frame::view::View;
@@ -187,6 +188,7 @@ impl Command for UpdateTrustedIssuer {
 
 impl Command for DeleteTrustedIssuer {
     const NAME: &'static str = "openid.delete_trusted_issuer";
+    const PRIORITY: Option<Priority> = Some(Priority::Revocation);
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

@@ -144,7 +144,9 @@ pub fn is_urgent(proposal: &Proposal) -> bool {
         Principal::Operator | Principal::System | Principal::Administrator { .. }
     ) || proposal.tenant == TenantNumber::CLUSTER
         || is_declared_urgent(&proposal.command)
-        || command.is_ok_and(|known| Priority::of(known, authorization) == Priority::Revocation)
+        || command.is_ok_and(|known| {
+            known.is_urgent.is_none() && Priority::of(known, authorization) == Priority::Revocation
+        })
 }
 
 fn is_declared_urgent(command: &EncodedCommand) -> bool {

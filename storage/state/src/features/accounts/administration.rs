@@ -1,5 +1,6 @@
 //! Administration of accounts by other principals.
 
+use janua_base::codec;
 use janua_base::ids::{CredentialId, SessionId, UserId};
 use serde::{Deserialize, Serialize};
 
@@ -184,6 +185,10 @@ fn set(name: &'static str, field: &mut bool, value: Option<bool>, changed: &mut 
 
 impl Command for Manage {
     const NAME: &'static str = "users.manage";
+    const IS_URGENT: Option<fn(&[u8]) -> bool> = Some(|content| {
+        codec::decode(content)
+            .is_ok_and(|command: Self| !matches!(command.action, Action::Reactivate))
+    });
     const PRIORITY: Option<Priority> = Some(Priority::Revocation);
     type Reply = ManagedUser;
 
