@@ -15,7 +15,7 @@ pub mod body;
 pub mod call;
 pub mod caller;
 pub mod capability;
-mod checks;
+pub mod checks;
 mod client_address;
 pub mod configuration;
 pub mod cookies;

@@ -53,7 +53,7 @@ impl Default for Settings {
             sizes: Sizes::default(),
             timeouts: Timeouts::default(),
             connections: Connections::default(),
-            check_cache_bytes: 128 << 20,
+            check_cache_bytes: 160 << 20,
         }
     }
 }

@@ -24,12 +24,12 @@ const KEY_EXPIRY: &str = "2025-01-15T10:40:00Z";
 
 /// Maximum allocations of each check in the pipeline, from the cache and without it. Lower them when they fall.
 const ALLOCATIONS: [(&str, u64, u64); 6] = [
-    ("session", 18, 54),
-    ("permission", 23, 96),
-    ("userinfo", 24, 168),
-    ("introspection", 25, 209),
-    ("forward authentication", 30, 145),
-    ("access key", 17, 81),
+    ("session", 18, 61),
+    ("permission", 23, 103),
+    ("userinfo", 24, 175),
+    ("introspection", 25, 216),
+    ("forward authentication", 30, 152),
+    ("access key", 17, 88),
 ];
 
 /// A request that can be repeated. It is a `POST` if it has a body.

@@ -113,10 +113,10 @@ impl TenantRef {
 
     /// Signs with a key of `generate_key`. If another node received the request, that node may sign.
     ///
-    /// Decision: only RSA moves to another thread or node. Other signatures cost less than the transfer.
+    /// Decision: ES256 stays on this thread, because it costs less than the transfer.
     pub async fn sign(&self, key: &SigningKey, message: &str) -> Result<Vec<u8>, RequestError> {
         let cached = self.cached().await?;
-        if key.algorithm != Algorithm::RS256 {
+        if key.algorithm == Algorithm::ES256 {
             return sign_here(self.node(), &cached.tenant.key, key, message);
         }
         let job = SignatureJob {

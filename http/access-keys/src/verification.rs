@@ -11,6 +11,7 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_base::rate::Rate;
 use janua_base::secret::SecretHash;
 use janua_http::call::Call;
+use janua_http::checks::ForUser;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::{Detail, Error};
 use janua_http::input::Json;
@@ -87,7 +88,7 @@ struct InvalidAccessKey {
 async fn verify(
     call: Call,
     Json(body): Json<VerifyAccessKeyRequest>,
-) -> Result<Paid<Data<AccessKeyVerification>>, Error> {
+) -> Result<Paid<ForUser<Data<AccessKeyVerification>>>, Error> {
     let malformed = |_| Error::invalid(vec![Detail::new("ipAddress", "must be an IP address")]);
     let address =
         body.ip_address.as_deref().map(str::parse::<IpAddr>).transpose().map_err(malformed)?;
@@ -103,6 +104,7 @@ async fn verify(
         }
         (None, None) => Key::Client(in_tenant(std::array::from_fn(|index| hash.0[index]))),
     };
+    let user = verified.as_ref().and_then(|(key, _)| key.authority.user().or(key.author_id()));
     let result = match verified {
         Some((key, permissions)) => AccessKeyVerification::Valid(ValidAccessKey {
             valid: true,
@@ -119,5 +121,5 @@ async fn verify(
     };
     let payer =
         RateLimitSubject { api, ..RateLimitSubject::anonymous(number, Network::of(call.client)) };
-    Ok(Paid(Data(result), payer))
+    Ok(Paid(ForUser(Data(result), user.map(|id| id.to_string()).unwrap_or_default()), payer))
 }

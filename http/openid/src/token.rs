@@ -3,6 +3,7 @@
 use http::StatusCode;
 use janua_base::dependencies;
 use janua_http::call::Call;
+use janua_http::checks::ForUser;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::Error;
 use janua_http::output::Raw;
@@ -14,6 +15,7 @@ use serde_json::json;
 use crate::parameters::Parameters;
 use crate::protocol::{
     BUCKET, LIMIT, authenticate, client_of_form, dpop_key, oauth_error, provider, respond,
+    respond_with_claims,
 };
 
 /// The only type of token that an exchange accepts and issues (RFC 8693 §3).
@@ -137,7 +139,7 @@ async fn start_device(call: Call, form: Parameters) -> Result<Raw, Error> {
     respond(StatusCode::OK, &response)
 }
 
-async fn introspect(call: Call, form: Parameters) -> Result<Raw, Error> {
+async fn introspect(call: Call, form: Parameters) -> Result<ForUser<Raw>, Error> {
     let provider = provider(&call)?;
     let client = authenticate(&call, &provider, &form, "introspect").await?;
     if client.is_public() {
@@ -152,7 +154,7 @@ async fn introspect(call: Call, form: Parameters) -> Result<Raw, Error> {
     }
     let mut response = found.unwrap_or_default();
     response["active"] = is_active.into();
-    respond(StatusCode::OK, &response)
+    respond_with_claims(&response)
 }
 
 async fn revoke(call: Call, form: Parameters) -> Result<Raw, Error> {

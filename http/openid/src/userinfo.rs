@@ -1,8 +1,8 @@
 //! The UserInfo endpoint (OpenID Connect Core §5.3).
 
-use http::StatusCode;
 use janua_http::body::has_media_type;
 use janua_http::call::Call;
+use janua_http::checks::ForUser;
 use janua_http::endpoint::{Access, Endpoint, get, post};
 use janua_http::error::Error;
 use janua_http::input::{Empty, FORM, Input, JSON, Schemas};
@@ -11,7 +11,9 @@ use janua_openid_actors::{ErrorCode, OAuthError, PresentedAccessToken};
 use utoipa::openapi::request_body::RequestBody;
 
 use crate::parameters::Parameters;
-use crate::protocol::{LIMIT, NO_TOKEN, authorization, dpop_proof, oauth_error, provider, respond};
+use crate::protocol::{
+    LIMIT, NO_TOKEN, authorization, dpop_proof, oauth_error, provider, respond_with_claims,
+};
 
 pub(crate) const PATH: &str = "/tenants/{tenantId}/oauth/userinfo";
 
@@ -38,15 +40,15 @@ impl Input for OptionalForm {
     }
 }
 
-async fn by_get(call: Call, _: Empty) -> Result<Raw, Error> {
+async fn by_get(call: Call, _: Empty) -> Result<ForUser<Raw>, Error> {
     userinfo(&call, if call.is_head { "HEAD" } else { "GET" }, None).await
 }
 
-async fn by_post(call: Call, OptionalForm(form): OptionalForm) -> Result<Raw, Error> {
+async fn by_post(call: Call, OptionalForm(form): OptionalForm) -> Result<ForUser<Raw>, Error> {
     userinfo(&call, "POST", form.get("access_token")).await
 }
 
-async fn userinfo(call: &Call, method: &str, in_form: Option<&str>) -> Result<Raw, Error> {
+async fn userinfo(call: &Call, method: &str, in_form: Option<&str>) -> Result<ForUser<Raw>, Error> {
     let invalid = |code, description: &'static str| oauth_error(OAuthError::new(code, description));
     let [bearer, bound] = ["Bearer", "DPoP"].map(|scheme| authorization(&call.headers, scheme));
     let presented = match (bearer, bound, in_form) {
@@ -62,5 +64,5 @@ async fn userinfo(call: &Call, method: &str, in_form: Option<&str>) -> Result<Ra
         _ => return Err(invalid(ErrorCode::InvalidRequest, "Send the access token only once")),
     };
     let claims = provider(call)?.userinfo(&call.context(), presented).await;
-    respond(StatusCode::OK, &claims.map_err(oauth_error)?)
+    respond_with_claims(&claims.map_err(oauth_error)?)
 }

@@ -1,7 +1,9 @@
 //! A bounded map that tenants share. A full one evicts a random entry of the tenant that uses the most memory.
 //! One tenant can therefore use all free memory, but cannot displace a smaller one.
+//!
+//! The same holds for the users of a tenant. A hash assigns each to a bucket, and the largest bucket loses the entry.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use janua_base::caches::Size;
@@ -18,6 +20,22 @@ const OVERHEAD: usize = 112;
 /// Maximum size of an entry, in bytes.
 const MAX_ENTRY_BYTES: usize = 64 * 1024;
 
+/// Number of buckets of a tenant.
+const BUCKETS: u64 = 64;
+
+/// The tenant and the bucket of an entry.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct Owner {
+    tenant: u32,
+    bucket: u8,
+}
+
+impl Owner {
+    pub fn new(tenant: u32, user_hash: u64) -> Self {
+        Self { tenant, bucket: (user_hash % BUCKETS) as u8 }
+    }
+}
+
 pub(super) struct FairCache<V> {
     parts: [RwLock<Part<V>>; PARTS],
     max_part_bytes: usize,
@@ -25,7 +43,7 @@ pub(super) struct FairCache<V> {
 
 struct Entry<V> {
     value: Arc<V>,
-    tenant: u32,
+    owner: Owner,
     bytes: usize,
 }
 
@@ -46,6 +64,12 @@ struct Shares {
 #[derive(Default)]
 struct Share {
     bytes: usize,
+    buckets: BTreeMap<u8, Bucket>,
+}
+
+#[derive(Default)]
+struct Bucket {
+    bytes: usize,
     keys: Vec<CheckKey>,
 }
 
@@ -60,24 +84,24 @@ impl<V> FairCache<V> {
     }
 
     /// Adds or replaces a value that owns this many bytes on the heap.
-    pub fn insert(&self, key: CheckKey, tenant: u32, heap_bytes: usize, value: V) {
+    pub fn insert(&self, key: CheckKey, owner: Owner, heap_bytes: usize, value: V) {
         let bytes = heap_bytes + size_of::<V>() + OVERHEAD;
         if bytes > MAX_ENTRY_BYTES.min(self.max_part_bytes) {
             return;
         }
-        let entry = Entry { value: Arc::new(value), tenant, bytes };
+        let entry = Entry { value: Arc::new(value), owner, bytes };
         let Part { entries, shares } = &mut *self.part(key).write();
         match entries.get(&key) {
-            // Another tenant had this id. Its entry is invalid, and `retain` removes it.
-            Some(old) if old.tenant != tenant => return,
-            Some(old) => _ = shares.resize(tenant, old.bytes, bytes),
-            None => shares.resize(tenant, 0, bytes).keys.push(key),
+            // The old entry is invalid, and `retain` removes it.
+            Some(old) if old.owner != owner => return,
+            Some(old) => _ = shares.resize(owner, old.bytes, bytes),
+            None => shares.resize(owner, 0, bytes).keys.push(key),
         }
         entries.insert(key, entry);
         while shares.bytes > self.max_part_bytes
             && let Some(evicted) = shares.take_key(key.1).and_then(|key| entries.remove(&key))
         {
-            shares.resize(evicted.tenant, evicted.bytes, 0);
+            shares.resize(evicted.owner, evicted.bytes, 0);
         }
     }
 
@@ -89,7 +113,7 @@ impl<V> FairCache<V> {
             entries.shrink_to(2 * entries.len());
             *shares = Shares::default();
             for (key, entry) in entries {
-                shares.resize(entry.tenant, 0, entry.bytes).keys.push(*key);
+                shares.resize(entry.owner, 0, entry.bytes).keys.push(*key);
             }
         }
     }
@@ -108,18 +132,22 @@ impl<V> FairCache<V> {
 }
 
 impl Shares {
-    fn resize(&mut self, tenant: u32, removed: usize, added: usize) -> &mut Share {
+    fn resize(&mut self, owner: Owner, removed: usize, added: usize) -> &mut Bucket {
+        let tenant = owner.tenant;
         let share = self.by_tenant.entry(tenant).or_default();
         self.by_size.remove(&(share.bytes, tenant));
         share.bytes = share.bytes + added - removed;
         self.by_size.insert((share.bytes, tenant));
         self.bytes = self.bytes + added - removed;
-        share
+        let bucket = share.buckets.entry(owner.bucket).or_default();
+        bucket.bytes = bucket.bytes + added - removed;
+        bucket
     }
 
-    /// Removes one key of the largest tenant.
+    /// Removes one key of the largest tenant's largest bucket.
     fn take_key(&mut self, random: u64) -> Option<CheckKey> {
-        let keys = &mut self.by_tenant.get_mut(&self.by_size.last()?.1)?.keys;
+        let buckets = self.by_tenant.get_mut(&self.by_size.last()?.1)?.buckets.values_mut();
+        let keys = &mut buckets.max_by_key(|bucket| bucket.bytes)?.keys;
         let index = (random as usize).checked_rem(keys.len())?;
         Some(keys.swap_remove(index))
     }
@@ -134,7 +162,7 @@ mod tests {
     const MAX_BYTES: usize = 1 << 20;
 
     fn fill(cache: &FairCache<u64>, tenant: u32, keys: Range<u64>) {
-        keys.for_each(|key| cache.insert(CheckKey(key, key), tenant, 900, key));
+        keys.for_each(|key| cache.insert(CheckKey(key, key), Owner::new(tenant, 0), 900, key));
     }
 
     fn count(cache: &FairCache<u64>, keys: Range<u64>) -> usize {
@@ -150,6 +178,16 @@ mod tests {
         fill(&cache, 2, 20_000..40_000);
         assert_eq!(count(&cache, 0..400), 400);
         assert!((MAX_BYTES * 9 / 10..=MAX_BYTES).contains(&cache.size().bytes.unwrap()));
+    }
+
+    #[test]
+    fn one_user_displaces_no_other_of_the_tenant() {
+        let cache = FairCache::new(MAX_BYTES);
+        (0..600).for_each(|key| {
+            cache.insert(CheckKey(key, key), Owner::new(1, 1 + key % 63), 900, key)
+        });
+        fill(&cache, 1, 1000..20_000);
+        assert_eq!(count(&cache, 0..600), 600);
     }
 
     #[test]

@@ -18,6 +18,12 @@ impl KeyHasher {
         Self(SipHasher24::new_with_key(secret))
     }
 
+    pub fn hash_of(&self, value: impl Hash) -> u64 {
+        let mut hasher = self.0;
+        value.hash(&mut hasher);
+        hasher.finish()
+    }
+
     /// Computes the key. `Hash` delimits each part, so different requests have different inputs.
     pub fn key_of(&self, request: &RequestHead, body: &[u8]) -> CheckKey {
         let mut hasher = self.0;

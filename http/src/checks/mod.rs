@@ -22,15 +22,16 @@ use janua_base::timestamp::Timestamp;
 use janua_services::clock::Clock;
 use metrics::Counter;
 
-use self::cache::FairCache;
+use self::cache::{FairCache, Owner};
 pub(crate) use self::key::CheckKey;
 use self::key::KeyHasher;
 use crate::app::App;
 use crate::body::{RequestBody, Stream};
 use crate::endpoint::Endpoint;
 use crate::error::Error;
+use crate::input::Schemas;
 use crate::limits::RateLimitSubject;
-use crate::output::Response;
+use crate::output::{Output, Response};
 use crate::pipeline::RequestContext;
 use crate::request_head::RequestHead;
 use crate::stream::Body;
@@ -43,6 +44,25 @@ const MAX_BODY_BYTES: u64 = 16 * 1024;
 
 /// Room for the headers that the pipeline adds.
 const COMMON_HEADERS: usize = 14;
+
+/// The response to a check, with the id of the user whose share of the cache it uses. Other responses use the share of
+/// the party that pays for the request.
+pub struct ForUser<O>(pub O, pub String);
+
+#[derive(Clone)]
+struct UserShare(String);
+
+impl<O: Output> Output for ForUser<O> {
+    fn respond(self) -> Result<Response, Error> {
+        let mut response = self.0.respond()?;
+        response.extensions_mut().insert(UserShare(self.1));
+        Ok(response)
+    }
+
+    fn describe(schemas: &mut Schemas) -> (StatusCode, utoipa::openapi::Response) {
+        O::describe(schemas)
+    }
+}
 
 /// The cached checks of a node.
 pub(crate) struct Checks {
@@ -169,5 +189,9 @@ pub(crate) fn store(
     let texts: usize = headers.iter().map(|(_, value)| value.len()).sum();
     let bytes = dependencies.bytes() + size_of_val(&*headers) + texts + body.len();
     let cached = CachedResponse { dependencies, subject, headers, body: body[..].into() };
-    app.checks.responses.insert(key, subject.tenant, bytes, cached);
+    let user = match response.extensions().get::<UserShare>() {
+        Some(UserShare(user)) => app.checks.hasher.hash_of(user),
+        None => app.checks.hasher.hash_of(subject.user.unwrap_or(subject.api)),
+    };
+    app.checks.responses.insert(key, Owner::new(subject.tenant, user), bytes, cached);
 }

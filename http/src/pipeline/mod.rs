@@ -138,7 +138,6 @@ pub(crate) async fn attempt<'a, B: Stream>(
         let handling = pin!(handle(app, request, body, context));
         guard(app, deadline, trace::scope(TraceContext::of(&request.headers), handling)).await
     };
-    let answered = answered.and_then(|response| payer::count_response(app, context, response));
     let mut response = match context.limit_failed_revocation(answered) {
         Ok(response) => response,
         Err(error) => match error.retry_reason() {
@@ -197,7 +196,7 @@ async fn handle<'a, B: Stream>(
     if let Some(key) = key
         && let Some(response) = checks::answer(app, key, context).await?
     {
-        return Ok(response);
+        return payer::count_response(app, context, response);
     }
     // Boxed to keep the future of a cached check small.
     let running = Box::pin(steps::run(app, endpoint, parameters, request, body, context));
@@ -206,6 +205,7 @@ async fn handle<'a, B: Stream>(
         None => (running.await?, None),
     };
     context.subject = response.extensions_mut().remove().or(context.subject);
+    let response = payer::count_response(app, context, response)?;
     if let (Some(key), Some(subject), Some(dependencies)) = (key, context.subject, dependencies) {
         checks::store(app, key, &response, subject, dependencies);
     }

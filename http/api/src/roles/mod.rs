@@ -6,6 +6,7 @@ mod resources;
 use garde::Validate;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
+use janua_http::checks::ForUser;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error, IN_ORGANIZATION};
 use janua_http::fields::{self, FieldValue, NonEmptyPermissions, Permissions, RequiredName};
@@ -128,7 +129,7 @@ async fn unassign(call: Call, _: Empty) -> Result<Data<Member>, Error> {
 async fn check(
     call: Call,
     Json(body): Json<CheckPermissionsRequest>,
-) -> Result<Data<CheckedPermissions>, Error> {
+) -> Result<ForUser<Data<CheckedPermissions>>, Error> {
     let CheckContext { organization_id, resource_id } = body.context.unwrap_or_default();
     let organization = match organization_id {
         Some(id) => Some(id.parse().map_err(|_| Error::from(Code::OrganizationNotFound))?),
@@ -142,9 +143,10 @@ async fn check(
         permissions: permissions.iter().cloned().collect(),
     };
     let caller = call.session().ok();
+    let user = caller.map_or(check.user, |caller| caller.user());
     let results = Roles::of(call.tenant()?).check_permissions(caller, call.client, check).await?;
     let results = results.into_iter().map(CheckedPermission::from).collect();
-    Ok(Data(CheckedPermissions { results }))
+    Ok(ForUser(Data(CheckedPermissions { results }), user.to_string()))
 }
 
 /// Request to create a role.

@@ -11,6 +11,7 @@ use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
+use janua_http::checks::ForUser;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post, put};
 use janua_http::error::{Code, Detail, Error, NEW_PASSWORD, REAUTHENTICATION};
 use janua_http::fields::{
@@ -70,9 +71,10 @@ fn endpoints() -> Vec<Endpoint> {
     own.into_iter().chain(managed::admin_endpoints()).chain(support::endpoints()).collect()
 }
 
-async fn me(call: Call, _: Empty) -> Result<CurrentUser, Error> {
+async fn me(call: Call, _: Empty) -> Result<ForUser<CurrentUser>, Error> {
     let caller = call.session()?;
-    Ok(CurrentUser(caller.active.clone(), caller.tenant.node().clock.now()))
+    let profile = CurrentUser(caller.active.clone(), caller.tenant.node().clock.now());
+    Ok(ForUser(profile, caller.user().to_string()))
 }
 
 async fn update(

@@ -17,6 +17,7 @@ use janua_base::ids::{TenantId, TenantNumber};
 use janua_http::app::App;
 use janua_http::call::Call;
 use janua_http::caller::{Caller, Client, ClientRequest};
+use janua_http::checks::ForUser;
 use janua_http::endpoint::{Endpoint, Limit};
 use janua_http::error::Error;
 use janua_http::limits::key::{Key, Network};
@@ -192,4 +193,9 @@ pub(crate) fn respond(status: StatusCode, body: &impl Serialize) -> Result<Raw, 
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     response.headers_mut().insert(PRAGMA, HeaderValue::from_static("no-cache"));
     Ok(Raw(response))
+}
+
+/// Creates the response with the claims about a token.
+pub(crate) fn respond_with_claims(claims: &serde_json::Value) -> Result<ForUser<Raw>, Error> {
+    Ok(ForUser(respond(StatusCode::OK, claims)?, claims["sub"].as_str().unwrap_or_default().into()))
 }

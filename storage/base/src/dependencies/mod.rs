@@ -66,10 +66,9 @@ impl Dependencies {
         }
     }
 
-    /// Estimates the memory in bytes. A watch counts for the first value that has it.
+    /// Estimates the memory in bytes. A shared watch counts for each value, because each may outlive the others.
     pub fn bytes(&self) -> usize {
-        let own = self.watches.iter().filter(|watch| Arc::strong_count(watch) == 1).count();
-        size_of_val(&*self.watches) + own * WATCH_BYTES
+        self.watches.len() * WATCH_BYTES
     }
 }
 
