@@ -14,6 +14,7 @@ use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::size::Growth;
 use janua_state::frame::snapshot::Snapshot;
 use janua_state::identity::authorship::Ending;
+use janua_state::identity::configuration::Mark;
 use janua_state::identity::impact::Impact;
 use janua_state::identity::organizations::Organization;
 use serde::{Deserialize, Serialize};
@@ -201,7 +202,9 @@ impl Command for RotateSecret {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         context.charge = Charge::Separate;
         let mut client = context.get::<Client>(self.id)?.ok_or(Rejection::NotFound)?;
-        if client.settings.skips_consent() {
+        // The next document may add any right to a managed client, and keeps this secret.
+        let mark = Mark::path(Client::SECTION, &client.id.to_string());
+        if client.settings.skips_consent() || context.contains::<Mark>(mark.as_str())? {
             context.require(Impact::RouteLogins)?;
         }
         context.record_author::<Client>(client.id, Ending::listed("client", client.id))?;

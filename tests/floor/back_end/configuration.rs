@@ -279,3 +279,25 @@ async fn an_equal_revision_does_not_restore_a_replaced_secret() {
         assert!(change.is_object() && (change["skipped"] == true) == is_skipped, "{plan}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_weak_key_neither_takes_the_secret_of_a_managed_client_nor_restores_its_scopes() {
+    let product = Product::new().await;
+    let defined = |names: &[&str]| json!({ "scopes": Vec::from_iter(names.iter().map(|name| json!({ "name": name }))) });
+    let mut server = defined(&["read", "admin"]);
+    (server["name"], server["identifier"]) = (json!("API"), json!("https://api.example"));
+    let id = text(&product.must("POST /resource-servers", server).await["id"]);
+    let document = |scopes: &[&str]| {
+        let resources = json!([{ "identifier": "https://api.example", "scopes": scopes }]);
+        json!({ "clients": { "job": { "grantTypes": ["client_credentials"], "resources": resources } } })
+    };
+    product.must(PUT, document(&["read", "admin"])).await;
+    let weak = product.key_with(&["clients:write"]).await;
+    assert_eq!(product.send(&weak, "POST /clients/job/rotate-secret", json!({})).await.status, 403);
+
+    let change = format!("PATCH /resource-servers/{id}");
+    assert_eq!(product.send(&weak, &change, defined(&["read"])).await.status, 200);
+    product.must(PUT, document(&["read"])).await;
+    assert_eq!(product.send(&weak, &change, defined(&["read", "admin"])).await.status, 200);
+    assert_eq!(product.get("/clients/job").await["resources"][0]["scopes"], json!(["read"]));
+}

@@ -225,6 +225,10 @@ impl Planner<'_> {
                 && !self.options.force
                 && old_mark.is_some_and(|mark| !mark.is_disabled);
             fields.extend((is_enabling && fields.is_empty()).then(|| "revoked".to_owned()));
+            // Responses omit a reference to a deleted scope. If it stayed stored, it would return with that scope.
+            let has_hidden_change =
+                fields.is_empty() && before.definition.digest != after.definition.digest;
+            fields.extend(has_hidden_change.then(|| "references".to_owned()));
             fields.extend(old_mark.is_none().then(|| "managedBy".to_owned()));
             if require(&self.plan, &rules.update).is_ok() {
                 secrets = changed_secrets(before, after);
