@@ -155,7 +155,8 @@ pub(super) fn remove_addresses(context: &mut ApplyContext<'_, '_>, event: &Event
     }
 }
 
-fn criteria(event: &Event) -> impl Iterator<Item = Criterion<'_>> {
+/// The criteria of the lists that contain an event.
+pub(super) fn criteria(event: &Event) -> impl Iterator<Item = Criterion<'_>> {
     let user = event.user.map(Criterion::User);
     let actor = event.text(ACTOR).map(Criterion::Actor);
     let single = [user, actor, Some(Criterion::Type(&event.name))].into_iter().flatten();

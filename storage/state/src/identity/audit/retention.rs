@@ -25,6 +25,9 @@ const DAY: Duration = Duration::from_secs(24 * 3600);
 /// The number of events that one command removes, so that others do not wait long.
 const REMOVED_AT_ONCE: usize = 100;
 
+/// Number of removed list entries that ends a step. They share few records, so the number of changes does not limit them.
+const MAX_LIST_ENTRIES: usize = 2000;
+
 /// The end of the removed part of a chain.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Checkpoint {
@@ -80,6 +83,7 @@ impl Record for Retention {
 
     fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
         let mut checkpoint = context.view().audit_checkpoint()?;
+        let mut list_entries = 0;
         for _ in 0..REMOVED_AT_ONCE {
             let Some(event) = context.get::<Event>(checkpoint.sequence + 1)? else { break };
             if self.end_of(&event) > context.now {
@@ -90,7 +94,8 @@ impl Record for Retention {
             tree::remove_nodes(context, event.sequence);
             checkpoint.advance(&event);
             // An event has an index entry for each organization that may read it.
-            if !context.has_room() {
+            list_entries += index::criteria(&event).count();
+            if list_entries >= MAX_LIST_ENTRIES || !context.has_room() {
                 break;
             }
         }
