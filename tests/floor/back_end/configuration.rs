@@ -289,7 +289,7 @@ async fn a_weak_key_neither_takes_the_secret_of_a_managed_client_nor_restores_it
     let id = text(&product.must("POST /resource-servers", server).await["id"]);
     let document = |scopes: &[&str]| {
         let resources = json!([{ "identifier": "https://api.example", "scopes": scopes }]);
-        json!({ "clients": { "job": { "grantTypes": ["client_credentials"], "resources": resources } } })
+        json!({ "clients": { "job": { "name": "Job", "grantTypes": ["client_credentials"], "resources": resources } } })
     };
     product.must(PUT, document(&["read", "admin"])).await;
     let weak = product.key_with(&["clients:write"]).await;
