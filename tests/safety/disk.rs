@@ -220,11 +220,13 @@ async fn the_last_space_of_a_disk_remains_for_revocations_and_deletions_by_the_t
         .await
         .expect_error(507, "insufficient_storage");
     let client = format!("/clients/{}", client.id);
-    node.manage(Method::PATCH, &client, json!({ "enabled": false })).await.expect_ok(200);
+    answer(node.server(Method::PATCH, &client).json(&json!({ "enabled": false })))
+        .await
+        .expect_ok(200);
     answer(node.server(Method::DELETE, &client)).await.expect_ok(200);
     for (action, status) in [("suspend", 200), ("reactivate", 507)] {
         let path = format!("/users/{}/{action}", stranger.id);
-        assert_eq!(node.manage(Method::POST, &path, json!({})).await.status, status);
+        assert_eq!(answer(node.server(Method::POST, &path)).await.status, status);
     }
     for path in ["/sessions", ""] {
         answer(node.server(Method::DELETE, &format!("/users/{}{path}", stranger.id)))
