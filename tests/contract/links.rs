@@ -51,10 +51,12 @@ fn every_document_is_reachable_from_the_index() {
 #[test]
 fn only_tests_name_the_domain_and_the_repository_of_the_api_reference() {
     let names = Regex::new(r"janua\.dev\b|madfam-io").unwrap();
-    let (tests, mut pending) = (root().join("tests"), vec![root(), root().join(".github")]);
+    // The tests of the SDK copy the examples of the reference into a temporary directory.
+    let of_tests = ["tests", "sdk/typescript/test/tmp"].map(|path| root().join(path));
+    let mut pending = vec![root(), root().join(".github")];
     let mut found = Vec::new();
     while let Some(path) = pending.pop() {
-        pending.extend(entries(&path).filter(|entry| *entry != tests));
+        pending.extend(entries(&path).filter(|entry| !of_tests.contains(entry)));
         if fs::read_to_string(&path).is_ok_and(|text| names.is_match(&text)) {
             found.push(path);
         }

@@ -6,8 +6,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures::FutureExt;
 use http::Request;
+use janua_base::dependencies;
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::timestamp::Timestamp;
 use janua_http::app::Listener;
 use janua_http::pipeline;
+use janua_state::frame::view::View;
+use janua_state::identity::users::User;
 use serde_json::{Value, json};
 
 use crate::clock::Machine;
@@ -325,4 +330,15 @@ async fn a_cached_check_answers_no_other_request() {
     for other in others {
         assert!(!other.is_accepted(&server).await, "{other:?}");
     }
+}
+
+#[tokio::test]
+async fn a_new_record_invalidates_a_scan_of_its_range() {
+    let server = TestServer::new().await;
+    let records = server.shards.shard(ShardId(0)).follow().unwrap();
+    let scan = || View::new(&records, TenantNumber::DEFAULT).list::<User>(()).unwrap();
+    let (_, read) = dependencies::record(Timestamp(1), scan);
+    assert!(read.are_unchanged());
+    server.register("alice@example.com").await;
+    assert!(!read.are_unchanged());
 }
