@@ -206,10 +206,12 @@ async fn the_allocations_of_each_check_do_not_grow() {
     let Scene { machine, server, checks, .. } = Scene::new().await;
     let mut grown = Vec::new();
     for (check, (name, max_cached, max_computed)) in checks.iter().zip(ALLOCATIONS) {
-        // A new header name results in a new key. The minimum excludes the growth of tables.
-        let names = ["x-a", "x-b", "x-c", "x-d"];
-        let computed = names.map(|name| check.with(name, "1").allocations(&server));
-        let computed = computed.into_iter().min().unwrap();
+        // Each query results in a new key. There are more than the cache has parts, so the minimum excludes the growth
+        // of its tables.
+        let variant =
+            |number| Check { path: format!("{}?n={number}", check.path), ..check.clone() };
+        let computed = (0..100).map(|number| variant(number).allocations(&server)).min().unwrap();
+        check.with("x-d", "1").send(&server).await;
         // Neither time, nor the writes of others, nor the headers of a proxy end a response.
         machine.pass(1000);
         server.register(&format!("{}@example.com", name.replace(' ', ""))).await;
