@@ -215,7 +215,10 @@ async fn the_allocations_of_each_check_do_not_grow() {
         // Neither time, nor the writes of others, nor the headers of a proxy end a response.
         machine.pass(1000);
         server.register(&format!("{}@example.com", name.replace(' ', ""))).await;
-        let cached = check.with("x-d", "2").allocations(&server);
+        let first = check.with("x-d", "2").allocations(&server);
+        assert!(first < computed / 2, "{name} is not cached");
+        // The first request after a pause may also send a message to the supervisor.
+        let cached = check.with("x-d", "3").allocations(&server);
         if cached > max_cached || computed > max_computed {
             grown.push((name, cached, computed));
         }
