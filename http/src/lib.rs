@@ -1,6 +1,6 @@
 //! The HTTP layer of Janua: server, pipeline, forwarding, errors, field types and OpenAPI. **This
 //! layer only translates.** It converts a request into one call to the actors, and their result into
-//! a response. It makes no decisions and stores no data.
+//! a response. It makes no decisions, and only caches the responses to token checks.
 //!
 //! This crate contains no endpoints. Other crates declare them as a [`capability::Capability`], and
 //! the program passes all capabilities to the [`app::App`].

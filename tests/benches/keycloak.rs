@@ -56,6 +56,7 @@ impl Keycloak {
         while !self.api.try_get("/realms/master").await.is_ok_and(|realm| realm.status == 200) {
             let is_running = server.try_wait().expect("a status").is_none();
             assert!(is_running && begun.elapsed() < START_TIMEOUT, "Keycloak does not start");
+            // More frequent probes would take CPU time from the start that is measured.
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
         begun.elapsed()

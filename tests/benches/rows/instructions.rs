@@ -39,6 +39,7 @@ pub async fn measure(table: &mut Table) {
         counts.push((name, measured.good as f64, callgrind.save(&profile)));
     }
     callgrind.reset();
+    // This pause is the measurement of the idle node.
     tokio::time::sleep(TIME).await;
     let idle = callgrind.save(&profiles.join("idle"));
     for (name, requests, count) in counts {
