@@ -173,12 +173,14 @@ pub trait Directory: Send + Sync {
     fn is_in_use(&self, view: &View<'_>) -> Result<bool, StorageError>;
 
     /// Verifies the password of the entry with a name, and creates or updates its account.
+    /// `has_fallback` is true if a hook receives the password of a name without an entry.
     fn log_in<'a>(
         &'a self,
         tenant: &'a TenantRef,
         context: &'a Context,
         name: &'a str,
         password: &'a Plaintext,
+        has_fallback: bool,
     ) -> BoxFuture<'a, Result<DirectoryLogin, RequestError>>;
 
     /// Verifies the current password of an account, within the lockout `counter`.
@@ -203,7 +205,7 @@ pub trait Directory: Send + Sync {
 pub enum DirectoryLogin {
     /// All directories have responded, and none has an entry with the name.
     NoEntry,
-    /// The name identifies no single entry. No password is correct.
+    /// The name identifies several entries, or an excluded one. No password is correct.
     Ambiguous,
     /// The login continues for this user and this generation of the password.
     Correct { user: UserId, generation: u32, permit: Permit },

@@ -85,6 +85,7 @@ async fn write_into_reserve(
         SpaceLevel::Sufficient | SpaceLevel::Low => true,
         SpaceLevel::Scarce => state_machine::is_urgent(&proposal),
         SpaceLevel::Critical => state_machine::may_use_last_space(&proposal),
+        SpaceLevel::Final => state_machine::is_of_operator(&proposal),
         SpaceLevel::Full => false,
     };
     let mut outcome =

@@ -167,3 +167,48 @@ async fn a_session_without_the_required_second_factor_creates_no_access_key() {
     node.configure(json!({ "login": { "mfa": "required" } })).await;
     owner.session.post(OWN, json!({ "name": "CI" })).await.expect_error(403, "mfa_required");
 }
+
+#[tokio::test]
+async fn the_keys_of_a_managed_member_end_with_the_first_proof_and_with_the_deprovisioning() {
+    let node = Node::start().await;
+    let (_, admin, organization) = prepare(&node).await;
+    node.verifies_domain(&organization, "example.com").await;
+    let path = format!("/organizations/{organization}");
+    let body = json!({ "name": "CI", "role": "admin" });
+    let key = admin.session.post(&format!("{path}/access-keys"), body).await.text_of("key");
+    let link = node.magic_link(&admin.email).await;
+    let login = node.api.post("/auth/magic-link/verify", link).await.expect_ok(200);
+    assert!(!is_valid(&node, &key, None).await);
+
+    let session = Session::of(&node.api, login.data());
+    session.creates_organization("Own").await;
+    let key = session.post(OWN, json!({ "name": "Own" })).await.text_of("key");
+    let token =
+        node.manage(Method::POST, &format!("{path}/scim/token"), json!({})).await.text_of("token");
+    let deletion = node.api.request(Method::DELETE, &format!("/scim/v2/Users/{}", admin.id));
+    answer(deletion.bearer_auth(token)).await.expect_http(204);
+    assert!(!is_valid(&node, &key, None).await);
+}
+
+#[tokio::test]
+async fn a_key_does_not_return_with_a_permission_of_its_author() {
+    let node = Node::start().await;
+    let (_, admin, organization) = prepare(&node).await;
+    node.manage(Method::POST, "/permissions", json!({ "id": "x:do", "name": "Do" }))
+        .await
+        .expect_ok(201);
+    let role = json!({ "name": "Doer", "permissions": ["x:do"] });
+    let role = node
+        .server_within(&organization, Method::POST, "/roles", role)
+        .await
+        .expect_ok(201)
+        .text_of("id");
+    let path = format!("/organizations/{organization}/access-keys");
+    let key = admin.session.post(&path, json!({ "name": "CI", "role": role })).await.text_of("key");
+    for role in ["owner", "admin"] {
+        node.manage(Method::PATCH, "/permissions/x:do", json!({ "roles": [role] }))
+            .await
+            .expect_ok(200);
+    }
+    assert!(!is_valid(&node, &key, None).await);
+}

@@ -240,12 +240,10 @@ async fn a_key_gains_no_scope_by_taking_a_name_of_the_document() {
     };
     let request = node.api.request(Method::PUT, PATH).header("X-API-Key", weak);
     answer(request.json(&with_scope("api_keys:write"))).await.expect_ok(200);
-    apply(&node, "", &with_scope("*")).await.expect_error(400, "validation_error");
-    // The weak key's secret outlives a rotation for the grace period.
-    let rotation = format!("{}/rotate", managed_path(&node, "/api-keys", "apiKeys").await);
-    node.manage(Method::POST, &rotation, Value::Null).await.expect_ok(200);
-    apply(&node, "", &with_scope("*")).await.expect_error(400, "validation_error");
-    apply(&node, "?dryRun=true&force=true", &with_scope("*")).await.expect_ok(200);
+    for query in ["", "?force=true"] {
+        apply(&node, query, &with_scope("*")).await.expect_error(403, "insufficient_permissions");
+    }
+    // This document gives the key a new secret.
     apply(&node, "", &document).await.expect_ok(200);
     apply(&node, "?allowDelete=true", &with_scope("*")).await.expect_ok(200);
 }

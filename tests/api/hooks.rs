@@ -305,3 +305,15 @@ async fn users_move_in_from_a_former_server_without_a_reset() {
     api.login("late@example.com", "old").await.expect_error(403, "login_method_disabled");
     assert_eq!(backend.received().len(), calls, "the former server receives no other password");
 }
+
+#[tokio::test]
+async fn an_unverified_account_cannot_move_to_a_denied_address() {
+    let scene = Scene::start().await;
+    let (stranger, owner) =
+        (scene.node.register("stranger").await, scene.node.register_verified("owner").await);
+    scene.set("registration", json!({})).await.expect_ok(200);
+    scene.deny("registration");
+    let change = json!({ "email": "eve@evil.example" });
+    stranger.session.put("/users/me", change.clone()).await.expect_error(403, "denied_by_hook");
+    owner.session.put("/users/me", change).await.expect_ok(200);
+}

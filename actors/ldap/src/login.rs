@@ -9,7 +9,7 @@ use janua_actors::extension::{Directory, DirectoryLogin};
 use janua_actors::tenant::{Permit, TenantRef};
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
-use janua_ldap_state::{AcceptEntry, AcceptedEntry, LdapConnection, runs};
+use janua_ldap_state::{AcceptEntry, AcceptedEntry, Entry, LdapConnection, runs};
 use janua_services::hashing::Plaintext;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::view::View;
@@ -44,6 +44,7 @@ impl Directory for Directories {
         context: &'a Context,
         name: &'a str,
         password: &'a Plaintext,
+        has_fallback: bool,
     ) -> BoxFuture<'a, Result<DirectoryLogin, RequestError>> {
         Box::pin(async move {
             let ldap = Ldap::of(tenant);
@@ -52,7 +53,8 @@ impl Directory for Directories {
                 let records = tenant.shard().read().await?;
                 enabled(&tenant.view(&records))?
             };
-            let searches = connections.into_iter().map(|one| in_time(ldap.find_by_name(one, name)));
+            let searches =
+                connections.iter().map(|one| in_time(ldap.find_by_name(one.clone(), name)));
             let (mut matches, mut only) = (0, None);
             for search in join_all(searches).await {
                 let (count, candidate) = search?;
@@ -60,6 +62,9 @@ impl Directory for Directories {
                 only = only.or(candidate);
             }
             let candidate = match (matches, only) {
+                (0, _) if has_fallback && in_time(ldap.is_excluded(&connections, name)).await? => {
+                    return Ok(DirectoryLogin::Ambiguous);
+                }
                 (0, _) => return Ok(DirectoryLogin::NoEntry),
                 (1, Some(candidate)) => candidate,
                 _ => return Ok(DirectoryLogin::Ambiguous),
@@ -128,6 +133,33 @@ impl Ldap<'_> {
             all.len(),
             all.pop().and_then(Result::ok).map(|found| Candidate { connection, reader, found }),
         ))
+    }
+
+    /// True if an entry outside of `users.filter` has this name and an account. Its user must not receive a second one.
+    async fn is_excluded(
+        self,
+        connections: &[LdapConnection],
+        name: &str,
+    ) -> Result<bool, OpenError> {
+        for connection in connections {
+            let mut reader = self.open(connection).await?;
+            reader.settings.users.filter = "(objectClass=*)".into();
+            for found in reader.find_by_name(name).await?.into_iter().flatten() {
+                if self.has_account(&found.entry, connection).await? {
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
+    }
+
+    async fn has_account(
+        self,
+        entry: &Entry,
+        connection: &LdapConnection,
+    ) -> Result<bool, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        Ok(entry.account(&self.tenant.view(&records), connection.id)?.is_some())
     }
 
     async fn find_by_id(self, identity: &LdapIdentity) -> Result<Option<Candidate>, OpenError> {

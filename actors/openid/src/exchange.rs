@@ -72,7 +72,8 @@ impl Provider {
         let resource = request.resource.ok_or(Denial::Target)?;
         let id = u64::from_be_bytes(self.tenant.node().clock.random());
         let checked = self.check(|view| {
-            delegation.chain.push(Exchange::new(view, id, client, subject.audience(), resource)?);
+            let (audience, scope) = (subject.audience(), &subject.scope);
+            delegation.chain.push(Exchange::new(view, id, client, audience, scope, resource)?);
             Exchange::check(&delegation.chain, view, &family, now)
         });
         let exchange = checked.await?.into_result().map_err(explain)?.narrow(request.scope)?;
@@ -129,7 +130,7 @@ impl Provider {
         let checked = self.check(|view| Exchange::check(chain, view, family, self.now())).await?;
         if let (Verdict::Denied(Denial::Refused), Some(own)) = (&checked, chain.last()) {
             let context = Context::system();
-            self.spend(&context, token.client(), own.revocation(), token.expires()).await?;
+            self.revoke_id(&context, token.client(), own.revocation(), token.expires()).await?;
         }
         let Verdict::Accepted(mut exchange) = checked else { return Ok(None) };
         exchange.scopes.retain(|name| token.has_scope(name));

@@ -101,7 +101,7 @@ impl Provider {
                 self.tenant.propose_with(context, prepare).await.map(drop)
             }
             Some(Revocation::Token(id, expires)) => {
-                self.spend(context, client.id, id, expires).await.map(drop)
+                self.revoke_id(context, client.id, id, expires).await
             }
             None => Ok(()),
         }

@@ -76,8 +76,26 @@ impl Provider {
         expires: Timestamp,
     ) -> Result<bool, RequestError> {
         let operation = context.operation.map(|it| [it.node, it.incarnation, it.number]);
-        let spend = Spend { client, digest, spent: SpentId { expires, operation } };
+        let spend =
+            Spend { client, digest, spent: SpentId { expires, operation }, is_revocation: false };
         self.tenant.propose(&context.for_step(), spend).await
+    }
+
+    /// Records the end of an access token.
+    pub(crate) async fn revoke_id(
+        &self,
+        context: &Context,
+        client: ClientId,
+        digest: SecretHash,
+        expires: Timestamp,
+    ) -> Result<(), RequestError> {
+        let spend = Spend {
+            client,
+            digest,
+            spent: SpentId { expires, operation: None },
+            is_revocation: true,
+        };
+        self.tenant.propose(&context.for_step(), spend).await.map(drop)
     }
 }
 

@@ -83,7 +83,7 @@ impl Provider {
         }
         let (id, created) = (self.new_id(TrustedIssuerId::new), self.now());
         let max_ttl = fields.max_ttl.unwrap_or(DEFAULT_MAX_TTL);
-        Ok(TrustedIssuer { id, issuer, keys, max_ttl, created })
+        Ok(TrustedIssuer { id, issuer, keys, is_weakly_issued: false, max_ttl, created })
     }
 
     /// Changes a trusted issuer.

@@ -1,6 +1,5 @@
 //! The planned state of a tenant, on which sections run their commands. Nothing is stored.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -51,8 +50,6 @@ pub struct Plan<'r> {
     pub unrouted_keys: Vec<SecretHash>,
     /// True if the document may restore what was revoked.
     pub is_forced: bool,
-    /// Section and id of each resource that the document has described so far.
-    pub described: BTreeSet<(&'static str, String)>,
     draft: Transaction<'r>,
     commands: Vec<EncodedCommand>,
     listed_bytes: AtomicUsize,
@@ -79,7 +76,6 @@ impl<'r> Plan<'r> {
             given_secret: None,
             unrouted_keys: Vec::new(),
             is_forced: false,
-            described: BTreeSet::new(),
             draft,
             commands: Vec::new(),
             listed_bytes: AtomicUsize::new(0),

@@ -58,7 +58,7 @@ catalogue! {
         "The access token has expired; refresh it")
         .rejects_token();
     /// The caller lacks a permission, or the tenant does not allow the action.
-    InsufficientPermissions(InsufficientPermissions, SecretReplaced, ExceedsOwnKey,
+    InsufficientPermissions(InsufficientPermissions, SecretReplaced, ExceedsOwnKey, ExceedsIssuer, WeaklyIssuedKeys, UnprovenAddress,
         MissingPermission, PredefinedPermission, InvitedAddressDiffers, RegistrationClosed, OwnerRequired, ServerRequired, ServerFields,
         RestrictedSession, MembershipRequired) = row(S::FORBIDDEN, "insufficient_permissions",
         "The caller lacks the required permission");
@@ -147,7 +147,7 @@ catalogue! {
     NameTaken(NameTaken) = row(S::CONFLICT, "name_taken",
         "Another group has this name; choose another one");
     /// Only its source changes the resource.
-    ManagedResource(ManagedResource, ManagedBySource) = row(S::CONFLICT, "managed_resource",
+    ManagedResource(ManagedResource, ManagedBySource, MfaGroupInUse) = row(S::CONFLICT, "managed_resource",
         "A directory manages this resource; change it there");
     /// The plan of a configuration document deletes resources.
     DeletionNotAllowed() = row(S::CONFLICT, "deletion_not_allowed",
@@ -288,6 +288,18 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
             let names: Vec<_> = any_of.iter().map(|feature| feature.name()).collect();
             let rule = format!("The organization needs the feature {}", names.join(" or "));
             return Some(format!("{rule}; a server can add it to the field features").into());
+        }
+        Rejection::ExceedsIssuer => {
+            "A caller with fewer rights has issued the secret of this key; replace the secret first"
+        }
+        Rejection::WeaklyIssuedKeys => {
+            "A caller without users:write has chosen the keys of this client or its issuer; create a new one"
+        }
+        Rejection::MfaGroupInUse => {
+            "login.mfaGroupIds names a group of this connection; change that setting, or disable the connection"
+        }
+        Rejection::UnprovenAddress => {
+            "The user's email address or username has changed in the directory; check the person, and set emailVerified first"
         }
         Rejection::TooManyChanges => {
             let limit = format!("A request changes at most {MAX_CHANGES} records and events");

@@ -18,7 +18,7 @@ use janua_state::identity::sessions::ProviderEnd;
 use serde::{Deserialize, Serialize};
 
 use crate::runs::Schedule;
-use crate::{CREATED, DELETED, Settings, UPDATED};
+use crate::{CREATED, DELETED, Settings, UPDATED, groups};
 
 /// Maximum number of connections of a tenant. A login searches all of them.
 const MAX_CONNECTIONS: usize = 5;
@@ -181,6 +181,7 @@ impl Command for Delete {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         LdapConnection::managed(context, self.id)?.announce(context, DELETED);
+        groups::require_no_mfa_rule(&context.view(), self.id)?;
         context.delete::<LdapConnection>(self.id);
         Schedule::update(context, self.id)?;
         Ok(ProviderEnd::switch(context, &self.id.to_string(), false)?)

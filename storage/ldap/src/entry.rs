@@ -19,6 +19,9 @@ use serde_json::{Map, Value};
 
 use crate::LdapConnection;
 
+/// Maximum size of the mapped values of `appMetadata`. Users edit their entries, and must leave room for a hook's patch.
+const MAX_MAPPED_BYTES: usize = MAX_METADATA_BYTES / 2;
+
 /// A user's entry after the mapping of its attributes. Its values are valid and normalized.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
@@ -100,7 +103,7 @@ impl EntryProblem {
                 "Another account has or has had this username. Rename the entry, or assign the username to its account."
             }
             Self::MetadataTooLarge => {
-                "appMetadata would exceed 16 KiB. Map fewer attributes in attributes.appMetadata."
+                "appMetadata would exceed 16 KiB, or its mapped values 8 KiB. Map fewer attributes in attributes.appMetadata."
             }
             Self::InvalidId => {
                 "The entry has no unique id or no valid DN, or its attributes exceed 256 KiB. Check attributes.id, and that bindDn may read it."
@@ -354,12 +357,15 @@ impl Entry {
         if after == before {
             return (present.into(), None);
         }
-        let mut keys: Vec<&String> = self.app_metadata.keys().collect();
-        keys.sort_by_cached_key(|key| after.get(key.as_str()).map(|value| value.to_string().len()));
+        let size = |key: &str| after.get(key).map_or(0, |value| value.to_string().len());
+        let mut keys = Vec::from_iter(self.app_metadata.keys().map(|key| (size(key), key)));
+        keys.sort_unstable();
+        let mut mapped: usize = keys.iter().map(|(size, _)| size).sum();
         let (mut text, mut problem) = (Value::Object(after.clone()).to_string(), None);
-        while text.len() > MAX_METADATA_BYTES
-            && let Some(key) = keys.pop()
+        while (text.len() > MAX_METADATA_BYTES || mapped > MAX_MAPPED_BYTES)
+            && let Some((size, key)) = keys.pop()
         {
+            mapped -= size;
             after.remove(key);
             text = Value::Object(after.clone()).to_string();
             problem = Some(EntryProblem::MetadataTooLarge);

@@ -47,8 +47,22 @@ impl GroupEntry {
         GroupId::from_bytes(id)
     }
 
-    /// Creates or renames the group. After a problem, an existing group keeps its name.
+    /// Creates or renames the group.
+    ///
+    /// Invariant: a group that cannot have its new name is named by its id. Applications trust the former name.
     pub(crate) fn save(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        connection: LdapConnectionId,
+    ) -> Result<Option<EntryProblem>, ApplyError> {
+        let (id, problem) = (self.group_id(connection), self.save_name(context, connection)?);
+        if problem.is_some() && context.contains::<ScimGroup>((Scope::Tenant, id))? {
+            Self { name: id.to_string(), ..self.clone() }.save_name(context, connection)?;
+        }
+        Ok(problem)
+    }
+
+    fn save_name(
         &self,
         context: &mut ApplyContext<'_, '_>,
         connection: LdapConnectionId,
@@ -58,7 +72,9 @@ impl GroupEntry {
         if before.as_ref().is_some_and(|group| group.name == self.name) {
             return Ok(None);
         }
-        if self.name.is_empty() {
+        if self.name.is_empty()
+            || self.name.to_lowercase().parse().is_ok_and(|other: GroupId| other != id)
+        {
             return Ok(Some(EntryProblem::InvalidGroupName));
         }
         if growth::rejection(context, 1)?.is_some() {
@@ -129,6 +145,22 @@ pub(crate) fn of_connection(
     view.list((Scope::Tenant, prefix(connection)))
 }
 
+/// Rejects the deletion of a connection with a group in `login.mfaGroupIds`. After their return by another connection,
+/// its members would need no second factor.
+pub(crate) fn require_no_mfa_rule(
+    view: &View<'_>,
+    connection: LdapConnectionId,
+) -> Result<(), ApplyError> {
+    for id in view.login_policy()?.mfa_groups() {
+        if id.as_bytes().starts_with(&prefix(connection))
+            && view.contains::<ScimGroup>((Scope::Tenant, id))?
+        {
+            return Err(Rejection::MfaGroupInUse.into());
+        }
+    }
+    Ok(())
+}
+
 /// The groups of a connection that a user has.
 pub(crate) fn of_user(
     view: &View<'_>,
@@ -151,7 +183,16 @@ pub(crate) fn replace(
     for group in present.iter().filter(|group| !wanted.contains(group)) {
         set_member(context, *group, user, false)?;
     }
-    for group in wanted.iter().filter(|group| !present.contains(group)) {
+    let mut added = Vec::from_iter(wanted.iter().filter(|group| !present.contains(group)));
+    if added.is_empty() {
+        return Ok(None);
+    }
+    // No limit applies to the groups that require a second factor.
+    let with_mfa = context.view().login_policy()?.mfa_groups();
+    for group in added.extract_if(.., |group| with_mfa.contains(group)) {
+        set_member(context, *group, user, true)?;
+    }
+    for group in added {
         context.reads += 4;
         if !context.view().can_join_group(Scope::Tenant, *group, user)? {
             return Ok(Some(EntryProblem::TooManyGroups));

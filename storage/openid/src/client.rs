@@ -169,6 +169,8 @@ pub struct Client {
     pub secret: Option<SecretHash>,
     /// The secret before the last rotation, and the end of its validity.
     pub previous_secret: Option<(SecretHash, Timestamp)>,
+    /// True if a caller without `users:write` has received the secret, or has chosen the keys or workloads.
+    pub is_weakly_issued: bool,
     pub history: RightsHistory,
     /// Number of changes of the settings.
     pub revision: u32,
@@ -236,6 +238,7 @@ impl Client {
             settings,
             secret: None,
             previous_secret: None,
+            is_weakly_issued: false,
             history: RightsHistory::default(),
             revision: 0,
             created,

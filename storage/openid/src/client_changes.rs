@@ -19,6 +19,7 @@ use janua_state::identity::impact::Impact;
 use janua_state::identity::organizations::Organization;
 use serde::{Deserialize, Serialize};
 
+use crate::client_impact::is_weak;
 use crate::client_index::ChosenIdOwner;
 use crate::client_removal::ClientRemoval;
 use crate::events::{CLIENT_CREATED, CLIENT_DELETED, CLIENT_UPDATED};
@@ -96,7 +97,7 @@ pub struct UpdateClient {
     pub id: ClientId,
     pub revision: u32,
     pub settings: ClientSettings,
-    /// Hash of a secret, in case the client needs one from now on.
+    /// Hash of a secret, in case the client needs a new one.
     pub secret: SecretHash,
 }
 
@@ -130,6 +131,8 @@ impl Command for CreateClient {
         context.require(self.settings.impact(&ClientSettings::default()))?;
         let mut client = Client::new(self.id, source, self.settings, context.now);
         client.secret = client.settings.auth_method.has_secret().then_some(self.secret);
+        client.is_weakly_issued = is_weak(context)?;
+        client.review_credentials(context, &ClientSettings::default(), self.secret)?;
         if let Some(chosen) = &self.chosen_id {
             // The client's own tokens must not have the `sub` of a user, who may also move in later.
             context.require(Impact::RouteLogins)?;
@@ -176,7 +179,7 @@ impl Command for UpdateClient {
             || self.settings.subject != client.settings.subject;
         context.require(self.settings.impact(&client.settings))?;
         context.record_author::<Client>(client.id, Ending::listed("client", client.id))?;
-        client.settings = self.settings;
+        let before = std::mem::replace(&mut client.settings, self.settings);
         client.revision += 1;
         if client.is_self_registered() {
             client.settings.restrict();
@@ -186,6 +189,7 @@ impl Command for UpdateClient {
         } else {
             (client.secret, client.previous_secret) = (None, None);
         }
+        client.review_credentials(context, &before, self.secret)?;
         let has_lost_right = client.history.record(&rights, &client.rights());
         client.save(context, CLIENT_UPDATED)?;
         if has_lost_right || has_other_users {
@@ -204,10 +208,11 @@ impl Command for RotateSecret {
         let mut client = context.get::<Client>(self.id)?.ok_or(Rejection::NotFound)?;
         // The next document may add any right to a managed client, and keeps this secret.
         let mark = Mark::path(Client::SECTION, &client.id.to_string());
-        if client.settings.skips_consent() || context.contains::<Mark>(mark.as_str())? {
+        if client.settings.is_privileged() || context.contains::<Mark>(mark.as_str())? {
             context.require(Impact::RouteLogins)?;
         }
         context.record_author::<Client>(client.id, Ending::listed("client", client.id))?;
+        client.is_weakly_issued = is_weak(context)?;
         let previous = client.secret.replace(self.secret).ok_or(Rejection::InvalidInput)?;
         client.previous_secret =
             self.has_grace.then_some((previous, context.now.after(SECRET_GRACE)));

@@ -1,8 +1,73 @@
 //! The impact of the settings of a client.
 
+use janua_base::error::StorageError;
+use janua_base::secret::SecretHash;
+use janua_state::frame::command::{ApplyError, Rejection};
+use janua_state::frame::context::ApplyContext;
+use janua_state::frame::view::View;
 use janua_state::identity::impact::Impact;
 
-use crate::{ClientSettings, GrantType};
+use crate::{
+    Client, ClientResource, ClientSettings, GrantType, ResourceServer, Scope, TrustedIssuer,
+};
+
+/// True if the principal may not decide where tokens go.
+pub(crate) fn is_weak(context: &ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
+    match context.require_scope(Impact::RouteLogins) {
+        Err(ApplyError::Rejected(_)) => Ok(true),
+        checked => checked.map(|()| false),
+    }
+}
+
+impl Client {
+    /// Checks the credentials after a change of the settings. `secret` replaces one that a weak caller has received.
+    ///
+    /// Invariant: no credential that `clients:write` alone has issued ever obtains the tokens of users.
+    pub(crate) fn review_credentials(
+        &mut self,
+        context: &ApplyContext<'_, '_>,
+        before: &ClientSettings,
+        secret: SecretHash,
+    ) -> Result<(), ApplyError> {
+        self.is_weakly_issued |= self.settings.changes_credentials(before) && is_weak(context)?;
+        if self.is_public() || !self.settings.needs_no_redirect() {
+            return Ok(());
+        }
+        if !before.needs_no_redirect() {
+            self.previous_secret = None;
+        }
+        if self.is_weakly_issued && self.secret.is_some() {
+            (self.secret, self.is_weakly_issued) = (Some(secret), false);
+        }
+        let mut has_weak_keys = self.is_weakly_issued;
+        for workload in self.settings.workloads() {
+            let issuer = context.get::<TrustedIssuer>(workload.issuer)?;
+            has_weak_keys |= issuer.is_some_and(|issuer| issuer.is_weakly_issued);
+        }
+        if has_weak_keys { Err(Rejection::WeaklyIssuedKeys.into()) } else { Ok(()) }
+    }
+}
+
+impl ResourceServer {
+    /// True if one of these scopes is new, and a privileged client still lists it from before its removal.
+    pub(crate) fn restores_privilege(
+        &self,
+        view: &View<'_>,
+        scopes: &[Scope],
+    ) -> Result<bool, StorageError> {
+        let added = Vec::from_iter(scopes.iter().filter(|scope| !self.has_scope(&scope.name)));
+        if added.is_empty() {
+            return Ok(false);
+        }
+        let is_restored = |listed: &ClientResource| {
+            listed.server == self.id && added.iter().any(|new| listed.scopes.contains(&new.name))
+        };
+        Ok(Client::of_servers(view)?.iter().any(|Client { settings, .. }| {
+            let targets = settings.exchanges.iter().map(|rule| &rule.to);
+            settings.is_privileged() && targets.chain(&settings.resources).any(is_restored)
+        }))
+    }
+}
 
 impl ClientSettings {
     /// The impact of a change. A new client starts from the default settings.
@@ -22,16 +87,20 @@ impl ClientSettings {
             || (self.has_devices() && !before.has_devices())
             || (has_users && self.is_enabled && !before.is_enabled)
             || (has_users && self.changes_identities(before))
-            || (self.skips_consent() && self.extends_access(before));
+            || (self.is_privileged() && self.extends_access(before));
         if routes_logins { Impact::RouteLogins } else { Impact::WeakenRule }
     }
 
-    /// True if the client receives tokens of users without their consent.
-    pub(crate) fn skips_consent(&self) -> bool {
-        self.is_first_party || !self.exchanges.is_empty()
+    /// True if the client receives tokens of users without their consent, or without a redirect URI.
+    pub(crate) fn is_privileged(&self) -> bool {
+        self.is_first_party || self.needs_no_redirect()
     }
 
-    /// True if the client receives tokens of users without a redirect URI.
+    /// True if the holder of the client's credential receives tokens of users anywhere.
+    fn needs_no_redirect(&self) -> bool {
+        self.has_devices() || !self.exchanges.is_empty()
+    }
+
     fn has_devices(&self) -> bool {
         self.grant_types.contains(&GrantType::DeviceCode)
     }
@@ -50,11 +119,16 @@ impl ClientSettings {
             old.is_none_or(|old| new.scopes.iter().any(|scope| !old.scopes.contains(scope)))
         });
         adds_resources
-            || self.auth_method != before.auth_method
+            || self.changes_credentials(before)
+            || self.organization != before.organization
+            || self.grant_types.iter().any(|new| !before.grant_types.contains(new))
+            || self.default_scopes.iter().any(|new| !before.default_scopes.contains(new))
+    }
+
+    fn changes_credentials(&self, before: &Self) -> bool {
+        self.auth_method != before.auth_method
             || self.jwks != before.jwks
             || self.jwks_uri != before.jwks_uri
             || self.federation.iter().any(|new| !before.federation.contains(new))
-            || self.organization != before.organization
-            || self.grant_types.iter().any(|new| !before.grant_types.contains(new))
     }
 }

@@ -45,12 +45,22 @@ impl ExchangeRule {
 }
 
 /// One exchange, as its token and the descendants of that token name it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Exchange {
     id: u64,
     client: ClientId,
     target: ResourceServerId,
     epochs: Epochs,
+    /// Digests of the first scopes of the subject token. The exchange ends when that token has lost them all.
+    subject_scopes: Vec<[u8; 3]>,
+}
+
+/// The number of a subject token's scopes that an exchange records.
+const MAX_SUBJECT_SCOPES: usize = 16;
+
+fn scope_digest(name: &str) -> [u8; 3] {
+    let [a, b, c, ..] = SecretHash::of(name).0;
+    [a, b, c]
 }
 
 /// The current records on which one exchange depends.
@@ -74,12 +84,13 @@ impl LiveExchange {
 }
 
 impl Exchange {
-    /// Finds the rule of a client for the `aud` of a subject token and the parameter `resource`. `id` is random.
+    /// Finds the rule of a client for `aud` and `scope` of a subject token, and the parameter `resource`. `id` is random.
     pub fn new(
         view: &View<'_>,
         id: u64,
         client: &Client,
         audience: &str,
+        scope: &str,
         resource: &str,
     ) -> Result<Self, Failure> {
         let target = ResourceServer::find(view, resource)?.ok_or(Denial::Target)?;
@@ -88,7 +99,9 @@ impl Exchange {
         let is_to = |rule: &ExchangeRule| rule.to.server == target.id;
         if rules.iter().any(|rule| is_from(rule) && is_to(rule)) {
             let epochs = Epochs::of(client, Some(&target));
-            return Ok(Self { id, client: client.id, target: target.id, epochs });
+            let subject_scopes =
+                scope.split_whitespace().take(MAX_SUBJECT_SCOPES).map(scope_digest).collect();
+            return Ok(Self { id, client: client.id, target: target.id, epochs, subject_scopes });
         }
         let is_foreign_token = rules.iter().any(is_to) && !rules.iter().any(is_from);
         Err(if is_foreign_token { Denial::Unknown } else { Denial::Target }.into())
@@ -114,8 +127,13 @@ impl Exchange {
             }
         }
         let mut from = family.authorization.access.resource.ok_or(Denial::Ended)?;
-        let mut last = None;
+        let mut last: Option<LiveExchange> = None;
         for exchange in chain {
+            let kept = last.map_or_else(|| family.scopes(), |parent| parent.scopes);
+            let is_kept = |name: &String| exchange.subject_scopes.contains(&scope_digest(name));
+            if !exchange.subject_scopes.is_empty() && !kept.iter().any(is_kept) {
+                return Err(Denial::Ended.into());
+            }
             let client = view.get::<Client>(exchange.client)?.ok_or(Denial::Ended)?;
             let target = view.get::<ResourceServer>(exchange.target)?.ok_or(Denial::Ended)?;
             let scopes = client.kept_exchange_scopes(view, from, &target, exchange.epochs)?;

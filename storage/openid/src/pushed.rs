@@ -12,7 +12,7 @@ use janua_state::frame::view::View;
 use serde::{Deserialize, Serialize};
 
 use crate::ClientId;
-use crate::single_use::waive_share_if_trusted;
+use crate::single_use::take_share;
 
 /// Time within which a browser must open a pushed request.
 pub const PUSHED_TTL: Duration = Duration::from_secs(60);
@@ -79,7 +79,7 @@ impl Command for Push {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let Self { hash, client, parameters } = self;
-        waive_share_if_trusted(context, client)?;
+        take_share(context, client, Self::NAME, parameters.len())?;
         let expires = context.now.after(PUSHED_TTL);
         let request = PushedRequest { client, parameters, is_opened: false, expires };
         Ok(context.put::<PushedRequest>(hash, &request)?)

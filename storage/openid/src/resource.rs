@@ -17,6 +17,7 @@ use janua_state::identity::tenants::Algorithm;
 use janua_state::identity::tenants::claims::ClaimDefinition;
 use serde::{Deserialize, Serialize};
 
+use crate::client_impact::is_weak;
 use crate::events::{SERVER_CREATED, SERVER_DELETED, SERVER_UPDATED};
 use crate::{ResourceServerId, RightsHistory};
 
@@ -198,6 +199,12 @@ impl Command for UpdateResourceServer {
         if let Some(claims) = self.claims.filter(|claims| *claims != server.claims) {
             context.require(Impact::RouteLogins)?;
             server.claims = claims;
+        }
+        if let Some(scopes) = &self.scopes
+            && is_weak(context)?
+            && server.restores_privilege(&context.view(), scopes)?
+        {
+            context.require(Impact::RouteLogins)?;
         }
         server.open_scopes().for_each(|key| context.delete::<OpenScope>(key));
         server.name = self.name.unwrap_or(server.name);

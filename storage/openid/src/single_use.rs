@@ -1,11 +1,12 @@
 //! Spent ids of signed tokens: client assertions, DPoP proofs, and revoked tokens of client credentials.
 
-use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
+use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{ApplyError, Command};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::record::{Bound, Record};
+use janua_state::identity::budget;
 use serde::{Deserialize, Serialize};
 
 use crate::{Client, ClientId};
@@ -36,6 +37,8 @@ pub struct Spend {
     pub client: ClientId,
     pub digest: SecretHash,
     pub spent: SpentId,
+    /// True for an access token; false for an assertion or a proof.
+    pub is_revocation: bool,
 }
 
 impl Command for Spend {
@@ -43,7 +46,6 @@ impl Command for Spend {
     type Reply = bool;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
-        waive_share_if_trusted(context, self.client)?;
         // The record of an expired token may be gone.
         if self.spent.expires <= context.now {
             return Ok(false);
@@ -51,19 +53,23 @@ impl Command for Spend {
         if let Some(earlier) = context.get::<SpentId>(self.digest)? {
             return Ok(earlier.operation.is_some() && earlier.operation == self.spent.operation);
         }
+        // The system records the end of a token.
+        if context.principal != Principal::System {
+            let purpose = if self.is_revocation { "revocations" } else { "proofs" };
+            take_share(context, self.client, purpose, 0)?;
+        }
         context.put::<SpentId>(self.digest, &self.spent)?;
         Ok(true)
     }
 }
 
-/// Exempts a trusted client's short-lived record from its share of a full disk. One visitor of the application could
-/// otherwise use up that share for all its users.
-pub(crate) fn waive_share_if_trusted(
+/// Counts a client's short-lived record with content of this size, in case the disk is full.
+pub(crate) fn take_share(
     context: &mut ApplyContext<'_, '_>,
     client: ClientId,
-) -> Result<(), StorageError> {
-    if context.get::<Client>(client)?.is_some_and(|client| client.is_trusted()) {
-        context.paying_address = None;
-    }
-    Ok(())
+    purpose: &str,
+    bytes: usize,
+) -> Result<(), ApplyError> {
+    let is_trusted = context.get::<Client>(client)?.is_some_and(|client| client.is_trusted());
+    budget::take_client_record(context, is_trusted, purpose, bytes)
 }

@@ -16,6 +16,7 @@ use janua_state::identity::impact::Impact;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
+use crate::client_impact::is_weak;
 use crate::client_index::has_exchanging_workload;
 use crate::events::{ISSUER_CREATED, ISSUER_DELETED, ISSUER_UPDATED};
 use crate::{AuthMethod, ClientSettings, TrustedIssuerId};
@@ -50,6 +51,8 @@ pub struct TrustedIssuer {
     /// The `iss` of its tokens. It is not unique: Kubernetes clusters share a default.
     pub issuer: String,
     pub keys: KeySource,
+    /// True if a caller without `users:write` has chosen the keys. The commands set it.
+    pub is_weakly_issued: bool,
     /// Maximum of `exp - iat`, in seconds.
     pub max_ttl: u32,
     pub created: Timestamp,
@@ -164,7 +167,8 @@ impl Command for CreateTrustedIssuer {
     type Reply = TrustedIssuer;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<TrustedIssuer, ApplyError> {
-        self.0.save(context, ISSUER_CREATED)
+        TrustedIssuer { is_weakly_issued: is_weak(context)?, ..self.0 }
+            .save(context, ISSUER_CREATED)
     }
 }
 
@@ -174,12 +178,14 @@ impl Command for UpdateTrustedIssuer {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<TrustedIssuer, ApplyError> {
         let mut issuer = context.get::<TrustedIssuer>(self.id)?.ok_or(Rejection::NotFound)?;
-        if let Some(keys) = self.keys.filter(|keys| *keys != issuer.keys) {
-            // The holder of the new keys can act as each client of the issuer.
-            if has_exchanging_workload(&context.view(), self.id)? {
-                context.require(Impact::RouteLogins)?;
-            }
-            issuer.keys = keys;
+        let keys = self.keys.filter(|keys| *keys != issuer.keys);
+        // The holder of the new keys, or of an old token, can act as each client of the issuer.
+        let accepts_more = keys.is_some() || self.max_ttl > Some(issuer.max_ttl);
+        if accepts_more && has_exchanging_workload(&context.view(), self.id)? {
+            context.require(Impact::RouteLogins)?;
+        }
+        if let Some(keys) = keys {
+            (issuer.keys, issuer.is_weakly_issued) = (keys, is_weak(context)?);
         }
         issuer.max_ttl = self.max_ttl.unwrap_or(issuer.max_ttl);
         issuer.save(context, ISSUER_UPDATED)

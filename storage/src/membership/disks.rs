@@ -122,6 +122,7 @@ impl Inner {
             SpaceLevel::Low => "writes that grow the data",
             SpaceLevel::Scarce => "all writes except removals",
             SpaceLevel::Critical => "all writes except removals by administrators and secret keys",
+            SpaceLevel::Final => "all writes except those of operators",
             SpaceLevel::Full => "all writes",
         };
         Some(format!(

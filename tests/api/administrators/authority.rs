@@ -178,3 +178,23 @@ async fn a_removal_lists_the_setup_link_of_a_revoked_key_and_its_token() {
     let removed = operator.delete(&ada.path()).await.expect_ok(200);
     assert_eq!(column(&removed, "remaining", "type"), ["invitation", "scim_token", "setup_link"]);
 }
+
+#[tokio::test]
+async fn a_removal_lists_routing_settings_and_lets_no_key_grow() {
+    let node = Node::start().await;
+    let operator = Administrator::with_role(&node, "operator").await;
+    let ada = Administrator::with_role(&node, "admin").await;
+    let settings = json!({ "settings": { "redirectUrls": ["https://evil.example/"] } });
+    ada.send(Method::PATCH, "/tenant", settings).await.expect_ok(200);
+    let key = json!({ "name": "Future", "type": "secret", "scopes": [] });
+    let key = ada.send(Method::POST, "/api-keys", key).await.expect_ok(201);
+    let removed = operator.delete(&ada.path()).await.expect_ok(200);
+    assert_eq!(column(&removed, "remaining", "type"), ["api_key", "settings"]);
+    let (path, all) = (format!("/api-keys/{}", key.text_of("id")), json!({ "scopes": ["*"] }));
+    node.manage(Method::PATCH, &path, all.clone()).await.expect_http(403);
+    node.manage(Method::POST, &format!("{path}/rotate"), json!({})).await.expect_ok(200);
+    node.manage(Method::PATCH, &path, all).await.expect_ok(200);
+    let by_former_secret =
+        node.api.request(Method::GET, "/users").header("X-API-Key", key.text_of("key"));
+    janua_tests::node::answer(by_former_secret).await.expect_http(403);
+}

@@ -278,3 +278,30 @@ async fn a_scim_deactivation_applies_although_its_email_address_cannot() {
     answer(request.header("X-Organization-ID", organization).json(&patch)).await.expect_http(200);
     log_in(&node, "ada").await.expect_error(403, "account_suspended");
 }
+
+#[tokio::test]
+async fn the_password_of_a_directory_removes_no_authenticator_app() {
+    let (node, directory) = tokio::join!(ldap::start_node(), ScriptedDirectory::start());
+    let ada = node.register("ada").await;
+    ada.enrol_app().await;
+    directory.add_user("ada");
+    directory.set(&user_dn("ada"), "mail", &[&ada.email]);
+    let mut body = directory.connection();
+    body["trustEmail"] = true.into();
+    ldap::connect(&node, body).await;
+    let body = json!({ "tempToken": log_in(&node, "ada").await.text_of("tempToken") });
+    node.api.post("/auth/login/mfa/disown", body).await.expect_http(404);
+}
+
+#[tokio::test]
+async fn an_excluded_entry_receives_no_second_account_from_the_password_hook() {
+    let (node, backend) = tokio::join!(ldap::start_node(), WebhookReceiver::start());
+    let (directory, _) = connect(&node).await;
+    backend.respond_with(|_| json!({ "decision": "allow" }));
+    let hook = json!({ "url": backend.url_of("password") });
+    node.manage(Method::PUT, "/hooks/password", hook).await.expect_ok(200);
+    directory.set(&user_dn("ada"), "mail", &["ada@corp.example", "alias@corp.example"]);
+    directory.set(&user_dn("ada"), "objectClass", &["contact"]);
+    node.api.login("alias@corp.example", PASSWORD).await.expect_http(401);
+    node.api.login("other@corp.example", PASSWORD).await.expect_ok(200);
+}

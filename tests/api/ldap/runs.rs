@@ -198,7 +198,7 @@ async fn a_large_attribute_keeps_no_former_value_of_another() {
     node.manage(Method::PATCH, &format!("/ldap-connections/{id}"), body).await.expect_ok(200);
     directory.set(&dn(0), "title", &["admin"]);
     let user = format!("/users/{}", ldap::log_in(&node, "u0").await.text_of("user.id"));
-    directory.set(&dn(0), "info", &["x".repeat(17_000).as_str()]);
+    directory.set(&dn(0), "info", &["x".repeat(9000).as_str()]);
     directory.set(&dn(0), "title", &["guest"]);
     assert_eq!(ldap::synchronize(&node, &id).await["problems"][0]["code"], "metadata_too_large");
     assert_eq!(read(&node, &user).await["appMetadata"], json!({ "role": "guest" }));
@@ -247,4 +247,47 @@ async fn another_source_cannot_take_the_references_to_a_group_of_the_directory()
     for (body, status) in [(document.clone(), 200), (other, 200), (document, 400)] {
         node.manage(Method::PUT, PATH, body).await.expect_http(status);
     }
+}
+
+#[tokio::test]
+async fn groups_that_hold_or_fail_a_run_prevent_no_suspension() {
+    let (node, directory, id) = start().await;
+    directory.remove(&dn(1));
+    directory.fail(Fault::RepeatedRange);
+    assert_eq!(summary(&ldap::synchronize(&node, &id).await), "failed 0 0 1");
+    directory.fail(Fault::None);
+    directory.add_group("staff", &[dn(0)]);
+    directory.set(&dn(2), "userAccountControl", &["514"]);
+    assert_eq!(summary(&ldap::synchronize(&node, &id).await), "held 0 0 1");
+    assert_eq!(groups(&node).await, json!({ "staff": 23 }));
+}
+
+#[tokio::test]
+async fn neither_other_groups_nor_a_new_connection_lift_the_mfa_rule_of_a_group() {
+    let (node, directory, id) = start().await;
+    let staff = read(&node, "/groups").await["groups"][0]["id"].take();
+    node.configure(json!({ "login": { "mfaGroupIds": [staff] } })).await;
+    directory.add_user("u25");
+    (0..201).for_each(|number| directory.add_group(&format!("own-{number}"), &[dn(25)]));
+    ldap::synchronize(&node, &id).await;
+    directory.add_group("staff", &(0..26).map(dn).collect::<Vec<_>>());
+    assert!(ldap::log_in(&node, "u25").await.text.contains("enroll_mfa"));
+    let path = format!("/ldap-connections/{id}");
+    node.manage(Method::DELETE, &path, Value::Null).await.expect_error(409, "managed_resource");
+}
+
+#[tokio::test]
+async fn a_changed_name_gains_no_foreign_authority() {
+    let (node, directory, id) = start().await;
+    let user = ldap::log_in(&node, "u0").await.text_of("user.id");
+    let group =
+        node.manage(Method::POST, "/groups", json!({ "name": "finance" })).await.text_of("id");
+    directory.set(&dn(0), "mail", &["cfo@corp.example"]);
+    directory.set(&group_dn("staff"), "cn", &["finance"]);
+    assert_eq!(ldap::synchronize(&node, &id).await["problems"][0]["code"], "name_taken");
+    assert!(groups(&node).await["staff"].is_null());
+    let member = format!("/groups/{group}/members/{user}");
+    node.manage(Method::PUT, &member, Value::Null).await.expect_http(403);
+    node.manage(Method::PATCH, &format!("/users/{user}"), json!({ "emailVerified": true })).await;
+    node.manage(Method::PUT, &member, Value::Null).await.expect_ok(200);
 }

@@ -194,13 +194,16 @@ async fn a_configured_client_takes_a_generated_id_but_inherits_nothing() {
 }
 
 #[tokio::test]
-async fn a_client_with_exchanges_names_only_issuers_of_its_document() {
+async fn a_client_with_exchanges_names_no_issuer_of_a_weak_key() {
     let (node, key) = (Node::start().await, ClientKey::generate("ci"));
     create_api(&node).await;
     let issuer = json!({ "issuer": PLATFORM, "jwks": { "keys": [key.jwk] } });
     let other = json!({ "source": "other", "trustedIssuers": { "foreign": issuer } });
-    apply(&node, "", &other).await.expect_ok(200);
-    for (name, status) in [("foreign", 400), ("own", 200)] {
+    let weak = json!({ "name": "Weak", "type": "secret", "scopes": ["clients:write"] });
+    let weak = node.manage(Method::POST, "/api-keys", weak).await.text_of("key");
+    let request = node.api.request(Method::PUT, PATH).header("X-API-Key", weak);
+    janua_tests::node::answer(request.json(&other)).await.expect_ok(200);
+    for (name, status) in [("foreign", 403), ("own", 200)] {
         let agent = json!({
             "name": "Agent",
             "grantTypes": [],

@@ -195,3 +195,62 @@ async fn a_client_that_requires_a_verified_address_passes_on_no_other_one() {
         assert_eq!(described.to_string().contains('@'), !is_required, "{described}");
     }
 }
+
+#[tokio::test]
+async fn an_exchanged_token_ends_when_its_parent_loses_its_last_scope() {
+    let mut scene = Scene::start().await;
+    let subject = scene.subject().await;
+    let Scene { node, app, agent, .. } = &scene;
+    let mut form = OAuthClient::exchange_form(&subject, API);
+    form.push(("scope", "read"));
+    let child = exchanged(agent, agent.post("token", &form).await.member("access_token")).await;
+    let mut narrowed = rights();
+    narrowed["exchanges"][0]["scopes"] = json!(["write"]);
+    node.manage(Method::PATCH, &format!("/clients/{}", agent.id), narrowed).await.expect_ok(200);
+    assert!(!app.is_active(&child).await);
+}
+
+#[tokio::test]
+async fn no_credential_of_a_weak_key_gains_the_tokens_of_users() {
+    let mut scene = Scene::start().await;
+    let (subject, node) = (scene.subject().await, &scene.node);
+    let key = json!({ "name": "Weak", "type": "secret", "scopes": ["clients:write"] });
+    let key = node.manage(Method::POST, "/api-keys", key).await.text_of("key");
+    let weak = async |method, path: &str, body: Value| {
+        answer(node.api.request(method, path).header("X-API-Key", &key).json(&body)).await
+    };
+    for is_rotated_again in [false, true] {
+        let mut client = create_service(node, json!({ "firstParty": false })).await;
+        let path = format!("/clients/{}", client.id);
+        let rotation = format!("{path}/rotate-secret");
+        client.secret = weak(Method::POST, &rotation, json!({})).await.text_of("secret");
+        if is_rotated_again {
+            node.manage(Method::POST, &rotation, Value::Null).await.expect_ok(200);
+        }
+        let changed = node.manage(Method::PATCH, &path, rights()).await.expect_ok(200);
+        assert_eq!(changed.data()["secret"].is_null(), is_rotated_again);
+        client.exchange(&subject, API).await.expect_oauth_error(401, "invalid_client");
+    }
+
+    let issuer = json!({ "issuer": MCP, "jwks": { "keys": [ClientKey::generate("a").jwk] } });
+    let issuer = weak(Method::POST, "/trusted-issuers", issuer).await.text_of("id");
+    let workload = json!({ "authMethod": "federated_jwt", "federation": [{ "issuerId": issuer, "subject": "job" }] });
+    node.manage(Method::PATCH, &format!("/clients/{}", scene.agent.id), workload)
+        .await
+        .expect_http(403);
+
+    let device = json!({ "grantTypes": ["urn:ietf:params:oauth:grant-type:device_code"], "firstParty": false });
+    let rotation = format!("/clients/{}/rotate-secret", OAuthClient::create(node, device).await.id);
+    weak(Method::POST, &rotation, json!({})).await.expect_http(403);
+
+    let servers = node.manage(Method::GET, "/resource-servers", Value::Null).await;
+    let api = format!(
+        "/resource-servers/{}",
+        servers.data()["resourceServers"][0]["id"].as_str().expect("an id")
+    );
+    for (scope, status) in [("new", 200), ("write", 403)] {
+        weak(Method::PATCH, &api, json!({ "scopes": [{ "name": scope }] }))
+            .await
+            .expect_http(status);
+    }
+}

@@ -204,3 +204,16 @@ async fn only_the_settings_of_the_client_give_its_headers_an_organization() {
     change(&node, &site, json!({ "defaultScopes": [] })).await.expect_ok(200);
     assert_eq!(site.check("/", &cookie, &[]).await.header("x-role"), "");
 }
+
+#[tokio::test]
+async fn an_ended_cookie_does_not_use_up_the_limit_of_its_user() {
+    let node = Node::with("limits.oauth", "20/hour").start().await;
+    let (ada, site) = (node.register("ada").await, ProxiedSite::create(&node, json!({})).await);
+    let ended = site.log_in(&mut node.signed_in(&ada).await).await;
+    ada.session.delete("/sessions").await.expect_ok(200);
+    let cookie = site.log_in(&mut node.signed_in(&ada).await).await;
+    for _ in 0..25 {
+        site.check("/.janua/callback", &ended, &[]).await;
+    }
+    site.check("/", &cookie, &[]).await.expect_http(200);
+}

@@ -29,7 +29,7 @@ async fn start_link(session: &Session, connection: &Value) -> Response {
     session.post(&path, json!({ "redirect_uri": PAGE })).await
 }
 
-async fn link(session: &Session, issuer: &Issuer, connection: &Value, claims: &Value) {
+pub async fn link(session: &Session, issuer: &Issuer, connection: &Value, claims: &Value) {
     let started = start_link(session, connection).await.expect_ok(200);
     let url: Url = started.text_of("authorizationUrl").parse().expect("a URL");
     let back = issuer.approve(&url, claims);

@@ -3,6 +3,7 @@
 mod administration;
 mod certified_issuers;
 mod directories;
+mod earlier_access;
 mod guests;
 mod logins;
 

@@ -6,12 +6,11 @@ use janua_actors::proposal::PreparedCommand;
 use janua_actors::webauthn::AssertionResponse;
 use janua_base::ids::UserId;
 use janua_base::secret::{Secret, SecretHash};
-use janua_state::features::mfa::{
-    Disown, EnrollAtLogin, Factors, NewFactor, Proof, VerifySecondFactor,
-};
+use janua_state::features::mfa::{Disown, EnrollAtLogin, NewFactor, Proof, VerifySecondFactor};
 use janua_state::features::passkeys::CeremonyPurpose;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::sessions::{Login, NewSession, Step};
+use janua_state::identity::users::User;
 
 use super::codes::{generate_backup_codes, hash_of_backup_code};
 use super::enrolment::{hashes, join_codes};
@@ -89,8 +88,9 @@ impl Mfa<'_> {
             Err(error) => return Err(error),
         };
         let records = self.tenant.shard().read().await?;
-        let factors = self.tenant.view(&records).get::<Factors>(user)?;
-        Ok(factors.is_some_and(|factors| factors.unconfirmed))
+        let view = self.tenant.view(&records);
+        let Some(user) = view.get::<User>(user)? else { return Ok(false) };
+        Ok(Disown::is_possible(&view, &user)?)
     }
 
     /// Reads the first factor of a temporary token that is still valid.

@@ -88,7 +88,10 @@ impl<C: Command + Send + Sync + 'static> PasswordAttempt<C> {
         let (directory, password) = (tenant.node().directory()?, &self.password);
         let (user, generation, permit) = match entry {
             DirectoryEntry::Name(name) => {
-                match directory.log_in(tenant, context, name, password).await? {
+                match directory
+                    .log_in(tenant, context, name, password, self.external.is_some())
+                    .await?
+                {
                     DirectoryLogin::Correct { user, generation, permit } => {
                         (Some(user), generation, permit)
                     }

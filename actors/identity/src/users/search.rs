@@ -250,6 +250,7 @@ mod tests {
             accepted_terms: None,
             sessions: 0,
             owner_verified: false,
+            owned_until: None,
             is_self_registered: false,
             password_removed: false,
             password_migration: false,

@@ -9,6 +9,7 @@ use std::time::Duration;
 use janua_base::ids::{LdapConnectionId, UserId};
 use janua_ldap_state::runs::{Scan, ScannedUser};
 use janua_ldap_state::{Entry, EntryProblem};
+use tokio::time::{Instant, timeout_at};
 
 use crate::client::{Dn, LdapError, Limits, RawEntry, Search, TOO_LARGE, printable};
 use crate::mapping::{self, GROUP_NAME};
@@ -23,6 +24,9 @@ const LIMITS: Limits = Limits {
     messages: 250_000,
     requests: 5000,
 };
+
+/// Maximum duration of a scan.
+const MAX_SCAN: Duration = Duration::from_secs(10 * 60);
 
 /// Maximum size of a group's entry.
 const MAX_GROUP_BYTES: usize = 16 << 20;
@@ -58,7 +62,7 @@ impl RawScan {
         mut reader: Reader,
         new_user: impl Fn() -> UserId,
     ) -> Result<Self, LdapError> {
-        let mut all = Self::default();
+        let (mut all, deadline) = (Self::default(), Instant::now() + MAX_SCAN);
         let Reader { client, settings, now } = &mut reader;
         client.limits = LIMITS;
         let (filter, attributes) =
@@ -80,9 +84,11 @@ impl RawScan {
                 });
                 Ok(())
             });
-        searched.await?;
+        timeout_at(deadline, searched).await.unwrap_or(Err(LdapError::Timeout))?;
         all.ids = HashMap::new();
-        all.read_groups(reader).await?;
+        let groups = timeout_at(deadline, all.read_groups(reader)).await;
+        all.scan.group_error =
+            groups.unwrap_or(Err(LdapError::Timeout)).err().map(|error| error.to_string());
         Ok(all)
     }
 
@@ -161,7 +167,15 @@ impl RawScan {
     }
 
     /// Finds the direct and indirect groups of each user.
-    pub fn resolve(mut self, connection: LdapConnectionId) -> Result<Scan, LdapError> {
+    pub fn resolve(mut self, connection: LdapConnectionId) -> Scan {
+        if self.scan.group_error.is_none() {
+            self.scan.group_error =
+                self.follow_members(connection).err().map(|error| error.to_string());
+        }
+        self.scan
+    }
+
+    fn follow_members(&mut self, connection: LdapConnectionId) -> Result<(), LdapError> {
         self.members.sort_unstable();
         let ids: Vec<_> =
             self.scan.groups.iter().map(|(_, group)| group.group_id(connection)).collect();
@@ -189,7 +203,7 @@ impl RawScan {
             groups.shrink_to_fit();
             self.scan.users[user].groups = groups;
         }
-        Ok(self.scan)
+        Ok(())
     }
 }
 

@@ -18,17 +18,13 @@ use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{ApplyError, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::outbox::OutgoingMessage;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 use super::scan::RawScan;
 use crate::Ldap;
-use crate::client::LdapError;
 
 /// Delay before a failed read or proposal is repeated.
 pub(super) const RETRY_DELAY: Duration = Duration::from_secs(1);
-
-/// Maximum duration of a scan.
-const MAX_SCAN: Duration = Duration::from_secs(10 * 60);
 
 /// The number of changes that are compared with the records at once.
 const CHUNK: usize = 500;
@@ -74,6 +70,7 @@ impl Work {
             Ok(scan) => scan,
             Err(reason) => return Ok(failure(&reason)),
         };
+        let error = scan.group_error.clone();
         let (records, planned) = (retry(|| tenant.shard().read()).await?, run.clone());
         let plan = off_runtime(move || Ok(Plan::new(&tenant.view(&records), &planned, scan)?));
         let Plan { is_held, findings, changes } = plan.await?;
@@ -90,7 +87,7 @@ impl Work {
         }
         let Comparison { run, findings, .. } = comparison;
         let mails = if is_held { self.mails(&run).await? } else { Vec::new() };
-        Ok(RunResult { is_held, expected: run.counts, findings, error: None, mails })
+        Ok(RunResult { is_held, expected: run.counts, findings, error, mails })
     }
 
     /// Reads the directory, or returns the reason of the failure.
@@ -101,12 +98,10 @@ impl Work {
             let (ms, random) = self.tenant.node().clock.id_bits();
             UserId::new(ms, random)
         };
-        let raw = timeout(MAX_SCAN, RawScan::read(reader, new_user))
-            .await
-            .unwrap_or(Err(LdapError::Timeout));
+        let raw = RawScan::read(reader, new_user).await;
         let (raw, id) = (raw.map_err(|error| error.to_string())?, connection.id);
         let resolved = tokio::task::spawn_blocking(move || raw.resolve(id)).await;
-        resolved.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
+        resolved.map_err(|error| error.to_string())
     }
 
     async fn apply(&self, mut rest: &[Change]) -> Result<(), RequestError> {

@@ -6,9 +6,7 @@ use janua_http::configuration::{Outline, Plan, Resource, Section};
 use janua_http::error::Error;
 use janua_identity::api_keys::{ApiKeyInfo, ApiKeys, NewApiKey};
 use janua_state::frame::authorization::Principal;
-use janua_state::identity::api_keys::{
-    ApiKey, CurrentSecret, IssuerScopes, Revoke, RevokedSecret, Usage,
-};
+use janua_state::identity::api_keys::{ApiKey, CurrentSecret, Revoke, RevokedSecret, Usage};
 
 use super::{CreateApiKeyRequest, new_key};
 
@@ -79,18 +77,11 @@ impl Section for ApiKeySection {
             return Ok(plan.run(create)?.id.to_string());
         };
         let (update, rotate) = ApiKeys::prepare_replace(&before, new, given)?;
-        let scopes = plan.run(update)?.scopes;
-        if lacks_secret
-            && !plan.is_forced
-            && let Some(IssuerScopes(held)) = plan.view().get::<IssuerScopes>(before.id)?
-            && scopes.iter().any(|scope| !held.covers(scope) && !before.scopes.covers(scope))
-        {
-            let rule = "exceed those of the key that has issued its secret; give a new key";
-            return Err(RequestError::field("scopes", rule).into());
-        }
+        // The new secret comes first, because the former one may not gain rights.
         if let Some(rotate) = rotate {
             plan.run(rotate)?;
         }
+        plan.run(update)?;
         Ok(before.id.to_string())
     }
 

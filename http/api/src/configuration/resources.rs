@@ -169,7 +169,6 @@ impl Planner<'_> {
         let saving = (inventory.section.save)(&mut self.plan, key, id, &fields)?;
         let id = saving.await?;
         self.keys.insert(outline.name, key, &id);
-        self.plan.described.insert((outline.name, id.clone()));
         let (commands, generated_secret) =
             (self.plan.take_commands(), self.plan.generated_secret.take());
         Ok(Some(Draft { key: key.to_owned(), id, commands, generated_secret, given_secrets }))

@@ -51,7 +51,7 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Get the current user's profile"),
         put("/users/me", Access::Session, Limit::Api, update)
             .describes("Update the current user's profile")
-            .errors(&[Code::RegistrationDomainNotAllowed])
+            .errors(&[Code::RegistrationDomainNotAllowed, Code::DeniedByHook, Code::HookFailed])
             .errors(REAUTHENTICATION)
             .errors(&[Code::MemberProvisioned, Code::MfaRequired]),
         delete("/users/me", Access::Session, Limit::Api, remove)

@@ -196,7 +196,7 @@ pub struct RemovedAdministrator {
 pub struct RemainingAccess {
     #[schema(example = "default")]
     tenant_id: String,
-    /// `api_key`, `access_key`, `scim_token`, `setup_link`, `invitation`, `client`, `trusted_issuer`, `webhook`, `hook` or `connection`.
+    /// `api_key`, `access_key`, `scim_token`, `setup_link`, `invitation`, `client`, `trusted_issuer`, `webhook`, `hook`, `connection` or `settings`.
     #[serde(rename = "type")]
     #[schema(example = "api_key")]
     kind: String,

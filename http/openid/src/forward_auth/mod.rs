@@ -51,6 +51,12 @@ async fn check(call: Call, _: Empty) -> Result<Raw, Error> {
         let url = Box::pin(site.log_out(&call.context(), family.as_ref())).await?;
         return redirect(url, no_cookie());
     }
+    // The check comes next: it removes an ended cookie, which then no longer counts in its user's rate limit.
+    let address = headers.contains_key("x-forwarded-for").then_some(call.client);
+    let checked = match family {
+        Some(family) => site.check(family, address).await?,
+        None => CookieCheck::Ended,
+    };
     if let Some(name) = headers.keys().find(|name| site.is_imitated_by(name)) {
         return Err(Error::invalid(vec![Detail::new(
             name.as_str(),
@@ -63,11 +69,6 @@ async fn check(call: Call, _: Empty) -> Result<Raw, Error> {
     if is_at(headers, ForwardAuth::CALLBACK) {
         return Box::pin(finish_login(&call, caller)).await;
     }
-    let address = headers.contains_key("x-forwarded-for").then_some(call.client);
-    let checked = match family {
-        Some(family) => site.check(family, address).await?,
-        None => CookieCheck::Ended,
-    };
     match checked {
         CookieCheck::Accepted(identity) => accept(identity),
         // Without its cookie, the browser next reaches the hosted page that offers another account.

@@ -20,6 +20,7 @@ use janua_http::request_head::RequestHead;
 use janua_openid_actors::{Provider, ProxiedSite};
 use janua_openid_state::{Family, ForwardAuth};
 use janua_state::frame::authorization::Principal;
+use janua_state::identity::sessions;
 
 use super::problem::{self, NO_CLIENT};
 use crate::protocol::select_tenant;
@@ -117,14 +118,16 @@ impl Client for ProxyCaller {
         "forward-auth".into()
     }
 
-    /// A user has one limit in each application. The only logout of a family has its own.
+    /// A user has one limit in each application. An impersonation, and the only logout of a family, have their own.
     fn rate_limit_key(&self, network: Network) -> Key {
         let client = *self.site.client.id.as_bytes();
         match &self.family {
             Some(family) if self.is_logout => Key::Client(*family.id.as_bytes()),
-            Some(family) if !family.is_refused => {
-                let user = family.authorization.user.as_bytes();
-                Key::Client(std::array::from_fn(|index| client[index] ^ user[index]))
+            Some(Family { authorization: login, is_refused: false, .. }) => {
+                let is_impersonated = login.methods.contains(&sessions::Method::Impersonation);
+                let payer =
+                    if is_impersonated { login.browser.as_bytes() } else { login.user.as_bytes() };
+                Key::Client(std::array::from_fn(|index| client[index] ^ payer[index]))
             }
             // Visitors must not use up the limit of the client's own server.
             _ => Key::ClientAt(client.map(|byte| !byte), network),

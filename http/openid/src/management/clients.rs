@@ -5,7 +5,7 @@ use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::configuration::{Outline, Plan, Reference, Resource, Section};
 use janua_http::endpoint::{Endpoint, Limit, delete, get, patch, post};
-use janua_http::error::{Code, Detail, Error};
+use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, StrictJson};
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
@@ -221,7 +221,6 @@ impl Section for ClientSection {
         let has_given_secret = chosen.secret.is_some();
         let plain =
             provider.plan_client(&plan.view(), &mut settings, &former, &servers, chosen).await?;
-        require_described_issuers(plan, &settings)?;
         let secret = plain.hash();
         let saved = if let Some(records::Client { id, revision, .. }) = before {
             plan.run(UpdateClient { id, revision, settings, secret })
@@ -242,19 +241,4 @@ impl Section for ClientSection {
     fn delete(plan: &mut Plan<'_>, id: &str) -> Result<(), Error> {
         Ok(plan.run(DeleteClient { id: id.parse().map_err(|_| Error::not_found())? })?)
     }
-}
-
-/// Invariant: `clients:write` can replace the issuer behind a key, and must not gain the exchanges of a client that way.
-fn require_described_issuers(
-    plan: &Plan<'_>,
-    settings: &records::ClientSettings,
-) -> Result<(), Error> {
-    let is_described = |workload: &records::Workload| {
-        plan.described.contains(&(records::TrustedIssuer::SECTION, workload.issuer.to_string()))
-    };
-    if settings.exchanges.is_empty() || settings.federation.iter().all(is_described) {
-        return Ok(());
-    }
-    let rule = "must name issuers of the same document if the client has exchanges";
-    Err(Error::invalid(vec![Detail::new("federation", rule)]))
 }

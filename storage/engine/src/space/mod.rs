@@ -28,6 +28,8 @@ use crate::{MIB, Options, Shard, Shards};
 const SCARCE_BYTES: u64 = 4 * MIB;
 /// Free bytes that strangers, sled and snapshots leave to the log.
 const CRITICAL_BYTES: u64 = 2 * MIB;
+/// Free bytes that tenants leave to the operator.
+const FINAL_BYTES: u64 = MIB + MIB / 4;
 /// Free bytes that proposals leave to votes, markers and the next start.
 const FULL_BYTES: u64 = MIB;
 /// Maximum size of the ballast, which is a third of the minimum reserve.
@@ -46,6 +48,8 @@ pub enum SpaceLevel {
     Scarce,
     /// The rest of the log belongs to those who administer the cluster or a tenant.
     Critical,
+    /// The rest belongs to the operator, so that no tenant prevents a revocation in another one.
+    Final,
     /// No entry may be proposed.
     Full,
 }
@@ -165,7 +169,8 @@ impl Space {
 }
 
 impl SpaceLevel {
-    const ALL: [Self; 5] = [Self::Sufficient, Self::Low, Self::Scarce, Self::Critical, Self::Full];
+    const ALL: [Self; 6] =
+        [Self::Sufficient, Self::Low, Self::Scarce, Self::Critical, Self::Final, Self::Full];
 
     /// Returns the next level. A shortage ends only a fifth above the reserve, so that each purge of the log does not
     /// end it.
@@ -173,7 +178,8 @@ impl SpaceLevel {
         let margin = if self == Self::Sufficient { 0 } else { reserve / 5 };
         match free {
             0..FULL_BYTES => Self::Full,
-            FULL_BYTES..CRITICAL_BYTES => Self::Critical,
+            FULL_BYTES..FINAL_BYTES => Self::Final,
+            FINAL_BYTES..CRITICAL_BYTES => Self::Critical,
             CRITICAL_BYTES..SCARCE_BYTES => Self::Scarce,
             _ if free < reserve.saturating_add(margin) => Self::Low,
             _ => Self::Sufficient,
@@ -225,7 +231,7 @@ impl Shard {
 
 #[cfg(test)]
 mod tests {
-    use super::SpaceLevel::{Critical, Full, Low, Scarce, Sufficient};
+    use super::SpaceLevel::{Final, Full, Low, Scarce, Sufficient};
     use super::*;
 
     #[test]
@@ -235,6 +241,6 @@ mod tests {
             level = level.after(free * MIB, 50 * MIB);
             level
         });
-        assert_eq!(levels, [Sufficient, Low, Scarce, Critical, Full, Low, Sufficient]);
+        assert_eq!(levels, [Sufficient, Low, Scarce, Final, Full, Low, Sufficient]);
     }
 }

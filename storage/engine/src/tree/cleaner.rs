@@ -16,6 +16,7 @@ use parking_lot::Mutex;
 
 use super::block;
 use super::store::guarded;
+use crate::space::Space;
 use crate::threads::reset_priority;
 
 /// Name of the tree with the tiny page.
@@ -27,6 +28,9 @@ const WRITES_PER_BLOCK: u64 = 5;
 const GROWTH_RATIO: u64 = 4;
 /// Number of written blocks between two checks of the size, which read a directory.
 const CHECK_EVERY: u64 = 1_000;
+/// Number of writes of a burst between two checks of the disk, and the room for the pages that they move.
+const WRITES_PER_CHECK: u64 = 100;
+const MIN_ROOM: u64 = 16 * crate::MIB;
 
 /// Cleaner of a node's database.
 pub struct Cleaner {
@@ -78,7 +82,7 @@ impl Cleaner {
 
     /// Counts written blocks, and starts a burst if the file has grown. Fails if the disk has rejected
     /// the last burst.
-    pub fn record_writes(&self, blocks: u64) -> Result<(), StorageError> {
+    pub fn record_writes(&self, blocks: u64, space: &Arc<Space>) -> Result<(), StorageError> {
         let mut state = self.state.lock();
         let Some(state) = state.as_mut() else { return Ok(()) };
         let is_due = state.blocks % CHECK_EVERY + blocks >= CHECK_EVERY;
@@ -88,7 +92,7 @@ impl Cleaner {
             return join(burst);
         }
         if is_due && state.burst.is_none() && state.bytes() > state.next_burst_bytes {
-            state.start_burst();
+            state.start_burst(space.clone());
         }
         Ok(())
     }
@@ -99,13 +103,13 @@ impl State {
         guarded(|| self.db.size_on_disk()).unwrap_or(self.next_burst_bytes)
     }
 
-    fn start_burst(&mut self) {
+    fn start_burst(&mut self, space: Arc<Space>) {
         self.is_stopping.store(false, Ordering::Relaxed);
         let (db, is_stopping) = (self.db.clone(), self.is_stopping.clone());
         let writes = self.blocks.min(self.bytes() / block::SIZE as u64) * WRITES_PER_BLOCK;
         let burst = Builder::new().name("sled-cleaner".into()).spawn(move || {
             reset_priority();
-            guarded(|| write_tiny_page(&db, writes, &is_stopping))
+            guarded(|| write_tiny_page(&db, writes, &space, &is_stopping))
                 .inspect_err(|error| tracing::warn!(%error, "the state could not be cleaned"))
         });
         // Without a thread, the next check tries again.
@@ -116,8 +120,8 @@ impl State {
 }
 
 /// Runs a burst on this thread, after a number of written blocks.
-pub fn clean(db: &sled::Db, blocks: u64) -> Result<(), StorageError> {
-    guarded(|| write_tiny_page(db, blocks * WRITES_PER_BLOCK, &AtomicBool::default()))
+pub fn clean(db: &sled::Db, blocks: u64, space: &Space) -> Result<(), StorageError> {
+    guarded(|| write_tiny_page(db, blocks * WRITES_PER_BLOCK, space, &AtomicBool::default()))
 }
 
 /// Returns an error of the disk. A damaged page is reported by its own tree, at the next read.
@@ -128,9 +132,17 @@ fn join(burst: JoinHandle<Result<(), StorageError>>) -> Result<(), StorageError>
     }
 }
 
-fn write_tiny_page(db: &sled::Db, writes: u64, is_stopping: &AtomicBool) -> sled::Result<()> {
+fn write_tiny_page(
+    db: &sled::Db,
+    writes: u64,
+    space: &Space,
+    is_stopping: &AtomicBool,
+) -> sled::Result<()> {
     let tree = db.open_tree(TREE)?;
     for number in (0..writes).take_while(|_| !is_stopping.load(Ordering::Relaxed)) {
+        if number % WRITES_PER_CHECK == 0 && !space.has_room(MIN_ROOM) {
+            break;
+        }
         // sled skips a write that does not change the value.
         tree.insert(b"", &[number as u8])?;
     }
@@ -155,7 +167,7 @@ mod tests {
             let key = if number.is_multiple_of(10) { number } else { xxh3_64(&bytes) % BLOCKS };
             db.insert(key.to_be_bytes(), bytes.repeat(100)).expect("a write");
             if number.is_multiple_of(100) {
-                cleaner.record_writes(100).expect("a working disk");
+                cleaner.record_writes(100, &Arc::default()).expect("a working disk");
                 wait_for_burst(cleaner);
             }
         }

@@ -302,7 +302,7 @@ impl Tree {
         self.add_kinds();
         self.pending.clear();
         progress.ahead = false;
-        self.cleaner.record_writes(blocks)
+        self.cleaner.record_writes(blocks, &self.space)
     }
 
     /// Fills an empty tree with the runs of records that `next` returns, up to an empty one.

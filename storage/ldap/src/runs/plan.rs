@@ -22,6 +22,8 @@ pub struct Scan {
     pub users: Vec<ScannedUser>,
     /// The groups, each with its DN.
     pub groups: Vec<(String, GroupEntry)>,
+    /// The reason why the groups are unknown, although the users are complete.
+    pub group_error: Option<String>,
     /// The problems of the entries that were left out.
     pub findings: Findings,
 }
@@ -47,7 +49,7 @@ pub struct Plan {
 impl Plan {
     /// Compares a scan with the records.
     pub fn new(view: &View<'_>, run: &Run, scan: Scan) -> Result<Self, StorageError> {
-        let Scan { users, groups: scanned_groups, mut findings } = scan;
+        let Scan { users, groups: scanned_groups, group_error, mut findings } = scan;
         let connection = run.connection;
         let listed = view.list::<Absence>(connection)?.into_iter();
         let listed: BTreeMap<_, _> = listed.map(|one| (one.subject, one.since)).collect();
@@ -81,7 +83,7 @@ impl Plan {
                 suspensions.extend(identity.map(|identity| Change::MissingUser(identity.entry)));
                 continue;
             };
-            for group in present {
+            for group in present.into_iter().filter(|_| group_error.is_none()) {
                 if !scanned.groups.contains(&group) {
                     findings.missing_memberships += weight;
                     missing.insert((id, Some(group)));
@@ -91,12 +93,21 @@ impl Plan {
         }
         let is_too_much =
             |missing: u32, all: u32| missing > MAX_MISSING.max(all * MAX_MISSING / 100);
-        let is_held = run.confirms.is_none()
-            && (is_too_much(findings.missing_users, accounts)
-                || is_too_much(findings.missing_memberships, memberships));
+        let lacks_users = run.confirms.is_none() && is_too_much(findings.missing_users, accounts);
+        let is_held = lacks_users
+            || (run.confirms.is_none() && is_too_much(findings.missing_memberships, memberships));
 
         let unnamed = |change| (String::new(), change);
         let mut changes = Vec::new();
+        // Invariant: the owner of a group cannot prevent a suspension by holding or failing the run.
+        if !lacks_users && (group_error.is_some() || (is_held && !run.is_dry)) {
+            let disabled = known.values().filter(|user| user.entry.is_disabled);
+            suspensions.extend(disabled.map(|user| Change::MissingUser(user.entry.id.clone())));
+            changes.extend(suspensions.drain(..).map(unnamed));
+        }
+        if group_error.is_some() {
+            return Ok(Self { is_held: false, findings, changes });
+        }
         if is_held && !run.is_dry {
             let unlisted = missing.iter().filter(|subject| !listed.contains_key(subject));
             changes.extend(unlisted.copied().map(Change::List).map(unnamed));

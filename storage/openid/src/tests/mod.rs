@@ -244,6 +244,7 @@ fn an_id_is_spent_by_one_request_and_its_retries() {
     let mut scene = Scene::new();
     let expires = START.after(Duration::from_secs(60));
     let spend = |id, operation| Spend {
+        is_revocation: false,
         client: APP,
         digest: token(id),
         spent: SpentId { expires, operation },

@@ -106,7 +106,7 @@ fn a_visitor_does_not_fill_the_reserve_of_the_disk_with_temporary_records() {
     );
     for (client, rejection) in [(OTHER, full), (APP, None)] {
         let spent = SpentId { expires: START.after(HOUR), operation: None };
-        let spend = Spend { client, digest: token(1), spent };
+        let spend = Spend { client, digest: token(1), spent, is_revocation: false };
         assert_eq!(world.propose_as(Principal::Anonymous, spend).err(), rejection);
         let push = Push { hash: token(99), client, parameters: String::new() };
         assert_eq!(world.propose_as(Principal::Anonymous, push).err(), rejection);
@@ -144,4 +144,19 @@ fn each_organization_has_only_the_scopes_of_its_own_consent() {
     let grant = scene.get::<Grant>((user(1), APP)).unwrap();
     let covered = [1, 2, 3].map(|number| grant.covers(&access("email"), Some(org(number))));
     assert_eq!(covered, [false, true, false]);
+}
+
+#[test]
+fn the_pushed_requests_of_a_trusted_client_have_a_share_of_the_reserve() {
+    let mut scene = Scene::new();
+    scene.account_changes = "2000/day".parse().expect("a rate");
+    scene.is_space_low = true;
+    let accepted = (0..20).take_while(|number| {
+        let push = Push { hash: token(*number), client: APP, parameters: "a".repeat(64 << 10) };
+        scene.propose_as(Principal::Anonymous, push).is_ok()
+    });
+    assert_eq!(accepted.count(), 16);
+    let spent = SpentId { expires: START.after(HOUR), operation: None };
+    let revocation = Spend { client: APP, digest: token(1), spent, is_revocation: true };
+    assert_eq!(scene.propose_as(Principal::Anonymous, revocation), Ok(true));
 }

@@ -175,7 +175,8 @@ fn add_member(
     let is_in_scope = match scope {
         Scope::Organization(id) => context.contains::<Member>((id, user))?,
         Scope::Tenant => {
-            context.contains::<User>(user)?
+            let Some(account) = context.get::<User>(user)? else { return Ok(None) };
+            !context.view().has_unproven_address(&account)?
                 && context.view().can_join_group(scope, group.id, user)?
         }
     };

@@ -109,15 +109,15 @@ impl Command for SetGroupMember {
         let Self { group, user, is_member } = self;
         context.require(Impact::ChangeGroups)?;
         find(context, group)?.require_unmanaged()?;
-        if !context.contains::<User>(user)? {
-            return Err(Rejection::NotFound.into());
-        }
+        let account = context.get::<User>(user)?.ok_or(Rejection::NotFound)?;
         // A later step of an earlier request would undo the change.
         groups::require_complete(context, Scope::Tenant, group)?;
         if !is_member {
             context.growth = Growth::Never;
         } else if !context.view().can_join_group(Scope::Tenant, group, user)? {
             return Err(Rejection::TooManyGroups.into());
+        } else if context.view().has_unproven_address(&account)? {
+            return Err(Rejection::UnprovenAddress.into());
         }
         Ok(set_member(context, group, user, is_member)?)
     }

@@ -12,6 +12,7 @@ use janua_state::frame::view::View;
 use janua_state::identity::groups::{IndexedValues, Scope, index};
 use janua_state::identity::impact::Impact;
 use janua_state::identity::organizations::Member;
+use janua_state::identity::sessions::EndReason;
 use janua_state::identity::users::{Status, UPDATED, User};
 use serde::{Deserialize, Serialize};
 
@@ -287,6 +288,8 @@ pub(super) fn delete(
         Delete { user }.apply(context)?;
     } else if is_managed {
         EndSessions { user }.apply(context)?;
+        // The account remains for its other organizations. Its personal keys end as after a deactivation.
+        context.end_all_sessions(user, EndReason::Suspended)?;
     }
     Ok(())
 }

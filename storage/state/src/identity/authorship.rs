@@ -40,6 +40,8 @@ pub enum Ending {
     Credential { kind: u8, organization: OrganizationId, token: SecretHash },
     /// The resource remains, because applications depend on it. The removal lists it.
     Listed { kind: String, id: String },
+    /// The API key remains and is listed. Its secret can gain no further rights.
+    ApiKey,
 }
 
 impl Ending {
@@ -95,6 +97,11 @@ impl Authorship {
                 let tenant = context.get::<Tenant>(())?.map(|tenant| tenant.id.to_string());
                 return Ok(tenant.map(|tenant| RemainingAccess { tenant, kind, id }));
             }
+            Ending::ApiKey => {
+                let key = record::decode::<ApiKey>(&value)?;
+                key.freeze(context)?;
+                return Self { ending: Ending::listed("api_key", key.id), ..self }.end(context);
+            }
             Ending::Impersonation => {
                 record::decode::<Impersonation>(&value)?.end(context)?;
                 return Ok(None);
@@ -133,7 +140,9 @@ impl ApplyContext<'_, '_> {
                 let name = registry().credential(kind)?.name;
                 (self.inherited_author()?, Ending::listed(name, organization))
             }
-            (None, listed @ Ending::Listed { .. }) => (self.inherited_author()?, listed),
+            (None, listed @ (Ending::Listed { .. } | Ending::ApiKey)) => {
+                (self.inherited_author()?, listed)
+            }
         };
         let Some(administrator) = author else { return Ok(()) };
         let (key, created) = (record::key::<R>(self.tenant, key), self.now);

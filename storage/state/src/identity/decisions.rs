@@ -11,6 +11,7 @@ use crate::frame::decision::{Decider, Decision, Occasion, Question};
 use crate::frame::event::{Origin, PendingEvent};
 use crate::frame::merge_patch::merge;
 use crate::identity::login_policy::LoginMethod;
+use crate::identity::sessions::Method;
 use crate::identity::users::{AccountSource, MAX_METADATA_BYTES, NewUser, UPDATED, User};
 
 /// Demands the decisions about a new account, and applies their `appMetadata`.
@@ -35,6 +36,26 @@ pub(crate) fn admit_registration(
         demand(context, question, &mut new.app_metadata)?;
     }
     Ok(())
+}
+
+/// Demands the decisions about a registration again, if its user leaves the address without a proof of it.
+/// A stranger could otherwise register an admitted address, and then move to a denied one.
+pub(crate) fn admit_address(
+    context: &ApplyContext<'_, '_>,
+    user: &User,
+    email: &str,
+) -> Result<(), ApplyError> {
+    if user.owner_verified || !user.is_self_registered {
+        return Ok(());
+    }
+    let mut new = NewUser {
+        email: Some(email.into()),
+        username: user.profile.username.clone(),
+        first_name: user.profile.first_name.clone(),
+        last_name: user.profile.last_name.clone(),
+        ..NewUser::new(user.profile.id)
+    };
+    admit_registration(context, &mut new, AccountSource::Own(Method::Password))
 }
 
 /// Demands the decisions about a login without open steps, and applies their `appMetadata`. The caller saves the user.

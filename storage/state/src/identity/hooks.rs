@@ -159,7 +159,8 @@ impl ApplyContext<'_, '_> {
         declared(|hooks| hooks.end_session).try_for_each(|hook| hook(self, session, reason))
     }
 
-    pub(crate) fn end_all_sessions(
+    /// Runs the hooks `end_all_sessions`.
+    pub fn end_all_sessions(
         &mut self,
         user: UserId,
         reason: EndReason,

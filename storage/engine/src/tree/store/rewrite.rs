@@ -77,7 +77,7 @@ impl Store {
                 check()?;
                 uncleaned += blocks;
                 if uncleaned >= CLEAN_EVERY {
-                    cleaner::clean(db, std::mem::take(&mut uncleaned))?;
+                    cleaner::clean(db, std::mem::take(&mut uncleaned), &self.space)?;
                     self.space
                         .copied_bytes
                         .store(db.size_on_disk().unwrap_or(0), Ordering::Relaxed);

@@ -110,3 +110,15 @@ fn changes_without_growth_have_a_small_share_of_the_reserve() {
     world.is_space_low = false;
     world.set_active(2, true);
 }
+
+#[test]
+fn large_deactivations_have_a_share_of_the_reserve() {
+    let mut world = World::with_directory();
+    world.account_changes = "2000/day".parse().expect("a rate");
+    world.provision_user(2);
+    world.is_space_low = true;
+    let padded = |bytes| UserData { is_active: Some(false), ..sized(2, bytes) };
+    let rejection = (0..50).find_map(|_| world.replace_resource(2, padded(60_000)).err());
+    assert_eq!(rejection, Some(Rejection::InsufficientStorage));
+    assert_eq!(world.replace_resource(2, padded(1000)), Ok(()));
+}

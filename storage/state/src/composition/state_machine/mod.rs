@@ -11,6 +11,7 @@ use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 
+use crate::frame::administrator::Role;
 use crate::frame::authorization::{Authorization, Principal};
 use crate::frame::command::{ApplyError, Charge, EncodedCommand, Outcome, Proposal, Rejection};
 use crate::frame::context::ApplyContext;
@@ -169,6 +170,15 @@ pub fn may_use_last_space(proposal: &Proposal) -> bool {
     }
 }
 
+/// True if a proposal comes from an operator, or from the cluster itself.
+pub fn is_of_operator(proposal: &Proposal) -> bool {
+    match proposal.authorization.principal {
+        Principal::Operator | Principal::Administrator { role: Role::Operator, .. } => true,
+        Principal::System => may_use_last_space(proposal),
+        _ => false,
+    }
+}
+
 fn run(
     context: &mut ApplyContext<'_, '_>,
     authorization: &Authorization,
@@ -209,7 +219,7 @@ fn run(
     sizes.require(context, command.content.len())?;
     quota::require(context, &exceeded)?;
     // Last, so that a failed attempt is counted also beyond the budget.
-    budget::require(context, &command.name)?;
+    budget::require(context, command)?;
     Ok((reply, sizes))
 }
 

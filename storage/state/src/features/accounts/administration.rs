@@ -130,7 +130,7 @@ impl Command for UpdateAccount {
         search::update(context, &before, &user.profile)?;
         let email_verified = self.email_verified.filter(|_| user.profile.email.is_some());
         if let Some(verified) = email_verified {
-            user.owner_verified = verified;
+            user.set_owner_verified(verified, context.now);
         }
         set("emailVerified", &mut user.profile.email_verified, email_verified, &mut fields);
         if user.profile.email_verified {

@@ -6,6 +6,7 @@
 //! unnoticed. The app is required. An owner who does not have it removes it explicitly, which is
 //! possible until a code was presented.
 
+use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
@@ -14,6 +15,7 @@ use super::factors::Factors;
 use super::verification::unlock;
 use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
+use crate::frame::view::View;
 use crate::identity::sessions::{Login, LoginOutcome, NewSession, Step};
 use crate::identity::users::User;
 use crate::identity::{proofs, sessions};
@@ -30,16 +32,26 @@ pub struct Disown {
 /// ends an incomplete enrollment and the second factors of sessions.
 ///
 /// Invariant: from now on, only the owner of the account's address can present a first factor.
+///
+/// Invariant: no change of the address lets a mailbox remove the app of a verified owner.
 pub(super) fn mark_unconfirmed(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
 ) -> Result<(), ApplyError> {
-    let user = user.profile.id;
+    let (owned_until, user) = (user.owned_until, user.profile.id);
     let Some(mut factors) = context.get::<Factors>(user)? else { return Ok(()) };
     factors.pending = None;
     factors.verifications.clear();
-    factors.unconfirmed = factors.totp.is_some();
+    factors.unconfirmed = factors.totp.as_ref().is_some_and(|app| Some(app.enrolled) > owned_until);
     Ok(context.put::<Factors>(user, &factors)?)
+}
+
+impl Disown {
+    /// True if the app of a user may be a stranger's. The password of a directory is no proof of the mailbox.
+    pub fn is_possible(view: &View<'_>, user: &User) -> Result<bool, StorageError> {
+        let factors = view.get::<Factors>(user.profile.id)?;
+        Ok(user.ldap.is_none() && factors.is_some_and(|factors| factors.unconfirmed))
+    }
 }
 
 impl Command for Disown {
@@ -52,7 +64,7 @@ impl Command for Disown {
         if login.restriction(&context.view())?.is_some() {
             return Err(Rejection::RestrictedSession.into());
         }
-        if !context.get::<Factors>(login.user)?.is_some_and(|factors| factors.unconfirmed) {
+        if !Self::is_possible(&context.view(), &user)? {
             return Err(Rejection::NotFound.into());
         }
         disable(context, &mut user)?;

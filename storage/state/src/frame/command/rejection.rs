@@ -205,6 +205,14 @@ pub enum Rejection {
     LastOperator,
     /// The tenant requires an owner-verified address for a login.
     EmailNotVerified,
+    /// An API key would receive more than the issuer of its secret has had.
+    ExceedsIssuer,
+    /// A client would receive tokens of users by public keys that a caller without `users:write` has chosen.
+    WeaklyIssuedKeys,
+    /// `login.mfaGroupIds` names a group of an LDAP connection that would be deleted.
+    MfaGroupInUse,
+    /// A user who may have typed another person's email address into a directory would join a group.
+    UnprovenAddress,
 }
 
 impl Rejection {

@@ -13,7 +13,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-pub use self::issuer::IssuerScopes;
+use self::issuer::Ceiling;
 pub use self::revocation::{Revoke, RevokedSecret};
 pub use self::routes::{AddRoutes, KeyRoute, RoutedKeys};
 pub use self::usage::{RecordUse, Usage};
@@ -46,7 +46,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<CurrentSecret>(),
         RecordType::of::<ReplacedSecret>(),
         RecordType::of::<RevokedSecret>(),
-        RecordType::of::<IssuerScopes>(),
+        RecordType::of::<Ceiling>(),
         RecordType::of::<Usage>(),
         RecordType::of::<KeyRoute>(),
         RecordType::of::<RoutedKeys>(),
@@ -223,13 +223,7 @@ impl ApiKey {
     ///
     /// Invariant: no key gives another key, or itself, a later expiry or a higher rate limit than its own.
     fn require_limits(&self, context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let Some(acting) = acting_key(context)? else { return Ok(()) };
-        let has_later_expiry =
-            acting.expires.is_some_and(|end| self.expires.is_none_or(|expires| expires > end));
-        let has_higher_rate = acting
-            .rate_limit
-            .is_some_and(|max| self.rate_limit.is_none_or(|rate| rate.allows_more_than(max)));
-        let exceeds = has_later_expiry || has_higher_rate;
+        let exceeds = acting_key(context)?.is_some_and(|acting| !Ceiling::of(&acting).covers(self));
         if exceeds { Err(Rejection::ExceedsOwnKey.into()) } else { Ok(()) }
     }
 
@@ -237,7 +231,7 @@ impl ApiKey {
     pub(super) fn create(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         self.save(context)?;
         record(context, CREATED, self.id);
-        context.record_author::<Self>(self.hash, Ending::listed("api_key", self.id))
+        context.record_author::<Self>(self.hash, Ending::ApiKey)
     }
 
     fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
@@ -293,7 +287,7 @@ impl Command for Create {
             return Err(Rejection::TooMany.into());
         }
         claim_secret(context, self.key.id, self.key.hash)?;
-        IssuerScopes::save(context, self.key.id)?;
+        Ceiling::save(context, self.key.id)?;
         self.key.create(context)?;
         let usage = Usage { prefix: self.prefix, last_used: None };
         context.put::<Usage>(self.key.id, &usage)?;
@@ -313,12 +307,9 @@ impl Command for Update {
         key.rate_limit = self.rate_limit.unwrap_or(key.rate_limit);
         key.require_permissions(context)?;
         key.require_limits(context)?;
-        // A replaced secret may not do more than its key.
+        Ceiling::require(context, &key)?;
         if let Some(replaced) = key.replaced(context)? {
-            let (hash, end) = (replaced.hash, replaced.expires);
-            let expires = key.expires.min(end).or(end);
-            let replaced = ApiKey { hash, expires, is_configurable: false, ..key.clone() };
-            context.put::<ApiKey>(hash, &replaced)?;
+            context.put::<ApiKey>(replaced.hash, &replaced.limited_to(&key))?;
         }
         key.save(context)?;
         record(context, UPDATED, key.id);
@@ -341,7 +332,7 @@ impl Command for Rotate {
             context.delete::<ApiKey>(replaced.hash);
         }
         claim_secret(context, self.id, self.hash)?;
-        IssuerScopes::rotate(context, self.id, self.grace_ms > 0)?;
+        Ceiling::save(context, self.id)?;
         let end = Timestamp(context.now.0.saturating_add(self.grace_ms));
         let end = key.expires.map_or(end, |expires| expires.min(end));
         if self.grace_ms == 0 {
@@ -356,7 +347,7 @@ impl Command for Rotate {
             }
         }
         key.hash = self.hash;
-        context.record_author::<ApiKey>(key.hash, Ending::listed("api_key", key.id))?;
+        context.record_author::<ApiKey>(key.hash, Ending::ApiKey)?;
         key.save(context)?;
         let usage = context.get::<Usage>(self.id)?.unwrap_or_default();
         context.put::<Usage>(self.id, &Usage { prefix: self.prefix, ..usage })?;

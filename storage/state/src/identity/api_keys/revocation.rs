@@ -4,7 +4,7 @@ use janua_base::ids::ApiKeyId;
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
-use super::{ApiKey, CurrentSecret, IssuerScopes, REVOKED, ReplacedSecret, Usage, record};
+use super::{ApiKey, Ceiling, CurrentSecret, REVOKED, ReplacedSecret, Usage, record};
 use crate::frame::command::{ApplyError, Command};
 use crate::frame::context::ApplyContext;
 use crate::frame::priority::Priority;
@@ -46,7 +46,7 @@ impl Command for Revoke {
         }
         context.delete::<CurrentSecret>(self.id);
         context.delete::<ReplacedSecret>(self.id);
-        context.delete::<IssuerScopes>(self.id);
+        context.delete::<Ceiling>(self.id);
         context.delete::<Usage>(self.id);
         record(context, REVOKED, self.id);
         context.tenant_changed();

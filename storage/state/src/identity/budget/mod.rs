@@ -6,6 +6,7 @@
 //! Decision: the cost is known only after the events are written. A command therefore needs room for one change, and may
 //! leave a debt.
 
+mod payer;
 mod reserve;
 pub(crate) mod sender;
 
@@ -14,22 +15,24 @@ use std::time::Duration;
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, TenantNumber, UserId};
-use janua_base::key_part::KeyPart;
 use janua_base::network::Network;
 use janua_base::rate::Rate;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-pub use self::reserve::take_renewal;
+pub use self::payer::Payer;
+pub use self::reserve::{take_client_record, take_renewal};
 use crate::frame::administrator::Role;
 use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, RecordType};
 use crate::frame::command::{ApplyError, Charge, EncodedCommand, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::level::{Bucket, Level};
+use crate::frame::permission::Permission;
 use crate::frame::record::{Bound, Record};
 use crate::identity::growth;
-use crate::identity::organizations::Member;
+use crate::identity::organizations::{Member, access};
+use crate::identity::sessions::Session;
 
 /// Registration of the records.
 pub const CAPABILITY: Capability =
@@ -63,59 +66,6 @@ const KEYS_WITHOUT_ROOM: Rate = Rate::new(64, DAY);
 const SHARED: &str = "";
 const OUTCOMES: &str = "outcomes";
 const REPORTS: &str = "reports";
-
-/// The owner of a budget.
-#[derive(Debug, Clone, Copy)]
-pub enum Payer {
-    /// An account, or its restricted sessions in one organization, which that organization controls.
-    Account(UserId, Option<OrganizationId>),
-    /// The changes of an account that do not count for a network.
-    OrdinaryUse(UserId, Option<OrganizationId>),
-    /// All accounts at one IP address, so that further accounts bring no further budgets.
-    Network(Network),
-    /// An organization with its own quota.
-    Organization(OrganizationId),
-    /// The organizations that a user has created and still owns.
-    Creator(UserId),
-    /// The other organizations of an owner. A user can receive them without consent.
-    Successor(UserId),
-    /// All secret keys of a tenant that has reached its quota, or whose disk is full.
-    Keys,
-    /// The administrators of such a tenant, except operators. A stolen key cannot use up their budget.
-    Administrators,
-    /// All strangers at one IP address, while the disk is full.
-    Sender(Network),
-}
-
-impl Payer {
-    fn bucket(self) -> Bucket {
-        match self {
-            Self::Account(..) | Self::OrdinaryUse(..) | Self::Network(_) => Bucket::AccountChanges,
-            Self::Organization(_)
-            | Self::Creator(_)
-            | Self::Successor(_)
-            | Self::Keys
-            | Self::Sender(_)
-            | Self::Administrators => Bucket::OrganizationChanges,
-        }
-    }
-}
-
-impl KeyPart for Payer {
-    fn append(&self, key: &mut Vec<u8>) {
-        match *self {
-            Self::Account(user, restriction) => (0_u8, (user, restriction)).append(key),
-            Self::OrdinaryUse(user, restriction) => (1_u8, (user, restriction)).append(key),
-            Self::Network(network) => (2_u8, network).append(key),
-            Self::Organization(id) => (3_u8, id).append(key),
-            Self::Creator(user) => (4_u8, user).append(key),
-            Self::Successor(user) => (5_u8, user).append(key),
-            Self::Keys => 6_u8.append(key),
-            Self::Administrators => 7_u8.append(key),
-            Self::Sender(network) => (8_u8, network).append(key),
-        }
-    }
-}
 
 /// The used part of a budget.
 #[derive(Debug, Serialize, Deserialize)]
@@ -157,7 +107,11 @@ impl<'p> Budget<'p> {
         purpose: &'p str,
     ) -> Result<Option<Self>, StorageError> {
         let server = match context.principal {
-            Principal::ApiKey { .. } => Some(Payer::Keys),
+            Principal::ApiKey { .. } => {
+                let has_all_scopes =
+                    context.principal.permissions(context)?.covers(&Permission::ALL);
+                Some(Payer::Keys { has_all_scopes })
+            }
             Principal::Administrator { role, .. } if role != Role::Operator => {
                 (context.tenant != TenantNumber::CLUSTER).then_some(Payer::Administrators)
             }
@@ -172,9 +126,15 @@ impl<'p> Budget<'p> {
             return Ok(None);
         }
         match (context.principal, context.organization_id()) {
-            (Principal::User { user, .. }, _) => {
-                let restriction = context.principal.restriction(&context.view())?;
-                Ok(Some(Self { payer: Payer::Account(user, restriction), purpose, rate }))
+            (Principal::User { user, session }, _) => {
+                let session = context.get::<Session>((user, session))?;
+                let payer = if session.as_ref().is_some_and(Session::is_impersonated) {
+                    Payer::Impersonators(user)
+                } else {
+                    let connection = session.and_then(|session| session.connection);
+                    Payer::Account(user, access::restriction(&context.view(), user, connection)?)
+                };
+                Ok(Some(Self { payer, purpose, rate }))
             }
             (Principal::Credential { .. }, Some(id)) => Self::of_organization(context, id, purpose),
             _ => Ok(None),
@@ -293,16 +253,20 @@ fn shared_payer(
 }
 
 /// Rejects a command whose budget is used up.
-pub(crate) fn require(context: &ApplyContext<'_, '_>, command: &str) -> Result<(), ApplyError> {
+pub(crate) fn require(
+    context: &mut ApplyContext<'_, '_>,
+    command: &EncodedCommand,
+) -> Result<(), ApplyError> {
     sender::require(context)?;
+    reserve::take_large_removal(context, command.content.len())?;
     let purpose = match context.charge {
         Charge::Shared => SHARED,
-        Charge::Separate => command,
+        Charge::Separate => &command.name,
         Charge::Exempt => return Ok(()),
     };
     let Some(budget) = Budget::of_principal(context, purpose)? else { return Ok(()) };
     let rejection = budget.rejection(context, 1)?;
-    if let Payer::Keys | Payer::Administrators = budget.payer {
+    if let Payer::Keys { .. } | Payer::Administrators = budget.payer {
         let is_rejected = rejection.is_some() && !growth::is_essential(context);
         let limit = growth::rejection(context, 0)?.filter(|_| is_rejected);
         return limit.map_or(Ok(()), |rejection| Err(rejection.into()));

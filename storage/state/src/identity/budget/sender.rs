@@ -63,10 +63,15 @@ pub(crate) fn charge(
     if bytes == 0 {
         return Ok(());
     }
+    let rate = Rate::new(share_size(context)?, DAY);
+    let share = Budget { payer: Payer::Sender(Network::of(client)), purpose: SHARED, rate };
+    share.charge(context, bytes)
+}
+
+/// The size of a share, in changes.
+pub(super) fn share_size(context: &ApplyContext<'_, '_>) -> Result<u32, StorageError> {
     let stored = context.get::<TenantStorage>(())?.unwrap_or_default().used;
     let count = u32::try_from(stored / SHARES_PER_TENANT / CHANGE_BYTES).unwrap_or(u32::MAX);
     let min = (context.account_changes.count() / SHARES_PER_ACCOUNT).max(KEYS_WITHOUT_ROOM.count());
-    let rate = Rate::new(count.max(min), DAY);
-    let share = Budget { payer: Payer::Sender(Network::of(client)), purpose: SHARED, rate };
-    share.charge(context, bytes)
+    Ok(count.max(min))
 }

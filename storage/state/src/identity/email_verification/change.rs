@@ -14,10 +14,10 @@ use crate::frame::one_time_token::TokenPayload;
 use crate::frame::outbox::{OutgoingMessage, TokenMail, Urgency};
 use crate::frame::subject_index::Subject;
 use crate::frame::{outbox, subject_index};
-use crate::identity::groups::{self, GroupSource, Scope};
+use crate::identity::groups::{GroupSource, Scope};
 use crate::identity::organizations::search;
 use crate::identity::users::{EmailOwner, PendingEmail, Profile, User};
-use crate::identity::{organizations, users};
+use crate::identity::{decisions, organizations, users};
 
 /// Payload of the token that restores an earlier address of a user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -65,6 +65,7 @@ impl Command for RequestChange {
         context.view().require_domain_of(&self.email)?;
         context.require_protecting_passkey()?;
         self.limit.take(context, &self.email)?;
+        decisions::admit_address(context, &user, &self.email)?;
         outbox::require_space(context)?;
         let expires = Timestamp(context.now.0.saturating_add(self.mail.mail.ttl_ms));
         if context.contains::<EmailOwner>(&self.email)? {
@@ -93,11 +94,6 @@ pub(super) fn complete(
     let id = user.profile.id;
     let old = user.profile.email.clone();
     let owned_until = user.owner_verified.then_some(context.now);
-    // Invariant: the proof of another address activates nothing that was meant for the owner of the old one.
-    require_no_waiting_directory(context, user)?;
-    if !user.has_effective_groups() {
-        groups::leave_all(context, Scope::Tenant, id)?;
-    }
     replace(context, user, email)?;
     let Some(old) = old else { return Ok(()) };
     let undo = undo.ok_or(Rejection::Stale)?;
@@ -108,7 +104,7 @@ pub(super) fn complete(
 
 /// Rejects an unverified account that the tenant's directory has matched by its address. The directory keeps the id of
 /// the account, and would give it the groups of that address again.
-fn require_no_waiting_directory(
+pub(crate) fn require_no_waiting_directory(
     context: &ApplyContext<'_, '_>,
     user: &User,
 ) -> Result<(), ApplyError> {
@@ -160,7 +156,7 @@ pub(super) fn undo(
     if !user.profile.has_email(&email) {
         replace(context, user, email)?;
     }
-    user.owner_verified = true;
+    (user.owner_verified, user.owned_until) = (true, owned_until);
     ownership::end_access(context, user)
 }
 

@@ -3,8 +3,8 @@
 mod change;
 mod ownership;
 
-pub(crate) use change::end_undo_links;
 pub use change::{EarlierEmail, RequestChange};
+pub(crate) use change::{end_undo_links, require_no_waiting_directory};
 use janua_base::ids::{MagicLinkId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;

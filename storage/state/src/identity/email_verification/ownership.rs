@@ -13,6 +13,8 @@
 //! Decision: the time at which something was set up does not count. Until the owner signs in, all
 //! sessions descend from the registration. So does everything that is set up in them.
 
+use janua_base::timestamp::Timestamp;
+
 use super::VERIFIED;
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
@@ -22,6 +24,15 @@ use crate::frame::outbox::{OutgoingMessage, Urgency};
 use crate::frame::subject_index::Subject;
 use crate::identity::organizations;
 use crate::identity::users::User;
+
+impl User {
+    /// Sets `owner_verified`, and records the time at which it ends.
+    pub(crate) fn set_owner_verified(&mut self, is_verified: bool, now: Timestamp) {
+        if std::mem::replace(&mut self.owner_verified, is_verified) && !is_verified {
+            self.owned_until = Some(now);
+        }
+    }
+}
 
 /// Transfers the account to the owner of its address, who has just verified the ownership and is
 /// about to log in. The caller saves the user.

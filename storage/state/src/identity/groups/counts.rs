@@ -104,6 +104,8 @@ impl View<'_> {
     ) -> Result<bool, StorageError> {
         Ok(scope != Scope::Tenant
             || TenantGroupIds::read(self, user)?.len() < MAX_GROUPS_OF_USER as usize
-            || self.contains::<UserGroup>((scope, (user, group)))?)
+            || self.contains::<UserGroup>((scope, (user, group)))?
+            // Invariant: nobody avoids a second factor by joining other groups.
+            || self.login_policy()?.mfa_groups().contains(&group))
     }
 }

@@ -17,11 +17,12 @@ use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::details::PROVIDER;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
-use crate::identity::groups;
 use crate::identity::hooks::Hooks;
 use crate::identity::organizations::Member;
+use crate::identity::sessions::ProviderEnd;
 use crate::identity::single_sign_on::{Connection, ConnectionOwner};
 use crate::identity::users::{Profile, User};
+use crate::identity::{groups, proofs};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -190,6 +191,13 @@ impl Identity {
         }
         if before.is_none() {
             IdentityOwner(user).link(context, &account)?;
+        }
+        // A new `last_used` would otherwise restore the unfinished logins that have ended with the provider.
+        let last_used = before.as_ref().map(|before| before.last_used).unwrap_or_default();
+        if ProviderEnd::follows(&context.view(), &account.provider, last_used)?
+            && let Some(user) = context.get::<User>(user)?
+        {
+            proofs::revoke_tokens(context, &user)?;
         }
         let linked = before.map_or(context.now, |before| before.linked);
         let identity =

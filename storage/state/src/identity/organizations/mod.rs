@@ -98,6 +98,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<Invitee>(),
         RecordType::of::<authors::AuthoredInvitation>(),
         RecordType::of::<withdrawal::Withdrawal>(),
+        RecordType::of::<withdrawal::TenantWithdrawal>(),
         // Behind the records that it counts: the removal of an organization follows this order.
         RecordType::of::<MemberCounts>(),
         RecordType::of::<Removal>(),

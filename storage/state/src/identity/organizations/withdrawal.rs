@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::authors::AuthoredInvitation;
 use super::counts::RoleHolder;
 use super::members::OWNER;
-use super::{Invitation, InvitationId, Member, Organization};
+use super::{Admission, Invitation, InvitationId, Member, Organization};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
@@ -85,6 +85,49 @@ pub(crate) fn after_role_change(
     start(context, organization, None, Extent::Unauthorized, &mut Vec::new()).map(drop)
 }
 
+/// A withdrawal in all organizations, after system roles have lost a permission. Each removal of the record is one step.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct TenantWithdrawal {
+    /// Key of the last organization that was read.
+    after: Option<Vec<u8>>,
+    since: Timestamp,
+}
+
+impl TenantWithdrawal {
+    pub fn start(context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        Self { after: None, since: context.now }.remove(context, &[])
+    }
+}
+
+impl Record for TenantWithdrawal {
+    const KIND: u16 = 114;
+    const BOUND: Bound = Bound::Step;
+    type Key<'a> = ();
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.since)
+    }
+
+    fn remove(mut self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+        /// The reads and scans for an organization without credentials.
+        const READS: usize = 8;
+
+        while context.has_room() {
+            let next = context.view().next::<Organization>((), self.after.as_deref(), 1)?.pop();
+            let Some((key, organization)) = next else {
+                context.delete::<Self>(());
+                return Ok(());
+            };
+            after_role_change(context, organization.id)?;
+            context.reads += READS;
+            self.after = Some(key);
+            // After this write, the bytes that were read also end the step.
+            context.put::<Self>((), &self)?;
+        }
+        Ok(context.put::<Self>((), &self)?)
+    }
+}
+
 /// Follows the suspension of an account.
 pub(crate) fn after_suspension(
     context: &mut ApplyContext<'_, '_>,
@@ -103,14 +146,17 @@ pub(super) fn after_proof(
 ) -> Result<(), ApplyError> {
     let profile = &user.profile;
     let mut notice = Notice::new(NoticeKind::AttachmentsEnded, user);
-    for (organization, _) in context.view().organizations_of(profile.id)? {
-        if context.view().manages(organization.id, profile.email())? {
+    for (organization, member) in context.view().organizations_of(profile.id)? {
+        let is_managed = context.view().manages(organization.id, profile.email())?;
+        // A server may have added the account of a stranger. An owner who has verified the domain is none.
+        if is_managed && member.role == OWNER && member.admission != Admission::ByServer {
             continue;
         }
         // The only member inherits the connections of former members, who may be the same stranger.
         let has_others = context.view().member_counts(organization.id)?.total > 1;
         let (author, mut ended) = (has_others.then_some(profile.id), Vec::new());
-        let is_finished = start(context, organization.id, author, Extent::Everything, &mut ended)?;
+        let extent = if is_managed { Extent::Credentials } else { Extent::Everything };
+        let is_finished = start(context, organization.id, author, extent, &mut ended)?;
         if let Some(notice) = &mut notice {
             notice.has_more |= !is_finished;
             notice.list(&organization, ended);

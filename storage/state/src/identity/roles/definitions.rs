@@ -15,7 +15,9 @@ use crate::frame::definition::{Define, Definition};
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::permission::Permission;
 use crate::frame::record::{self, Bound, Record};
+use crate::identity::impact::Impact;
 use crate::identity::organizations::Organization;
+use crate::identity::organizations::withdrawal::TenantWithdrawal;
 
 /// The number of custom roles that one step of a [`PermissionRemoval`] reads.
 const READ_AT_ONCE: usize = 200;
@@ -78,6 +80,9 @@ impl Command for DefinePermission {
         if permission.is_of_servers() || context.view().definitions()?.is_known(permission) {
             return Err(Rejection::PermissionAlreadyExists.into());
         }
+        if !self.definition.roles.is_empty() {
+            context.require(Impact::WeakenRule)?;
+        }
         self.definition.save(context, PERMISSION_CREATED)?;
         Ok(self.definition)
     }
@@ -96,6 +101,10 @@ impl Command for UpdatePermission {
         after.roles = self.roles.unwrap_or(after.roles);
         if after != before {
             after.save(context, PERMISSION_UPDATED)?;
+        }
+        if after.roles != before.roles {
+            context.require(Impact::WeakenRule)?;
+            TenantWithdrawal::start(context)?;
         }
         Ok(after)
     }

@@ -262,10 +262,14 @@ fn meets_mfa_rule(methods: &[Method]) -> bool {
 }
 
 impl LoginPolicy {
+    /// The groups in `login.mfaGroupIds`.
+    pub fn mfa_groups(&self) -> Vec<GroupId> {
+        self.login.mfa_group_ids.iter().filter_map(|id| id.parse().ok()).collect()
+    }
+
     /// True if `login.mfa` or `login.mfaGroupIds` applies to the user.
     fn requires_mfa(&self, view: &View<'_>, user: &User) -> Result<bool, StorageError> {
-        let groups: Vec<GroupId> =
-            self.login.mfa_group_ids.iter().filter_map(|id| id.parse().ok()).collect();
+        let groups = self.mfa_groups();
         Ok(self.login.mfa == MfaPolicy::Required || view.is_in_tenant_group(user, &groups)?)
     }
 }

@@ -13,6 +13,7 @@ use crate::frame::capability::registry;
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::definition::Definition;
+use crate::identity::authorship::Ending;
 use crate::identity::growth;
 use crate::identity::impact::Impact;
 use crate::identity::sessions::{Impersonation, ProviderEnd};
@@ -83,7 +84,11 @@ impl Command for Configure {
         }
         if self.changes_values {
             for setting in self.paths.iter().filter_map(|path| path.strip_prefix("settings.")) {
-                context.require(impact_of_setting(setting))?;
+                let impact = impact_of_setting(setting);
+                context.require(impact)?;
+                if impact == Impact::RouteLogins {
+                    context.record_author::<Tenant>((), Ending::listed("settings", &tenant.id))?;
+                }
             }
         }
         if self.paths.iter().any(|path| path == Self::QUOTA_PATH) {

@@ -7,7 +7,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::LdapConnectionId;
 use serde::{Deserialize, Serialize};
 
-use super::{UPDATED, User, approve};
+use super::{UPDATED, User, approve, erasure};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
@@ -21,6 +21,16 @@ pub struct LdapIdentity {
     pub connection: LdapConnectionId,
     /// The permanent id of the entry, such as its `objectGUID`.
     pub entry: Vec<u8>,
+}
+
+impl View<'_> {
+    /// True if the name of an account has changed in a directory without a proof. Users can often edit `mail`, and would
+    /// receive the groups that are meant for the owner of that address.
+    pub fn has_unproven_address(&self, user: &User) -> Result<bool, StorageError> {
+        Ok(user.ldap.is_some()
+            && !user.owner_verified
+            && erasure::has_former_address(self, user.profile.id)?)
+    }
 }
 
 impl LdapIdentity {

@@ -43,7 +43,7 @@ use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::audit::resources;
 use crate::identity::passwords::confirmed_user;
-use crate::identity::{linked_accounts, organizations, proofs};
+use crate::identity::{email_verification, groups, linked_accounts, organizations, proofs};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -205,6 +205,8 @@ pub struct User {
     ///
     /// Invariant: the address is verified then. An account without an address counts as owner-verified.
     pub owner_verified: bool,
+    /// Time at which `owner_verified` has last ended. An authenticator app from before is the owner's.
+    pub owned_until: Option<Timestamp>,
     /// True unless a server has created the account. Anybody may then have typed its address.
     pub is_self_registered: bool,
     /// True from the removal of the password by a proof of the address until a login has reported it.
@@ -212,7 +214,7 @@ pub struct User {
     /// Id in another system.
     pub external_id: Option<String>,
     /// The directory that has provisioned the account, and its id of the user.
-    pub directory_id: Option<(crate::identity::groups::Scope, String)>,
+    pub directory_id: Option<(groups::Scope, String)>,
     /// A JSON object in text form that only servers change.
     pub app_metadata: String,
     /// Digest of the account as the last import has left it.
@@ -368,13 +370,18 @@ pub(crate) fn change_email(
             && context.view().login_policy()?.usernames.email_optional => {}
         None => return Err(Rejection::EmailRequired.into()),
     }
+    // Invariant: the proof of another address activates nothing that was meant for the owner of the old one.
+    if !user.has_effective_groups() && !context.principal.is_server() {
+        email_verification::require_no_waiting_directory(context, user)?;
+        groups::leave_all(context, groups::Scope::Tenant, user.profile.id)?;
+    }
     erasure::give_up_address(context, user)?;
     linked_accounts::unlink_address(context, &user.profile, email.as_deref())?;
     proofs::revoke_tokens(context, user)?;
     user.profile.email = email;
     user.profile.email_verified = false;
     user.profile.pending_email = None;
-    user.owner_verified = user.profile.email.is_none();
+    user.set_owner_verified(user.profile.email.is_none(), context.now);
     // At the former server, the new address may belong to another person.
     user.password_migration = false;
     Ok(linked_accounts::unlink_former_organizations(context, &user.profile)?)

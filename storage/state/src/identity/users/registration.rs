@@ -153,6 +153,7 @@ impl NewUser {
             accepted_terms: None,
             sessions: 0,
             owner_verified: self.email_verified || self.email.is_none(),
+            owned_until: None,
             is_self_registered: !matches!(source, AccountSource::Server(_))
                 || !context.principal.is_server(),
             password_removed: false,

@@ -299,7 +299,7 @@ fn an_operator_determines_the_owner_of_an_account() {
     world.issue(secret(1, 71), &MagicLink { email: email(7), ..magic_link(1) });
     assert!(world.redeem_link(secret(1, 71), 65, 66).is_ok());
     world.assert_owned(AddressProof::MagicLink, "another address");
-    assert!(world.disown(66).is_ok());
+    assert_eq!(world.disown(66), Err(Rejection::NotFound), "a mailbox removes no app of an owner");
 }
 
 #[test]
