@@ -164,11 +164,19 @@ impl<'a> ApiKeys<'a> {
     }
 
     /// Routes the requests with these given secrets to the tenant.
-    pub async fn add_routes(self, keys: Vec<SecretHash>) -> Result<(), RequestError> {
+    pub async fn add_routes(
+        self,
+        context: &Context,
+        keys: Vec<SecretHash>,
+    ) -> Result<(), RequestError> {
         if keys.is_empty() {
             return Ok(());
         }
-        let add = AddRoutes { tenant: self.tenant.id().clone(), keys };
+        let (records, now) = (self.tenant.shard().read().await?, self.tenant.node().clock.now());
+        let scopes =
+            context.authorization.check_with(&self.tenant.view(&records), now, |it| it.scopes())?;
+        let has_all_scopes = scopes.covers(&Permission::ALL);
+        let add = AddRoutes { tenant: self.tenant.id().clone(), keys, has_all_scopes };
         self.tenant.node().propose_anywhere(TenantNumber::CLUSTER, &Context::system(), &add).await
     }
 

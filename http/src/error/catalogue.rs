@@ -58,7 +58,7 @@ catalogue! {
         "The access token has expired; refresh it")
         .rejects_token();
     /// The caller lacks a permission, or the tenant does not allow the action.
-    InsufficientPermissions(InsufficientPermissions, SecretReplaced, ExceedsOwnKey, ExceedsIssuer, WeaklyIssuedKeys, UnprovenAddress,
+    InsufficientPermissions(InsufficientPermissions, SecretReplaced, ExceedsOwnKey, ExceedsIssuer, WeaklyIssuedKeys, UnprovenName,
         MissingPermission, PredefinedPermission, InvitedAddressDiffers, RegistrationClosed, OwnerRequired, ServerRequired, ServerFields,
         RestrictedSession, MembershipRequired) = row(S::FORBIDDEN, "insufficient_permissions",
         "The caller lacks the required permission");
@@ -296,10 +296,10 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
             "A caller without users:write has chosen the keys of this client or its issuer; create a new one"
         }
         Rejection::MfaGroupInUse => {
-            "login.mfaGroupIds names a group of this connection; change that setting, or disable the connection"
+            "login.mfaGroupIds names this group of a directory, or one of this connection; change that setting first"
         }
-        Rejection::UnprovenAddress => {
-            "The user's email address or username has changed in the directory; check the person, and set emailVerified first"
+        Rejection::UnprovenName => {
+            "The user's email address or username has changed in the directory; check the person, and confirm by setting username or emailVerified"
         }
         Rejection::TooManyChanges => {
             let limit = format!("A request changes at most {MAX_CHANGES} records and events");

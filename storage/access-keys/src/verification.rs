@@ -56,7 +56,13 @@ impl AccessKey {
             }
             (None, None) => return Ok(permissions),
         };
-        access::require_methods(view, &organization, &member, self.login_of(member.user))?;
+        let login = self.login_of(member.user);
+        // The connection of another organization has lost the domain by which it signed in as the author.
+        if access::restriction(view, member.user, login.connection)?.is_some_and(|only| only != id)
+        {
+            return Err(Rejection::RestrictedSession.into());
+        }
+        access::require_methods(view, &organization, &member, login)?;
         permissions.retain(|permission| held.include(permission));
         Ok(permissions)
     }

@@ -179,8 +179,10 @@ impl Entry {
             if is_unproven && user.owner_verified {
                 EndSessions { user: link.user }.apply(context)?;
             }
+            let is_renamed = update.email.is_some() || update.username.is_some();
             update.apply(context)?;
             user = context.get::<User>(link.user)?.ok_or(Rejection::NotFound)?;
+            user.is_renamed_in_ldap |= is_renamed && !connection.settings.trust_email;
             outcome.is_updated = true;
         }
         // Active Directory sets 0 when an administrator assigns a password that must change.

@@ -131,7 +131,7 @@ impl Command for CreateClient {
         context.require(self.settings.impact(&ClientSettings::default()))?;
         let mut client = Client::new(self.id, source, self.settings, context.now);
         client.secret = client.settings.auth_method.has_secret().then_some(self.secret);
-        client.is_weakly_issued = is_weak(context)?;
+        client.has_weak_secret = is_weak(context)?;
         client.review_credentials(context, &ClientSettings::default(), self.secret)?;
         if let Some(chosen) = &self.chosen_id {
             // The client's own tokens must not have the `sub` of a user, who may also move in later.
@@ -212,7 +212,7 @@ impl Command for RotateSecret {
             context.require(Impact::RouteLogins)?;
         }
         context.record_author::<Client>(client.id, Ending::listed("client", client.id))?;
-        client.is_weakly_issued = is_weak(context)?;
+        client.has_weak_secret = is_weak(context)?;
         let previous = client.secret.replace(self.secret).ok_or(Rejection::InvalidInput)?;
         client.previous_secret =
             self.has_grace.then_some((previous, context.now.after(SECRET_GRACE)));

@@ -29,17 +29,20 @@ impl Client {
         before: &ClientSettings,
         secret: SecretHash,
     ) -> Result<(), ApplyError> {
-        self.is_weakly_issued |= self.settings.changes_credentials(before) && is_weak(context)?;
+        if self.settings.changes_credentials(before) && is_weak(context)? {
+            self.has_weak_keys = true;
+            self.has_weak_secret |= !before.auth_method.has_secret();
+        }
         if self.is_public() || !self.settings.needs_no_redirect() {
             return Ok(());
         }
         if !before.needs_no_redirect() {
             self.previous_secret = None;
         }
-        if self.is_weakly_issued && self.secret.is_some() {
-            (self.secret, self.is_weakly_issued) = (Some(secret), false);
+        if self.has_weak_secret && self.secret.is_some() {
+            (self.secret, self.has_weak_secret) = (Some(secret), false);
         }
-        let mut has_weak_keys = self.is_weakly_issued;
+        let mut has_weak_keys = self.has_weak_keys && self.secret.is_none();
         for workload in self.settings.workloads() {
             let issuer = context.get::<TrustedIssuer>(workload.issuer)?;
             has_weak_keys |= issuer.is_some_and(|issuer| issuer.is_weakly_issued);

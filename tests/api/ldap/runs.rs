@@ -272,8 +272,21 @@ async fn neither_other_groups_nor_a_new_connection_lift_the_mfa_rule_of_a_group(
     ldap::synchronize(&node, &id).await;
     directory.add_group("staff", &(0..26).map(dn).collect::<Vec<_>>());
     assert!(ldap::log_in(&node, "u25").await.text.contains("enroll_mfa"));
-    let path = format!("/ldap-connections/{id}");
-    node.manage(Method::DELETE, &path, Value::Null).await.expect_error(409, "managed_resource");
+    directory.remove(&group_dn("staff"));
+    let held = ldap::synchronize(&node, &id).await;
+    ldap::start_run(&node, &id, json!({ "confirm": held["id"] })).await.expect_ok(202);
+    ldap::last_run(&node, &id).await;
+    for path in
+        [format!("/ldap-connections/{id}"), format!("/groups/{}", staff.as_str().expect("an id"))]
+    {
+        assert!(
+            node.manage(Method::DELETE, &path, Value::Null)
+                .await
+                .expect_http(409)
+                .text
+                .contains("mfaGroupIds")
+        );
+    }
 }
 
 #[tokio::test]

@@ -232,7 +232,15 @@ async fn no_credential_of_a_weak_key_gains_the_tokens_of_users() {
         client.exchange(&subject, API).await.expect_oauth_error(401, "invalid_client");
     }
 
-    let issuer = json!({ "issuer": MCP, "jwks": { "keys": [ClientKey::generate("a").jwk] } });
+    let jwks = json!({ "keys": [ClientKey::generate("a").jwk] });
+    let dormant = json!({ "name": "Job", "grantTypes": ["client_credentials"], "jwks": jwks });
+    let path = format!("/clients/{}", weak(Method::POST, "/clients", dormant).await.text_of("id"));
+    node.manage(Method::PATCH, &path, rights()).await.expect_ok(200);
+    node.manage(Method::PATCH, &path, json!({ "authMethod": "private_key_jwt" }))
+        .await
+        .expect_http(403);
+
+    let issuer = json!({ "issuer": MCP, "jwks": jwks });
     let issuer = weak(Method::POST, "/trusted-issuers", issuer).await.text_of("id");
     let workload = json!({ "authMethod": "federated_jwt", "federation": [{ "issuerId": issuer, "subject": "job" }] });
     node.manage(Method::PATCH, &format!("/clients/{}", scene.agent.id), workload)

@@ -40,7 +40,7 @@ pub async fn measure(effort: Effort, table: &mut Table) {
             format!("{resident:.0} MB; {afterwards:.0} MB after the rounds, {peak:.0} MB at most"),
             format!("{:.0} MB with {} users", previous.1, previous.0),
             format!("{each:.0} bytes for each further user"),
-            if previous.0 == 0 { "–" } else { "about 800 bytes" },
+            if previous.0 == 0 { "–" } else { "900 MB with 1,000,000 users" },
         );
         previous = (users, resident);
     }

@@ -28,5 +28,5 @@ pub async fn measure(effort: Effort, table: &mut Table) {
         "{started:.0} MB, {of_files:.0} of them from program files; \
          {after_work:.0} MB after requests (at most {peak:.0} MB during them)"
     );
-    table.add("resident memory when idle", ours, "–".into(), "–".into(), "34 MB");
+    table.add("resident memory when idle", ours, "–".into(), "–".into(), "35 MB");
 }

@@ -136,7 +136,7 @@ pub async fn measure(effort: Effort, table: &mut Table) {
         format!("{:.1} s", median(ours)),
         format!("etcd with as many keys: {:.1} s", median(theirs)),
         spread(&ratios),
-        "at most 1.0",
+        "at most 0.5",
     );
     let mut rounds = Vec::new();
     for left in (1..=effort.rounds).rev() {

@@ -95,7 +95,7 @@ async fn attempt(
             if options.dry_run {
                 return Ok(applied);
             }
-            ApiKeys::of(tenant).add_routes(unrouted_keys).await?;
+            ApiKeys::of(tenant).add_routes(context, unrouted_keys).await?;
             // The response is recorded, so a retry at the next leader returns the same changes and secrets.
             let response = Secret::given(&json!(applied).to_string());
             let prepared = PreparedCommand::new(&command)?.with_secrets(response);

@@ -113,6 +113,9 @@ pub(super) fn delete(
         context.require(Impact::ChangeGroups)?;
         if !matches!(group.source, GroupSource::MissingInLdap(_)) {
             group.require_unmanaged()?;
+        } else if context.view().login_policy()?.mfa_groups().contains(&id) {
+            // A recreated entry would take the name, without the rule.
+            return Err(Rejection::MfaGroupInUse.into());
         }
         Counter::Groups.add(context, -1)?;
     }

@@ -84,6 +84,6 @@ pub async fn login(effort: Effort, table: &mut Table) {
             theirs = reference_text(reference);
         }
         let work = format!("three nodes: `POST /auth/login`, clients at {place}");
-        table.add(&work, ours, theirs, spread(&ratios), "0.90");
+        table.add(&work, ours, theirs, spread(&ratios), "0.93");
     }
 }

@@ -117,6 +117,9 @@ impl Command for UpdateAccount {
             email_verification::end_undo_links(context, self.user)?;
             fields.push("email");
         }
+        if self.username.is_some() {
+            user.is_renamed_in_ldap = false;
+        }
         if let Some(name) = self.username.filter(|name| *name != user.profile.username) {
             context.require(Impact::DelegateAuthority)?;
             user.set_username(context, name)?;

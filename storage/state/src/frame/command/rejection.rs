@@ -209,10 +209,10 @@ pub enum Rejection {
     ExceedsIssuer,
     /// A client would receive tokens of users by public keys that a caller without `users:write` has chosen.
     WeaklyIssuedKeys,
-    /// `login.mfaGroupIds` names a group of an LDAP connection that would be deleted.
+    /// `login.mfaGroupIds` names an LDAP group that would be deleted, or whose connection would.
     MfaGroupInUse,
     /// A user who may have typed another person's email address into a directory would join a group.
-    UnprovenAddress,
+    UnprovenName,
 }
 
 impl Rejection {

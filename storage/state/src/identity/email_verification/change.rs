@@ -157,6 +157,7 @@ pub(super) fn undo(
         replace(context, user, email)?;
     }
     (user.owner_verified, user.owned_until) = (true, owned_until);
+    organizations::withdrawal::after_undo(context, user)?;
     ownership::end_access(context, user)
 }
 

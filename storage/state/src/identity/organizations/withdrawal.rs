@@ -144,18 +144,38 @@ pub(super) fn after_proof(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
 ) -> Result<(), ApplyError> {
+    after_recovery(context, user, Extent::Credentials)
+}
+
+/// Follows the undo of a change of the address. The account was stolen, so no organization is spared.
+pub(crate) fn after_undo(
+    context: &mut ApplyContext<'_, '_>,
+    user: &User,
+) -> Result<(), ApplyError> {
+    after_recovery(context, user, Extent::Everything)
+}
+
+/// Ends everything that an account has attached. In the organization that manages it, `if_managed` applies.
+fn after_recovery(
+    context: &mut ApplyContext<'_, '_>,
+    user: &User,
+    if_managed: Extent,
+) -> Result<(), ApplyError> {
     let profile = &user.profile;
     let mut notice = Notice::new(NoticeKind::AttachmentsEnded, user);
     for (organization, member) in context.view().organizations_of(profile.id)? {
         let is_managed = context.view().manages(organization.id, profile.email())?;
-        // A server may have added the account of a stranger. An owner who has verified the domain is none.
-        if is_managed && member.role == OWNER && member.admission != Admission::ByServer {
+        let extent = if is_managed { if_managed } else { Extent::Everything };
+        // The domain was verified for the founder. The account of any other member may have been a stranger's.
+        let is_founder = member.role == OWNER
+            && member.joined == organization.created
+            && member.admission != Admission::ByServer;
+        if is_founder && extent == Extent::Credentials {
             continue;
         }
         // The only member inherits the connections of former members, who may be the same stranger.
         let has_others = context.view().member_counts(organization.id)?.total > 1;
         let (author, mut ended) = (has_others.then_some(profile.id), Vec::new());
-        let extent = if is_managed { Extent::Credentials } else { Extent::Everything };
         let is_finished = start(context, organization.id, author, extent, &mut ended)?;
         if let Some(notice) = &mut notice {
             notice.has_more |= !is_finished;

@@ -16,7 +16,6 @@ use crate::frame::event::{Event, PendingEvent};
 use crate::frame::record::{Bound, Record};
 use crate::frame::snapshot::Snapshot;
 use crate::frame::subject_index::Subject;
-use crate::frame::view::View;
 use crate::frame::{idempotency, subject_index};
 use crate::identity::audit::index::Criterion;
 use crate::identity::organizations::{INVITE_CREATED, INVITE_REVOKED};
@@ -163,11 +162,6 @@ pub(super) fn give_up_address(
     let held_until = context.last_sequence()?;
     let address = FormerAddress { email: email.clone(), was_owner_verified, held_until, after: 0 };
     Ok(context.put::<FormerAddress>((*id, email), &address)?)
-}
-
-/// True if a user has had another email address or username.
-pub(super) fn has_former_address(view: &View<'_>, user: UserId) -> Result<bool, StorageError> {
-    Ok(!view.first::<FormerAddress>(user, 1)?.is_empty())
 }
 
 /// Keeps the username of a user for the erasure.

@@ -7,7 +7,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::LdapConnectionId;
 use serde::{Deserialize, Serialize};
 
-use super::{UPDATED, User, approve, erasure};
+use super::{UPDATED, User, approve};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
@@ -21,16 +21,6 @@ pub struct LdapIdentity {
     pub connection: LdapConnectionId,
     /// The permanent id of the entry, such as its `objectGUID`.
     pub entry: Vec<u8>,
-}
-
-impl View<'_> {
-    /// True if the name of an account has changed in a directory without a proof. Users can often edit `mail`, and would
-    /// receive the groups that are meant for the owner of that address.
-    pub fn has_unproven_address(&self, user: &User) -> Result<bool, StorageError> {
-        Ok(user.ldap.is_some()
-            && !user.owner_verified
-            && erasure::has_former_address(self, user.profile.id)?)
-    }
 }
 
 impl LdapIdentity {
@@ -57,6 +47,11 @@ impl User {
     /// Rejects the account of a directory.
     pub fn require_local(&self) -> Result<(), Rejection> {
         if self.ldap.is_none() { Ok(()) } else { Err(Rejection::ManagedByDirectory) }
+    }
+
+    /// True if the user may have chosen another person's name in a directory, to receive that person's groups.
+    pub fn has_unproven_name(&self) -> bool {
+        self.is_renamed_in_ldap && !(self.owner_verified && self.profile.email.is_some())
     }
 
     /// The key of the failed logins of the account, by whichever name.

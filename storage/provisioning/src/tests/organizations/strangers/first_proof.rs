@@ -55,3 +55,14 @@ fn an_undo_link_is_a_first_proof_unless_the_account_had_a_verified_owner() {
         assert_eq!(world.selected_for(1).is_some(), had_owner);
     }
 }
+
+#[test]
+fn an_undo_link_spares_no_organization_that_manages_the_user() {
+    let mut world = extended(prepared);
+    world.set_domain(true);
+    change_address(&mut world);
+    world.issue_credentials(1);
+    world.attach_endpoints(1);
+    undo(&mut world);
+    assert_eq!((world.credentials(), world.enabled_endpoints()), ([0, 0, 0], vec![false]));
+}

@@ -1,6 +1,7 @@
 //! Tenants: their directory, their erasure, and the end of their sessions after a restore.
 
 use janua_base::ids::TenantId;
+use janua_base::secret::SecretHash;
 
 use super::*;
 use crate::identity::api_keys::AddRoutes;
@@ -242,7 +243,8 @@ fn a_given_key_has_one_tenant_until_that_is_deleted() {
         let number = world.reserve(name).expect("a number");
         world.publish(name, number).expect("a tenant");
     }
-    let route = |name: &str| AddRoutes { tenant: id(name), keys: vec![token(1)] };
+    let route =
+        |name: &str| AddRoutes { tenant: id(name), keys: vec![token(1)], has_all_scopes: true };
     for _ in 0..2 {
         assert_eq!(world.propose_for(CLUSTER, route("ten_acme")), Ok(()));
     }
@@ -250,4 +252,16 @@ fn a_given_key_has_one_tenant_until_that_is_deleted() {
     world.unpublish("acme").expect("a deletion");
     assert_eq!(world.propose_for(CLUSTER, route("ten_acme")), Err(Rejection::NotFound));
     assert_eq!(world.propose_for(CLUSTER, route("ten_other")), Ok(()));
+}
+
+#[test]
+fn half_of_the_routes_remain_for_a_caller_with_all_scopes() {
+    let mut world = World::new();
+    let number = world.reserve("acme").expect("a number");
+    world.publish("acme", number).expect("a tenant");
+    let keys = Vec::from_iter((0..2001).map(|number| SecretHash::of(&number.to_string())));
+    for (has_all_scopes, expected) in [(false, Err(Rejection::TooMany)), (true, Ok(()))] {
+        let add = AddRoutes { tenant: id("ten_acme"), keys: keys.clone(), has_all_scopes };
+        assert_eq!(world.propose_for(CLUSTER, add), expected);
+    }
 }
