@@ -155,6 +155,9 @@ impl Command for Update {
         if bind_password.is_none() && !settings.has_same_receiver(&before.settings) {
             return Err(Rejection::InvalidInput.into());
         }
+        if settings.groups.is_none() && before.settings.groups.is_some() {
+            groups::require_no_mfa_rule(&context.view(), id)?;
+        }
         if settings.enabled != before.settings.enabled {
             ProviderEnd::switch(context, &id.to_string(), settings.enabled)?;
         }

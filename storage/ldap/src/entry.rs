@@ -182,7 +182,7 @@ impl Entry {
             let is_renamed = update.email.is_some() || update.username.is_some();
             update.apply(context)?;
             user = context.get::<User>(link.user)?.ok_or(Rejection::NotFound)?;
-            user.is_renamed_in_ldap |= is_renamed && !connection.settings.trust_email;
+            user.has_unproven_name |= is_renamed && !connection.settings.trust_email;
             outcome.is_updated = true;
         }
         // Active Directory sets 0 when an administrator assigns a password that must change.

@@ -145,8 +145,7 @@ pub(crate) fn of_connection(
     view.list((Scope::Tenant, prefix(connection)))
 }
 
-/// Rejects the deletion of a connection with a group in `login.mfaGroupIds`. After their return by another connection,
-/// its members would need no second factor.
+/// Rejects the end of a connection's groups while `login.mfaGroupIds` names one. Its members would need no second factor.
 pub(crate) fn require_no_mfa_rule(
     view: &View<'_>,
     connection: LdapConnectionId,

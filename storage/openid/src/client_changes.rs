@@ -132,7 +132,6 @@ impl Command for CreateClient {
         let mut client = Client::new(self.id, source, self.settings, context.now);
         client.secret = client.settings.auth_method.has_secret().then_some(self.secret);
         client.has_weak_secret = is_weak(context)?;
-        client.review_credentials(context, &ClientSettings::default(), self.secret)?;
         if let Some(chosen) = &self.chosen_id {
             // The client's own tokens must not have the `sub` of a user, who may also move in later.
             context.require(Impact::RouteLogins)?;
@@ -145,6 +144,7 @@ impl Command for CreateClient {
             context.put::<ChosenIdOwner>(chosen, &ChosenIdOwner(self.id))?;
         }
         client.chosen_id = self.chosen_id;
+        client.review_credentials(context, &ClientSettings::default(), self.secret)?;
         client.registrant = self.registration.map(|registration| registration.sender);
         client.set_unused(context, true)?;
         context.record_author::<Client>(client.id, Ending::listed("client", client.id))?;
@@ -208,7 +208,7 @@ impl Command for RotateSecret {
         let mut client = context.get::<Client>(self.id)?.ok_or(Rejection::NotFound)?;
         // The next document may add any right to a managed client, and keeps this secret.
         let mark = Mark::path(Client::SECTION, &client.id.to_string());
-        if client.settings.is_privileged() || context.contains::<Mark>(mark.as_str())? {
+        if client.is_protected() || context.contains::<Mark>(mark.as_str())? {
             context.require(Impact::RouteLogins)?;
         }
         context.record_author::<Client>(client.id, Ending::listed("client", client.id))?;

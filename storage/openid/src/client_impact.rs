@@ -20,6 +20,11 @@ pub(crate) fn is_weak(context: &ApplyContext<'_, '_>) -> Result<bool, ApplyError
 }
 
 impl Client {
+    /// True if the credentials of the client need `users:write`, as its creation does.
+    pub(crate) fn is_protected(&self) -> bool {
+        self.settings.is_privileged() || self.chosen_id.is_some()
+    }
+
     /// Checks the credentials after a change of the settings. `secret` replaces one that a weak caller has received.
     ///
     /// Invariant: no credential that `clients:write` alone has issued ever obtains the tokens of users.
@@ -30,8 +35,17 @@ impl Client {
         secret: SecretHash,
     ) -> Result<(), ApplyError> {
         if self.settings.changes_credentials(before) && is_weak(context)? {
+            if self.is_protected() {
+                context.require(Impact::RouteLogins)?;
+            }
             self.has_weak_keys = true;
             self.has_weak_secret |= !before.auth_method.has_secret();
+        }
+        for workload in self.settings.workloads().iter().filter(|_| self.is_protected()) {
+            if context.get::<TrustedIssuer>(workload.issuer)?.is_some_and(|it| it.is_weakly_issued)
+            {
+                return Err(Rejection::WeaklyIssuedKeys.into());
+            }
         }
         if self.is_public() || !self.settings.needs_no_redirect() {
             return Ok(());
@@ -42,11 +56,7 @@ impl Client {
         if self.has_weak_secret && self.secret.is_some() {
             (self.secret, self.has_weak_secret) = (Some(secret), false);
         }
-        let mut has_weak_keys = self.has_weak_keys && self.secret.is_none();
-        for workload in self.settings.workloads() {
-            let issuer = context.get::<TrustedIssuer>(workload.issuer)?;
-            has_weak_keys |= issuer.is_some_and(|issuer| issuer.is_weakly_issued);
-        }
+        let has_weak_keys = self.has_weak_keys && self.secret.is_none();
         if has_weak_keys { Err(Rejection::WeaklyIssuedKeys.into()) } else { Ok(()) }
     }
 }
@@ -95,7 +105,7 @@ impl ClientSettings {
     }
 
     /// True if the client receives tokens of users without their consent, or without a redirect URI.
-    pub(crate) fn is_privileged(&self) -> bool {
+    fn is_privileged(&self) -> bool {
         self.is_first_party || self.needs_no_redirect()
     }
 

@@ -19,8 +19,8 @@ const MAX_HOMES: usize = 1000;
 /// Number of clients that require a factor, from which every user counts as admitted by one.
 const MANY_WITH_MFA: usize = 50;
 
-/// Number of privileged clients with workloads, from which every trusted issuer counts as the issuer of one.
-const MANY_PRIVILEGED: usize = 20;
+/// Number of protected clients with workloads, from which every trusted issuer counts as the issuer of one.
+const MANY_PROTECTED: usize = 20;
 
 /// The client with a chosen `client_id`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,7 +51,7 @@ impl ListedClient {
     /// The clients that require a factor.
     const WITH_MFA: u8 = 2;
     /// The clients with workloads that `clients:write` alone could not create.
-    const PRIVILEGED_WORKLOADS: u8 = 3;
+    const PROTECTED_WORKLOADS: u8 = 3;
     /// The clients that servers have created.
     const OF_SERVERS: u8 = 4;
 }
@@ -106,9 +106,8 @@ impl Client {
             (ListedClient::SELECTIVE, is_selective),
             (ListedClient::WITH_MFA, settings.access.mfa != MfaRule::Optional),
             (
-                ListedClient::PRIVILEGED_WORKLOADS,
-                !settings.workloads().is_empty()
-                    && (settings.is_privileged() || self.chosen_id.is_some()),
+                ListedClient::PROTECTED_WORKLOADS,
+                !settings.workloads().is_empty() && self.is_protected(),
             ),
         ] {
             if exists && is_listed {
@@ -139,11 +138,11 @@ impl Client {
 }
 
 /// True if a workload of an issuer acts as a client that `clients:write` alone could not create.
-pub(crate) fn has_privileged_workload(
+pub(crate) fn has_protected_workload(
     view: &View<'_>,
     issuer: TrustedIssuerId,
 ) -> Result<bool, StorageError> {
-    let listed = view.first::<ListedClient>(ListedClient::PRIVILEGED_WORKLOADS, MANY_PRIVILEGED)?;
+    let listed = view.first::<ListedClient>(ListedClient::PROTECTED_WORKLOADS, MANY_PROTECTED)?;
     for (_, ListedClient(id)) in &listed {
         if let Some(client) = view.get::<Client>(*id)?
             && client.settings.federation.iter().any(|workload| workload.issuer == issuer)
@@ -151,7 +150,7 @@ pub(crate) fn has_privileged_workload(
             return Ok(true);
         }
     }
-    Ok(listed.len() == MANY_PRIVILEGED)
+    Ok(listed.len() == MANY_PROTECTED)
 }
 
 /// True if a client that admits a user requires a factor that a login with these methods lacks.

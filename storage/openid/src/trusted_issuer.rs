@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use crate::client_impact::is_weak;
-use crate::client_index::has_privileged_workload;
+use crate::client_index::has_protected_workload;
 use crate::events::{ISSUER_CREATED, ISSUER_DELETED, ISSUER_UPDATED};
 use crate::{AuthMethod, ClientSettings, TrustedIssuerId};
 
@@ -181,7 +181,7 @@ impl Command for UpdateTrustedIssuer {
         let keys = self.keys.filter(|keys| *keys != issuer.keys);
         // The holder of the new keys, or of an old token, can act as each client of the issuer.
         let accepts_more = keys.is_some() || self.max_ttl > Some(issuer.max_ttl);
-        if accepts_more && has_privileged_workload(&context.view(), self.id)? {
+        if accepts_more && has_protected_workload(&context.view(), self.id)? {
             context.require(Impact::RouteLogins)?;
         }
         if let Some(keys) = keys {

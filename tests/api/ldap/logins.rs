@@ -300,6 +300,11 @@ async fn an_excluded_entry_receives_no_second_account_from_the_password_hook() {
     backend.respond_with(|_| json!({ "decision": "allow" }));
     let hook = json!({ "url": backend.url_of("password") });
     node.manage(Method::PUT, "/hooks/password", hook).await.expect_ok(200);
+    // An address that the entry has only borrowed can still move in.
+    for email in ["other@corp.example", "ada@corp.example"] {
+        directory.set(&user_dn("ada"), "mail", &[email]);
+        log_in(&node, "ada").await.expect_ok(200);
+    }
     directory.set(&user_dn("ada"), "mail", &["ada@corp.example", "alias@corp.example"]);
     directory.set(&user_dn("ada"), "objectClass", &["contact"]);
     node.api.login("alias@corp.example", PASSWORD).await.expect_http(401);

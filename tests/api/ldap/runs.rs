@@ -272,13 +272,13 @@ async fn neither_other_groups_nor_a_new_connection_lift_the_mfa_rule_of_a_group(
     ldap::synchronize(&node, &id).await;
     directory.add_group("staff", &(0..26).map(dn).collect::<Vec<_>>());
     assert!(ldap::log_in(&node, "u25").await.text.contains("enroll_mfa"));
+    let path = format!("/ldap-connections/{id}");
+    node.manage(Method::PATCH, &path, json!({ "groups": null })).await.expect_http(409);
     directory.remove(&group_dn("staff"));
     let held = ldap::synchronize(&node, &id).await;
     ldap::start_run(&node, &id, json!({ "confirm": held["id"] })).await.expect_ok(202);
     ldap::last_run(&node, &id).await;
-    for path in
-        [format!("/ldap-connections/{id}"), format!("/groups/{}", staff.as_str().expect("an id"))]
-    {
+    for path in [path, format!("/groups/{}", staff.as_str().expect("an id"))] {
         assert!(
             node.manage(Method::DELETE, &path, Value::Null)
                 .await

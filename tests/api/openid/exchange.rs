@@ -243,9 +243,12 @@ async fn no_credential_of_a_weak_key_gains_the_tokens_of_users() {
     let issuer = json!({ "issuer": MCP, "jwks": jwks });
     let issuer = weak(Method::POST, "/trusted-issuers", issuer).await.text_of("id");
     let workload = json!({ "authMethod": "federated_jwt", "federation": [{ "issuerId": issuer, "subject": "job" }] });
-    node.manage(Method::PATCH, &format!("/clients/{}", scene.agent.id), workload)
-        .await
-        .expect_http(403);
+    create_service(node, json!({ "clientId": "billing", "firstParty": false })).await;
+    for id in [&scene.agent.id, "billing"] {
+        let path = format!("/clients/{id}");
+        node.manage(Method::PATCH, &path, workload.clone()).await.expect_http(403);
+        weak(Method::PATCH, &path, json!({ "jwks": jwks })).await.expect_http(403);
+    }
 
     let device = json!({ "grantTypes": ["urn:ietf:params:oauth:grant-type:device_code"], "firstParty": false });
     let rotation = format!("/clients/{}/rotate-secret", OAuthClient::create(node, device).await.id);

@@ -1,4 +1,4 @@
-//! A login through a connection activates nothing that has ended, or that was meant for another person.
+//! Connections and directories activate nothing that has ended, or that was meant for another person.
 
 use janua_tests::Session;
 use janua_tests::users::PASSWORD;
@@ -62,4 +62,13 @@ async fn a_connection_without_its_domain_keeps_no_key_of_another_organization() 
     corp.send(Method::DELETE, &format!("/domains/{}", corp.domain), json!({})).await.expect_ok(200);
     let verified = node.manage(Method::POST, "/access-keys/verify", json!({ "key": key })).await;
     assert_eq!(verified.data()["valid"], false);
+}
+
+#[tokio::test]
+async fn a_directory_with_a_secret_key_makes_no_stranger_a_member() {
+    let (node, _dns) = scene().await;
+    let (corp, stranger) = (Customer::create(&node, "corp").await, node.register("hire").await);
+    let user = json!({ "userName": stranger.email });
+    node.server_within(&corp.id, Method::POST, "/scim/v2/Users", user).await.expect_http(201);
+    stranger.session.expect_revoked().await;
 }

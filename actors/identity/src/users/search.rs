@@ -251,7 +251,7 @@ mod tests {
             sessions: 0,
             owner_verified: false,
             owned_until: None,
-            is_renamed_in_ldap: false,
+            has_unproven_name: false,
             is_self_registered: false,
             password_removed: false,
             password_migration: false,

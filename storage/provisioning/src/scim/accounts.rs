@@ -63,7 +63,8 @@ pub(super) fn adopt(
     if scope == Scope::Tenant {
         return Err(Rejection::EmailAlreadyExists.into());
     }
-    if authority::owns_domain(context, scope, account.profile.email())? {
+    let may_be_stranger = account.is_self_registered || account.has_unproven_name;
+    if may_be_stranger || authority::owns_domain(context, scope, account.profile.email())? {
         remove_stranger(context, &mut account)?;
     }
     Ok(account.profile)

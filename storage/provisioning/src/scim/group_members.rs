@@ -176,7 +176,7 @@ fn add_member(
         Scope::Organization(id) => context.contains::<Member>((id, user))?,
         Scope::Tenant => {
             let Some(account) = context.get::<User>(user)? else { return Ok(None) };
-            !account.has_unproven_name() && context.view().can_join_group(scope, group.id, user)?
+            !account.has_unproven_name && context.view().can_join_group(scope, group.id, user)?
         }
     };
     if !is_in_scope || context.contains::<FormerGroups>((scope, user))? {

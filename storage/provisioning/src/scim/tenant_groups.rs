@@ -116,7 +116,7 @@ impl Command for SetGroupMember {
             context.growth = Growth::Never;
         } else if !context.view().can_join_group(Scope::Tenant, group, user)? {
             return Err(Rejection::TooManyGroups.into());
-        } else if account.has_unproven_name() {
+        } else if account.has_unproven_name {
             return Err(Rejection::UnprovenName.into());
         }
         Ok(set_member(context, group, user, is_member)?)

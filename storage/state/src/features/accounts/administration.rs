@@ -117,8 +117,10 @@ impl Command for UpdateAccount {
             email_verification::end_undo_links(context, self.user)?;
             fields.push("email");
         }
-        if self.username.is_some() {
-            user.is_renamed_in_ldap = false;
+        if context.principal.is_server()
+            && (self.username.is_some() || self.email_verified == Some(true))
+        {
+            user.has_unproven_name = false;
         }
         if let Some(name) = self.username.filter(|name| *name != user.profile.username) {
             context.require(Impact::DelegateAuthority)?;

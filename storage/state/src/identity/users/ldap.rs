@@ -49,11 +49,6 @@ impl User {
         if self.ldap.is_none() { Ok(()) } else { Err(Rejection::ManagedByDirectory) }
     }
 
-    /// True if the user may have chosen another person's name in a directory, to receive that person's groups.
-    pub fn has_unproven_name(&self) -> bool {
-        self.is_renamed_in_ldap && !(self.owner_verified && self.profile.email.is_some())
-    }
-
     /// The key of the failed logins of the account, by whichever name.
     pub fn lockout_key(&self) -> String {
         self.ldap.as_ref().map_or_else(|| self.profile.login_name().into(), LdapIdentity::counter)

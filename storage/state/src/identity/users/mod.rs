@@ -209,8 +209,9 @@ pub struct User {
     pub owned_until: Option<Timestamp>,
     /// True unless a server has created the account. Anybody may then have typed its address.
     pub is_self_registered: bool,
-    /// True from a change of the address or username by a directory without `trustEmail`, until a server sets the username.
-    pub is_renamed_in_ldap: bool,
+    /// True from a change of the address or username by a directory without `trustEmail`, until a server confirms it.
+    /// The user may have chosen another person's name, to receive what is meant for that person.
+    pub has_unproven_name: bool,
     /// True from the removal of the password by a proof of the address until a login has reported it.
     pub password_removed: bool,
     /// Id in another system.

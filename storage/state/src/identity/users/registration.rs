@@ -154,7 +154,7 @@ impl NewUser {
             sessions: 0,
             owner_verified: self.email_verified || self.email.is_none(),
             owned_until: None,
-            is_renamed_in_ldap: false,
+            has_unproven_name: false,
             is_self_registered: !matches!(source, AccountSource::Server(_))
                 || !context.principal.is_server(),
             password_removed: false,
