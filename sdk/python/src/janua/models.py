@@ -1109,7 +1109,7 @@ class RemainingAccess(Model):
     """Id of the resource; for a SCIM token, a setup link or an invitation, that of its organization."""
     tenant_id: str = Field(..., alias="tenantId")
     type: str
-    """`api_key`, `access_key`, `scim_token`, `setup_link`, `invitation`, `client`, `trusted_issuer`, `webhook`, `hook` or `connection`."""
+    """`api_key`, `access_key`, `scim_token`, `setup_link`, `invitation`, `client`, `trusted_issuer`, `webhook`, `hook`, `connection` or `settings`."""
 
 
 class RemovedAdministrator(Model):

@@ -4275,7 +4275,7 @@ export type RemainingAccess = {
     id: string;
     tenantId: string;
     /**
-     * `api_key`, `access_key`, `scim_token`, `setup_link`, `invitation`, `client`, `trusted_issuer`, `webhook`, `hook` or `connection`.
+     * `api_key`, `access_key`, `scim_token`, `setup_link`, `invitation`, `client`, `trusted_issuer`, `webhook`, `hook`, `connection` or `settings`.
      */
     type: string;
 };
