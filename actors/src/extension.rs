@@ -172,6 +172,9 @@ pub trait Directory: Send + Sync {
     /// True if the tenant has an enabled connection.
     fn is_in_use(&self, view: &View<'_>) -> Result<bool, StorageError>;
 
+    /// True if a disabled connection has accounts. Any unknown name may belong to one of them.
+    fn has_disabled_accounts(&self, view: &View<'_>) -> Result<bool, StorageError>;
+
     /// Verifies the password of the entry with a name, and creates or updates its account.
     /// `has_fallback` is true if a hook receives the password of a name without an entry.
     fn log_in<'a>(

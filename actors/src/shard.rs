@@ -1,7 +1,6 @@
 //! Shard handles for actors. They convert the errors of a shard: another node leads it, the outcome
 //! of a write is unknown, or the shard has failed.
 
-use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,6 +16,7 @@ use janua_storage::replication;
 use tokio::sync::watch;
 
 use crate::admission::{Budget, Grant};
+use crate::context::Context;
 use crate::error::{NotLeader, RequestError};
 use crate::replica_reads::scope;
 
@@ -126,15 +126,18 @@ impl ShardHandle {
     pub fn is_out_of_space(
         &self,
         tenant: TenantNumber,
-        client: Option<IpAddr>,
+        context: &Context,
         now: Timestamp,
     ) -> Result<bool, RequestError> {
         // Administrators can log in for longer than users.
         let last =
             if tenant == TenantNumber::CLUSTER { SpaceLevel::Scarce } else { SpaceLevel::Low };
-        match (self.0.space_level(now), client) {
+        match (self.0.space_level(now), context.ip) {
             (level, Some(client)) if (SpaceLevel::Low..=last).contains(&level) => {
-                Ok(view::View::new(&self.follow()?, tenant).is_share_used_up(client, now)?)
+                let (records, principal) = (self.follow()?, context.authorization.principal);
+                Ok(view::View::new(&records, tenant)
+                    .payer_with_share(client, principal, now)?
+                    .is_none())
             }
             (level, _) => Ok(level > last),
         }

@@ -83,7 +83,10 @@ async fn write_into_reserve(
     let (records, started) = (shard.read().await?, Instant::now());
     let has_room = match level {
         SpaceLevel::Sufficient | SpaceLevel::Low => true,
-        SpaceLevel::Scarce => state_machine::is_urgent(&proposal),
+        SpaceLevel::Scarce => {
+            state_machine::is_urgent(&proposal)
+                || state_machine::detects_reuse(&records, &proposal).map_err(unavailable)?
+        }
         SpaceLevel::Critical => state_machine::may_use_last_space(&proposal),
         SpaceLevel::Final => state_machine::is_of_operator(&proposal),
         SpaceLevel::Full => false,
@@ -104,6 +107,13 @@ async fn write_into_reserve(
     if outcome.is_none() && (!operates_cluster || level > SpaceLevel::Low) {
         outcome =
             state_machine::outcome_without_effect(&records, &proposal).map_err(unavailable)?;
+    }
+    if outcome.is_none()
+        && level == SpaceLevel::Critical
+        && !state_machine::is_of_operator(&proposal)
+        && !shard.take_last_space(proposal.tenant, &encode(&proposal)?)
+    {
+        outcome = Some(Outcome::new(Err(Rejection::InsufficientStorage)));
     }
     match outcome {
         Some(outcome) => Ok((outcome, started.elapsed())),

@@ -165,7 +165,9 @@ async fn the_list_of_webhooks_shows_their_status_and_no_secret() {
 #[tokio::test]
 async fn groups_organizations_clients_and_hooks_are_managed_by_their_names() {
     let node = Node::with("webhooks.allow_private_addresses", true).start().await;
-    node.manage(Method::POST, "/users", json!({ "email": "ada@example.com" })).await.expect_ok(201);
+    let ada = json!({ "email": "ada@example.com", "emailVerified": true });
+    node.manage(Method::POST, "/users", ada).await.expect_ok(201);
+    node.manage(Method::POST, "/users", json!({ "email": "eve@example.com" })).await.expect_ok(201);
     let file = node.directory().join("claims.json");
     std::fs::write(&file, r#"[{"name": "teams", "value": "user.groups"}]"#).unwrap();
     let update = format!(
@@ -212,6 +214,9 @@ async fn groups_organizations_clients_and_hooks_are_managed_by_their_names() {
         assert_eq!(object(&node, line).await.pointer(field), Some(&expected), "{line}");
     }
     for (line, code, words) in [
+        ("member add corp eve@example.com", 1, "is not verified"),
+        ("organization create Acme --owner eve@example.com", 1, "is not verified"),
+        ("client update wiki --allow-user eve@example.com", 1, "is not verified"),
         ("group get op", 1, "has no group op"),
         ("client update wiki acess.mfa=optional", 1, "acess is not known"),
         ("client update wiki", 2, "KEY=VALUE"),

@@ -134,6 +134,8 @@ async fn a_client_beyond_its_share_of_the_reserve_tests_no_password_and_keeps_it
         assert!(number < 132, "more than 2 MiB");
     }
     alice.guess("Wrong-river-11!").await.expect_error(507, "insufficient_storage");
+    let change = json!({ "currentPassword": PASSWORD, "newPassword": "Another-river-12!" });
+    alice.session.post("/users/me/change-password", change).await.expect_ok(200);
     alice.session.refresh_tokens().await.log_out().await.expect_ok(200);
 }
 
@@ -195,25 +197,54 @@ async fn a_node_outlasts_a_file_that_takes_the_last_byte() {
     write_records::verify(&node.api, &answered).await;
 }
 
+/// Fills the disk and its ballast except for some kilobytes, and waits for the warning of that level.
+async fn leave_free(disk: &SmallDisk, node: &Node, user: &User, kilobytes: usize, warning: &str) {
+    let last_space = disk.path().join("last");
+    fs::write(&last_space, vec![0; kilobytes << 10]).expect("a file");
+    wait::until("logins end", async || {
+        disk.fill();
+        (user.guess(PASSWORD).await.status == 507).then_some(())
+    })
+    .await;
+    disk.fill();
+    fs::remove_file(last_space).expect("a file");
+    wait::until("the node reports the last space", async || {
+        as_operator(node, "/admin/cluster").await.text.contains(warning).then_some(())
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_reused_refresh_token_ends_its_session_when_refreshes_have_no_space() {
+    let disk = SmallDisk::of(64);
+    let node = Node::prepare().with_data_in(disk.path().join("data")).start().await;
+    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let thief = alice.session.refresh_tokens().await.refresh_tokens().await;
+    leave_free(&disk, &node, &bob, 3500, "except removals").await;
+    thief.refresh().await.expect_http(507);
+    alice.session.refresh().await.expect_http(401);
+    thief.me().await.expect_http(401);
+}
+
+#[tokio::test]
+async fn the_final_space_of_a_disk_belongs_to_the_operator() {
+    let disk = SmallDisk::of(64);
+    let node = Node::prepare().with_data_in(disk.path().join("data")).start().await;
+    let alice = node.register("alice").await;
+    leave_free(&disk, &node, &alice, 1200, "those of operators").await;
+    let path = format!("/users/{}/sessions", alice.id);
+    answer(node.server(Method::DELETE, &path)).await.expect_http(507);
+    let request = node.api.request(Method::DELETE, &path).header("X-Tenant-ID", "default");
+    answer(request.bearer_auth(node.keys().operator)).await.expect_ok(200);
+}
+
 #[tokio::test]
 async fn the_last_space_of_a_disk_remains_for_revocations_and_deletions_by_the_tenant() {
     let disk = SmallDisk::of(64);
     let node = Node::prepare().with_data_in(disk.path().join("data")).start().await;
     let stranger = node.register("stranger").await;
     let client = OAuthClient::create(&node, json!({})).await;
-    let last_space = disk.path().join("last");
-    fs::write(&last_space, vec![0; 1800 << 10]).expect("a file");
-    wait::until("logins end", async || {
-        disk.fill();
-        (stranger.guess(PASSWORD).await.status == 507).then_some(())
-    })
-    .await;
-    disk.fill();
-    fs::remove_file(last_space).expect("a file");
-    wait::until("the node reports the last space", async || {
-        as_operator(&node, "/admin/cluster").await.text.contains("by administrators").then_some(())
-    })
-    .await;
+    leave_free(&disk, &node, &stranger, 1800, "by administrators").await;
     stranger
         .session
         .post("/auth/logout", json!({}))

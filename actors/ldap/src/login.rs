@@ -9,7 +9,7 @@ use janua_actors::extension::{Directory, DirectoryLogin};
 use janua_actors::tenant::{Permit, TenantRef};
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
-use janua_ldap_state::{AcceptEntry, AcceptedEntry, Entry, LdapConnection, runs};
+use janua_ldap_state::{AcceptEntry, AcceptedEntry, Entry, EntryAccount, LdapConnection, runs};
 use janua_services::hashing::Plaintext;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::view::View;
@@ -36,6 +36,15 @@ pub(crate) async fn in_time<T, E: Into<OpenError>>(
 impl Directory for Directories {
     fn is_in_use(&self, view: &View<'_>) -> Result<bool, StorageError> {
         Ok(!enabled(view)?.is_empty())
+    }
+
+    fn has_disabled_accounts(&self, view: &View<'_>) -> Result<bool, StorageError> {
+        for LdapConnection { id, settings, .. } in view.list(())? {
+            if !settings.enabled && !view.first::<EntryAccount>(id, 1)?.is_empty() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     fn log_in<'a>(

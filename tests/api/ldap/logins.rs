@@ -296,7 +296,7 @@ async fn the_password_of_a_directory_removes_no_authenticator_app() {
 #[tokio::test]
 async fn an_excluded_entry_receives_no_second_account_from_the_password_hook() {
     let (node, backend) = tokio::join!(ldap::start_node(), WebhookReceiver::start());
-    let (directory, _) = connect(&node).await;
+    let (directory, path) = connect(&node).await;
     backend.respond_with(|_| json!({ "decision": "allow" }));
     let hook = json!({ "url": backend.url_of("password") });
     node.manage(Method::PUT, "/hooks/password", hook).await.expect_ok(200);
@@ -309,4 +309,6 @@ async fn an_excluded_entry_receives_no_second_account_from_the_password_hook() {
     directory.set(&user_dn("ada"), "objectClass", &["contact"]);
     node.api.login("alias@corp.example", PASSWORD).await.expect_http(401);
     node.api.login("other@corp.example", PASSWORD).await.expect_ok(200);
+    node.manage(Method::PATCH, &path, json!({ "enabled": false })).await.expect_ok(200);
+    node.api.login("alias@corp.example", PASSWORD).await.expect_http(401);
 }

@@ -50,18 +50,26 @@ async fn the_address_of_a_login_activates_no_group_of_the_former_address() {
 }
 
 #[tokio::test]
-async fn a_connection_without_its_domain_keeps_no_key_of_another_organization() {
+async fn a_connection_without_its_domain_keeps_no_credential_of_another_organization() {
     let (node, dns) = scene().await;
     let (corp, issuer, connection) = connected(&node, &dns, "corp").await;
     node.configure(json!({ "accessKeys": { "enabled": true } })).await;
     let login = sign_in(&node, &issuer, &connection, &corp.employee("ada")).await;
     let session = Session::of(&node.api, login.expect("a login").data());
-    let path =
-        format!("/organizations/{}/access-keys", session.creates_organization("Other").await);
+    let other = format!("/organizations/{}", session.creates_organization("Other").await);
+    let (path, invites) = (format!("{other}/access-keys"), format!("{other}/invites"));
+    let invitation = json!({ "email": "mallory@example.org", "role": "admin" });
+    session.post(&invites, invitation).await.expect_ok(201);
+    let is_invited = async || {
+        let listed = node.manage(Method::GET, &invites, Value::Null).await.expect_ok(200);
+        listed.text.contains("mallory")
+    };
+    assert!(is_invited().await);
     let key = session.post(&path, json!({ "name": "CI", "role": "admin" })).await.text_of("key");
     corp.send(Method::DELETE, &format!("/domains/{}", corp.domain), json!({})).await.expect_ok(200);
     let verified = node.manage(Method::POST, "/access-keys/verify", json!({ "key": key })).await;
     assert_eq!(verified.data()["valid"], false);
+    assert!(!is_invited().await);
 }
 
 #[tokio::test]

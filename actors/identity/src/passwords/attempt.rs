@@ -149,7 +149,7 @@ impl<C: Command + Send + Sync + 'static> PasswordAttempt<C> {
         let generation = self.stored.as_ref().map(|stored| stored.generation);
         let check = tenant.node().verify_password(self.party, self.password, self.stored).await?;
         // A wrong password could not be counted, so a correct one must have the same result.
-        if tenant.shard().is_out_of_space(tenant.number(), context.ip, tenant.node().clock.now())? {
+        if tenant.shard().is_out_of_space(tenant.number(), &context, tenant.node().clock.now())? {
             return Err(Rejection::InsufficientStorage.into());
         }
         if let Some(generation) = generation.filter(|_| check.matches) {

@@ -106,11 +106,13 @@ impl<'a> Passwords<'a> {
         if !needs_search && let Some(lockout) = view.lockout(&counter)? {
             lockout.require_open(self.tenant.node().clock.now())?;
         }
+        let may_move_in = match (&account, self.tenant.node().directory()) {
+            (Some(user), _) => user.password.is_none() || user.password_migration,
+            (None, Ok(directory)) => !directory.has_disabled_accounts(&view)?,
+            (None, Err(_)) => true,
+        };
         // The accounts of the console have no external passwords.
-        let is_external = self.tenant.number() != TenantNumber::CLUSTER
-            && account
-                .as_ref()
-                .is_none_or(|user| user.password.is_none() || user.password_migration);
+        let is_external = self.tenant.number() != TenantNumber::CLUSTER && may_move_in;
         Ok(PasswordAttempt {
             counter,
             party: self.tenant.party(None),

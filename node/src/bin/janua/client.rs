@@ -187,7 +187,7 @@ impl ClientChanges {
             groups.push(lookup::group_id(node, group).await?);
         }
         for user in &self.allow_user {
-            users.push(lookup::user_id(node, user).await?);
+            users.push(lookup::grantee_id(node, user).await?);
         }
         for organization in &self.allow_organization {
             organizations.push(lookup::organization_id(node, organization).await?);

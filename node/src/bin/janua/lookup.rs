@@ -26,6 +26,18 @@ pub async fn user_id(node: &OperatorClient, name: &str) -> Result<String, Failur
     Ok(text(&user(node, name).await?["id"]))
 }
 
+/// Returns the id of a user who receives a right. An unverified email address does not identify a person.
+pub async fn grantee_id(node: &OperatorClient, name: &str) -> Result<String, Failure> {
+    let found = user(node, name).await?;
+    let id = text(&found["id"]);
+    if name.contains('@') && found["emailVerified"] != true {
+        return Err(failed(format!(
+            "{name} is not verified, so a stranger may have registered it; if you trust this account, name it by its id {id}"
+        )));
+    }
+    Ok(id)
+}
+
 /// Returns the id of a group with this name or id.
 pub async fn group_id(node: &OperatorClient, name: &str) -> Result<String, Failure> {
     match name.parse::<GroupId>() {

@@ -71,16 +71,10 @@ pub fn run(command: &MemberCommand) -> Result<(), Failure> {
             Ok(table::of_list("members", &members, COLUMNS, "The organization has no members."))
         }),
         MemberCommand::Add { organization, user, role, target } => target.run(async |node| {
-            let account = lookup::user(node, user).await?;
-            let body = json!({ "userId": account["id"], "role": role });
+            let body = json!({ "userId": lookup::grantee_id(node, user).await?, "role": role });
             let member =
                 node.call(Method::POST, &path(node, organization).await?, Some(body)).await?;
-            let mut message = format!("Added {user} to {organization} as {role}.\n");
-            if user.contains('@') && account["emailVerified"] == false {
-                message += "Warning: this email address is not verified. ";
-                message += "Remove the member unless you know who has registered it.\n";
-            }
-            Ok((member, message))
+            Ok((member, format!("Added {user} to {organization} as {role}.\n")))
         }),
         MemberCommand::SetRole { organization, user, role, target } => target.run(async |node| {
             let id = lookup::user_id(node, user).await?;

@@ -76,7 +76,7 @@ pub fn run(command: &OrganizationCommand) -> Result<(), Failure> {
         OrganizationCommand::Create { name, slug, owner, target } => target.run(async |node| {
             let mut body = json!({ "name": name, "slug": slug });
             if let Some(owner) = owner {
-                body["ownerId"] = lookup::user_id(node, owner).await?.into();
+                body["ownerId"] = lookup::grantee_id(node, owner).await?.into();
             }
             node.call(Method::POST, "/organizations", Some(body)).await.map(table::of_resource)
         }),

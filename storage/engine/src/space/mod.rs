@@ -4,6 +4,7 @@
 //! failed write. Only the log uses the last bytes, and then waits for space.
 
 mod ballast;
+mod last_space;
 mod monitor;
 mod waiting;
 
@@ -13,16 +14,18 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
 
 use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use parking_lot::Mutex;
 use rustix::io::Errno;
 use tokio::sync::{Notify, watch};
 
 use self::ballast::Ballast;
+use self::last_space::LastSpace;
 pub(crate) use self::monitor::monitor;
 pub(crate) use self::waiting::{Waiting, take_snapshot};
 use crate::files::{Disk, DiskSpace};
-use crate::{MIB, Options, Shard, Shards};
+use crate::{MIB, Options, Payload, Shard, Shards};
 
 /// Free bytes that the logins of users leave.
 const SCARCE_BYTES: u64 = 4 * MIB;
@@ -32,6 +35,8 @@ const CRITICAL_BYTES: u64 = 2 * MIB;
 const FINAL_BYTES: u64 = MIB + MIB / 4;
 /// Free bytes that proposals leave to votes, markers and the next start.
 const FULL_BYTES: u64 = MIB;
+/// Size of an entry in the log, without its payload.
+const ENTRY_BYTES: u64 = 128;
 /// Maximum size of the ballast, which is a third of the minimum reserve.
 const MAX_BALLAST: u64 = 1024 * MIB;
 /// Maximum age of the measurement that a proposal uses, in milliseconds.
@@ -66,6 +71,7 @@ pub struct Space {
     /// Size of the database that a compaction is writing, which takes its part of the reserve.
     pub(crate) copied_bytes: AtomicU64,
     ballast: Mutex<Ballast>,
+    last_space: Mutex<LastSpace>,
     level: watch::Sender<SpaceLevel>,
     /// Copy of `level != Sufficient`, for proposals.
     is_low: AtomicBool,
@@ -131,6 +137,10 @@ impl Space {
             ballast.release();
         } else if level == SpaceLevel::Sufficient {
             ballast.allocate();
+        }
+        let of_voters = self.voter_levels.iter().map(|level| level.load(Ordering::Relaxed));
+        if of_voters.fold(level as u8, u8::max) < SpaceLevel::Critical as u8 {
+            *self.last_space.lock() = LastSpace::default();
         }
         self.is_low.store(level != SpaceLevel::Sufficient, Ordering::Relaxed);
         self.level.send_if_modified(|before| std::mem::replace(before, level) != level);
@@ -217,6 +227,13 @@ impl Shard {
         if space.is_low.load(Ordering::Relaxed) { space.level().max(of_voters) } else { of_voters }
     }
 
+    /// Counts a tenant's entry at the level [`SpaceLevel::Critical`]. Returns false if it exceeds the tenant's share.
+    pub fn take_last_space(&self, tenant: TenantNumber, payload: &Payload) -> bool {
+        let space = self.core.store.space();
+        let free = space.measure().map_or(u64::MAX, |disk| disk.free);
+        space.last_space.lock().take(tenant, ENTRY_BYTES + payload.content.len() as u64, free)
+    }
+
     /// Sets the level that the disks of the other voters impose.
     pub fn set_voter_level(&self, level: SpaceLevel) {
         if let Some(stored) = self.voter_level() {
@@ -242,5 +259,14 @@ mod tests {
             level
         });
         assert_eq!(levels, [Sufficient, Low, Scarce, Final, Full, Low, Sufficient]);
+    }
+
+    #[test]
+    fn each_tenant_leaves_half_of_the_last_space() {
+        let mut space = LastSpace::default();
+        let entries = [1, 2, 1, 3].map(|tenant| {
+            (0..1000).take_while(|_| space.take(TenantNumber(tenant), 1024, u64::MAX)).count()
+        });
+        assert_eq!(entries, [384, 192, 0, 96]);
     }
 }

@@ -108,13 +108,18 @@ impl Plan {
         if group_error.is_some() {
             return Ok(Self { is_held: false, findings, changes });
         }
+        let found: BTreeSet<_> =
+            scanned_groups.iter().map(|(_, group)| group.group_id(connection)).collect();
+        let stored = groups::of_connection(view, connection)?.into_iter().map(|group| group.id);
+        let mut vanished: Vec<_> = stored.filter(|id| !found.contains(id)).collect();
         if is_held && !run.is_dry {
+            // Logins empty a vanished group also while the run is held.
+            let with_mfa = view.login_policy()?.mfa_groups();
+            vanished.retain(|id| with_mfa.contains(id));
             let unlisted = missing.iter().filter(|subject| !listed.contains_key(subject));
             changes.extend(unlisted.copied().map(Change::List).map(unnamed));
         } else {
             missing.retain(|subject| !may_remove(*subject));
-            let found: BTreeSet<_> =
-                scanned_groups.iter().map(|(_, group)| group.group_id(connection)).collect();
             changes.extend(suspensions.into_iter().map(unnamed));
             changes
                 .extend(scanned_groups.into_iter().map(|(dn, group)| (dn, Change::Group(group))));
@@ -122,11 +127,8 @@ impl Plan {
             for ScannedUser { dn, entry, groups, new_user } in known.into_values().chain(new) {
                 changes.push((dn, Change::User { entry, groups, new_user }));
             }
-            let stored = groups::of_connection(view, connection)?.into_iter().map(|group| group.id);
-            changes.extend(
-                stored.filter(|id| !found.contains(id)).map(Change::MissingGroup).map(unnamed),
-            );
         }
+        changes.extend(vanished.into_iter().map(Change::MissingGroup).map(unnamed));
         // The list ends last, so that a new leader finds it.
         let settled = listed.keys().filter(|subject| !missing.contains(subject));
         changes.extend(settled.copied().map(Change::Unlist).map(unnamed));

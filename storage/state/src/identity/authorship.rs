@@ -18,6 +18,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::record;
 use crate::frame::record::{Bound, Record};
 use crate::identity::api_keys::ApiKey;
+use crate::identity::organizations::foreign_authors::ForeignAuthor;
 use crate::identity::organizations::{Invitation, authors};
 use crate::identity::sessions::Impersonation;
 use crate::identity::tenants::Tenant;
@@ -121,7 +122,8 @@ impl Authorship {
 }
 
 impl ApplyContext<'_, '_> {
-    /// Records the author of a record that gives access, if that is an administrator or the setup link of one.
+    /// Records the author of a record that gives access, if that is an administrator, the setup link of one, or a
+    /// member with the login of another organization.
     ///
     /// Invariant: a listed resource inherits the author of the secret key that has issued it. An administrator
     /// therefore cannot hide a key by rotating it, or anything behind another key or its setup link.
@@ -130,6 +132,7 @@ impl ApplyContext<'_, '_> {
         key: R::Key<'_>,
         ending: Ending,
     ) -> Result<(), ApplyError> {
+        ForeignAuthor::record(self)?;
         let (author, ending) = match (authors::administrator(self)?, ending) {
             (Some(author), ending) => (Some(author), ending),
             (None, Ending::Impersonation) => return Ok(()),

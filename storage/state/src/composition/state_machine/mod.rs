@@ -15,16 +15,17 @@ use crate::frame::administrator::Role;
 use crate::frame::authorization::{Authorization, Principal};
 use crate::frame::command::{ApplyError, Charge, EncodedCommand, Outcome, Proposal, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::event::Origin;
+use crate::frame::event::{Event, Origin};
 use crate::frame::idempotency::{CommandResult, Retention};
 use crate::frame::priority::Priority;
 use crate::frame::proof_of_work::SolvedChallenge;
 use crate::frame::record::Record;
 use crate::frame::size::MAX_READ_BYTES;
-use crate::frame::{capability, idempotency};
+use crate::frame::{capability, idempotency, record};
 use crate::identity::cluster::ShardTime;
 use crate::identity::growth::SizeChanges;
 use crate::identity::organizations::quota;
+use crate::identity::sessions::REUSE_DETECTED;
 use crate::identity::{audit, budget, configuration};
 
 /// Applies one proposal. A rejected command leaves only its idempotency record. A storage error leaves no
@@ -134,6 +135,21 @@ pub fn outcome_without_effect(
 pub fn lacks_space(records: &dyn Records, proposal: &Proposal) -> Result<bool, StorageError> {
     let outcome = apply(&mut Transaction::new(records), proposal.clone())?;
     Ok(outcome.result == Err(Rejection::InsufficientStorage))
+}
+
+/// True if a proposal presents a used refresh token. It is then a revocation.
+pub fn detects_reuse(records: &dyn Records, proposal: &Proposal) -> Result<bool, StorageError> {
+    let mut transaction = Transaction::new(records);
+    apply(&mut transaction, proposal.clone())?;
+    for (key, value) in transaction.finish().writes {
+        if let (Some((_, Event::KIND)), Some(value)) = (record::type_of(&key), value)
+            && record::decode::<Event>(&value)?.name == REUSE_DETECTED.name
+            && records.get(&key)?.is_none()
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// True if a proposal may write after the reserve is used up: it ends access, or belongs to the cluster or its console.

@@ -64,9 +64,9 @@ impl Ceiling {
 impl ApiKey {
     /// A replaced secret after a change of its key. It loses what the key loses, and gains nothing.
     pub(super) fn limited_to(self, key: &Self) -> Self {
-        let is_shared = |scope: &_| self.scopes.covers(scope) && key.scopes.covers(scope);
+        let is_shared = |scope: &&_| self.scopes.covers(scope) && key.scopes.covers(scope);
         let scopes =
-            self.scopes.iter().chain(key.scopes.iter()).cloned().filter(is_shared).collect();
+            self.scopes.iter().chain(key.scopes.iter()).filter(is_shared).cloned().collect();
         let has_lower_rate = Ceiling::of(key).covers_rate(self.rate_limit);
         let rate_limit = if has_lower_rate { self.rate_limit } else { key.rate_limit };
         let expires = key.expires.min(self.expires).or(self.expires);

@@ -31,8 +31,7 @@ use crate::frame::level::{Bucket, Level};
 use crate::frame::permission::Permission;
 use crate::frame::record::{Bound, Record};
 use crate::identity::growth;
-use crate::identity::organizations::{Member, access};
-use crate::identity::sessions::Session;
+use crate::identity::organizations::Member;
 
 /// Registration of the records.
 pub const CAPABILITY: Capability =
@@ -127,13 +126,7 @@ impl<'p> Budget<'p> {
         }
         match (context.principal, context.organization_id()) {
             (Principal::User { user, session }, _) => {
-                let session = context.get::<Session>((user, session))?;
-                let payer = if session.as_ref().is_some_and(Session::is_impersonated) {
-                    Payer::Impersonators(user)
-                } else {
-                    let connection = session.and_then(|session| session.connection);
-                    Payer::Account(user, access::restriction(&context.view(), user, connection)?)
-                };
+                let payer = Payer::of_session(&context.view(), user, session)?;
                 Ok(Some(Self { payer, purpose, rate }))
             }
             (Principal::Credential { .. }, Some(id)) => Self::of_organization(context, id, purpose),

@@ -1,10 +1,14 @@
 //! The owners of budgets.
 
-use janua_base::ids::{OrganizationId, UserId};
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, SessionId, UserId};
 use janua_base::key_part::KeyPart;
 use janua_base::network::Network;
 
 use crate::frame::level::Bucket;
+use crate::frame::view::View;
+use crate::identity::organizations::access;
+use crate::identity::sessions::Session;
 
 /// The owner of a budget.
 #[derive(Debug, Clone, Copy)]
@@ -34,6 +38,19 @@ pub enum Payer {
 }
 
 impl Payer {
+    pub(super) fn of_session(
+        view: &View<'_>,
+        user: UserId,
+        session: SessionId,
+    ) -> Result<Self, StorageError> {
+        let session = view.get::<Session>((user, session))?;
+        if session.as_ref().is_some_and(Session::is_impersonated) {
+            return Ok(Self::Impersonators(user));
+        }
+        let connection = session.and_then(|session| session.connection);
+        Ok(Self::Account(user, access::restriction(view, user, connection)?))
+    }
+
     pub(super) fn bucket(self) -> Bucket {
         match self {
             Self::Account(..)

@@ -11,7 +11,7 @@ use janua_base::network::Network;
 use janua_base::rate::Rate;
 use janua_base::timestamp::Timestamp;
 
-use super::{Budget, CHANGE_BYTES, DAY, Debt, KEYS_WITHOUT_ROOM, MAX_DEBT, Payer, SHARED};
+use super::{Budget, CHANGE_BYTES, DAY, Debt, KEYS_WITHOUT_ROOM, MAX_DEBT, Payer};
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Charge, Rejection};
 use crate::frame::context::ApplyContext;
@@ -25,12 +25,33 @@ const SHARES_PER_TENANT: u64 = 64;
 /// Ratio of an account's budget to the share, so that `limits.account_changes` raises both.
 const SHARES_PER_ACCOUNT: u32 = 32;
 
+/// The share of an account after that of its IP address is used up: a few changes a day.
+const OWN_SHARE: Rate = Rate::new(8, DAY);
+
+const PURPOSE: &str = "sender";
+
 impl View<'_> {
-    /// True if a client has used up its share of the reserve. This matters only while the disk is full.
-    pub fn is_share_used_up(&self, client: IpAddr, now: Timestamp) -> Result<bool, StorageError> {
-        let debt = self.get::<Debt>((Payer::Sender(Network::of(client)), SHARED))?;
-        let days = debt.map_or(0, |debt| debt.remaining(now) / DAY.as_micros() as u64);
-        Ok((1..=MAX_DEBT).contains(&days))
+    /// The first payer with a remaining share of the reserve. This matters only while the disk is full.
+    ///
+    /// Invariant: a neighbour at the same IP address cannot prevent the change of a password or a role.
+    pub fn payer_with_share(
+        &self,
+        client: IpAddr,
+        principal: Principal,
+        now: Timestamp,
+    ) -> Result<Option<Payer>, StorageError> {
+        let own = match principal {
+            Principal::User { user, session } => Some(Payer::of_session(self, user, session)?),
+            _ => None,
+        };
+        for payer in [Payer::Sender(Network::of(client))].into_iter().chain(own) {
+            let debt = self.get::<Debt>((payer, PURPOSE))?;
+            let days = debt.map_or(0, |debt| debt.remaining(now) / DAY.as_micros() as u64);
+            if !(1..=MAX_DEBT).contains(&days) {
+                return Ok(Some(payer));
+            }
+        }
+        Ok(None)
     }
 }
 
@@ -42,7 +63,8 @@ fn payer(context: &ApplyContext<'_, '_>) -> Option<IpAddr> {
 }
 
 pub(super) fn is_used_up(context: &ApplyContext<'_, '_>) -> Result<bool, StorageError> {
-    payer(context).map_or(Ok(false), |client| context.view().is_share_used_up(client, context.now))
+    let Some(client) = payer(context) else { return Ok(false) };
+    Ok(context.view().payer_with_share(client, context.principal, context.now)?.is_none())
 }
 
 /// Rejects a completed command beyond the share, unless it is a removal or a refresh.
@@ -63,9 +85,14 @@ pub(crate) fn charge(
     if bytes == 0 {
         return Ok(());
     }
-    let rate = Rate::new(share_size(context)?, DAY);
-    let share = Budget { payer: Payer::Sender(Network::of(client)), purpose: SHARED, rate };
-    share.charge(context, bytes)
+    let (payer, rate) =
+        match context.view().payer_with_share(client, context.principal, context.now)? {
+            Some(Payer::Sender(_)) | None => {
+                (Payer::Sender(Network::of(client)), Rate::new(share_size(context)?, DAY))
+            }
+            Some(own) => (own, OWN_SHARE),
+        };
+    Budget { payer, purpose: PURPOSE, rate }.charge(context, bytes)
 }
 
 /// The size of a share, in changes.

@@ -8,6 +8,7 @@ mod departure;
 mod directory;
 mod earlier_memberships;
 mod features;
+pub(crate) mod foreign_authors;
 mod invitation_limits;
 mod invitations;
 mod invitees;
@@ -99,6 +100,8 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<authors::AuthoredInvitation>(),
         RecordType::of::<withdrawal::Withdrawal>(),
         RecordType::of::<withdrawal::TenantWithdrawal>(),
+        RecordType::of::<foreign_authors::ForeignAuthor>(),
+        RecordType::of::<foreign_authors::DomainWithdrawal>(),
         // Behind the records that it counts: the removal of an organization follows this order.
         RecordType::of::<MemberCounts>(),
         RecordType::of::<Removal>(),

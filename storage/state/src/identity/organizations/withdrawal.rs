@@ -134,9 +134,18 @@ pub(crate) fn after_suspension(
     user: UserId,
 ) -> Result<(), StorageError> {
     for organization in context.view().organization_ids(user)? {
-        start(context, organization, Some(user), Extent::Credentials, &mut Vec::new())?;
+        end_credentials(context, organization, user)?;
     }
     Ok(())
+}
+
+/// Ends all credentials of an author in one organization.
+pub(super) fn end_credentials(
+    context: &mut ApplyContext<'_, '_>,
+    organization: OrganizationId,
+    author: UserId,
+) -> Result<(), StorageError> {
+    start(context, organization, Some(author), Extent::Credentials, &mut Vec::new()).map(drop)
 }
 
 /// Follows a proof of the address that has removed the access of others. A mail lists the things that have ended.

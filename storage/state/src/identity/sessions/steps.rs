@@ -15,7 +15,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::{Grant, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
 use crate::frame::view::View;
-use crate::identity::groups::GroupId;
+use crate::identity::groups::{GroupId, GroupSource, ScimGroup, Scope};
 use crate::identity::login_policy::{LoginPolicy, MfaPolicy};
 use crate::identity::organizations::access;
 use crate::identity::users::{Passkey, User};
@@ -268,8 +268,18 @@ impl LoginPolicy {
     }
 
     /// True if `login.mfa` or `login.mfaGroupIds` applies to the user.
+    ///
+    /// Invariant: a group that has vanished from its directory has unknown members, so its rule applies to all users there.
     fn requires_mfa(&self, view: &View<'_>, user: &User) -> Result<bool, StorageError> {
         let groups = self.mfa_groups();
+        if let Some(entry) = &user.ldap {
+            for &id in &groups {
+                let source = view.get::<ScimGroup>((Scope::Tenant, id))?.map(|group| group.source);
+                if source == Some(GroupSource::MissingInLdap(entry.connection)) {
+                    return Ok(true);
+                }
+            }
+        }
         Ok(self.login.mfa == MfaPolicy::Required || view.is_in_tenant_group(user, &groups)?)
     }
 }

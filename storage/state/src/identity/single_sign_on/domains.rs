@@ -17,6 +17,7 @@ use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::organizations;
 use crate::identity::organizations::Organization;
+use crate::identity::organizations::foreign_authors::DomainWithdrawal;
 
 /// Maximum number of domains of an organization.
 const MAX_DOMAINS: usize = 100;
@@ -42,7 +43,7 @@ impl Record for Domain {
     type Key<'a> = (OrganizationId, &'a str);
 
     fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
-        Ok(self.delete(context)?)
+        self.delete(context)
     }
 }
 
@@ -113,10 +114,13 @@ impl Domain {
         Ok(self)
     }
 
-    fn delete(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+    fn delete(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         context.delete::<Self>((self.organization, &self.domain));
         if context.get::<DomainOwner>(&self.domain)? == Some(DomainOwner(self.organization)) {
             context.delete::<DomainOwner>(&self.domain);
+        }
+        if self.verified.is_some() {
+            DomainWithdrawal::start(context, self.organization)?;
         }
         Ok(())
     }

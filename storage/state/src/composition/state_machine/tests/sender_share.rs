@@ -36,6 +36,12 @@ fn the_stored_replies_of_one_address_do_not_fill_the_reserve() {
     assert!((100..132).contains(&logins.count()));
     world.idempotency_keys.clear();
     assert_eq!(log_in(&mut world, 200).err(), Some(Rejection::InsufficientStorage));
+    let own_changes = (0..20).take_while(|number| {
+        let metadata = Some(format!(r#"{{"a":{}}}"#, 10 + number));
+        let update = Update { changes: Changes { metadata, ..Changes::default() } };
+        world.propose_as(acting(1), update).is_ok()
+    });
+    assert!((8..=10).contains(&own_changes.count()));
     world.propose_as(acting(1), Revoke { session: session(2) }).expect("a revocation");
 
     world.move_to("192.0.2.2");
