@@ -67,7 +67,7 @@ impl Timeline for ShardTimeline {
 ///
 /// Invariant: the commands of tenants reach this function only through the admission of their actors.
 pub async fn write(shard: &Shard, proposal: &Proposal) -> Result<(Outcome, Duration), Unavailable> {
-    match shard.space_level(proposal.proposed) {
+    match shard.space_level(proposal.tenant, proposal.proposed) {
         SpaceLevel::Sufficient => propose(shard, proposal).await,
         level => Box::pin(write_into_reserve(shard, proposal, level)).await,
     }
@@ -108,17 +108,11 @@ async fn write_into_reserve(
         outcome =
             state_machine::outcome_without_effect(&records, &proposal).map_err(unavailable)?;
     }
-    if outcome.is_none()
-        && level == SpaceLevel::Critical
-        && !state_machine::is_of_operator(&proposal)
-        && !shard.take_last_space(proposal.tenant, &encode(&proposal)?)
-    {
-        outcome = Some(Outcome::new(Err(Rejection::InsufficientStorage)));
+    if let Some(outcome) = outcome {
+        return Ok((outcome, started.elapsed()));
     }
-    match outcome {
-        Some(outcome) => Ok((outcome, started.elapsed())),
-        None => propose(shard, &proposal).await,
-    }
+    shard.charge_reserve(proposal.tenant, &encode(&proposal)?);
+    propose(shard, &proposal).await
 }
 
 async fn propose(shard: &Shard, proposal: &Proposal) -> Result<(Outcome, Duration), Unavailable> {

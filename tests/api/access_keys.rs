@@ -2,6 +2,7 @@
 
 use janua_tests::command::Janua;
 use janua_tests::node::answer;
+use janua_tests::users::PASSWORD;
 use janua_tests::{Node, Response, Session, User};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -211,4 +212,18 @@ async fn a_key_does_not_return_with_a_permission_of_its_author() {
             .expect_ok(200);
     }
     assert!(!is_valid(&node, &key, None).await);
+}
+
+#[tokio::test]
+async fn a_new_password_ends_the_personal_keys_together_with_the_other_sessions() {
+    let node = Node::start().await;
+    let (owner, admin, _) = prepare(&node).await;
+    for (user, logs_out) in [(owner, false), (admin, true)] {
+        let key = user.session.post(OWN, json!({ "name": "CI" })).await.text_of("key");
+        let change = json!({
+            "currentPassword": PASSWORD, "newPassword": "Another-river-12!", "logoutOtherSessions": logs_out,
+        });
+        user.session.post("/users/me/change-password", change).await.expect_ok(200);
+        assert_eq!(is_valid(&node, &key, None).await, !logs_out);
+    }
 }

@@ -21,7 +21,6 @@ pub(crate) const HOOKS: Hooks = Hooks {
     erase_user: Some(|context, user| Ok(end_personal(context, user.profile.id, None)?)),
     revoke_access: Some(|context, user| Ok(end_personal(context, user.profile.id, None)?)),
     end_all_sessions: Some(|context, user, reason| match reason {
-        // A user's own change of the password spares a session. This one is a reset by a server or a directory.
         EndReason::PasswordChanged | EndReason::PasswordReset | EndReason::Suspended => {
             end_personal(context, user, None)
         }

@@ -15,6 +15,7 @@ use janua_state::identity::groups::{
     IndexedValues, ScimGroup, Scope, TenantGroupIds, set_member,
 };
 use janua_state::identity::growth;
+use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -215,8 +216,26 @@ pub(crate) fn assign(
         entry.save(context, connection)?;
     }
     let wanted: Vec<_> = entries.iter().map(|entry| entry.group_id(connection)).collect();
+    let with_mfa = context.view().login_policy()?.mfa_groups();
+    let present = of_user(&context.view(), connection, user)?;
+    if present.iter().any(|group| with_mfa.contains(group) && !wanted.contains(group)) {
+        set_left_mfa_group(context, user, true)?;
+    }
     replace(context, connection, user, &wanted)?;
     Ok(())
+}
+
+pub(crate) fn set_left_mfa_group(
+    context: &mut ApplyContext<'_, '_>,
+    id: UserId,
+    has_left_mfa_group: bool,
+) -> Result<(), StorageError> {
+    match context.get::<User>(id)? {
+        Some(user) if user.has_left_mfa_group != has_left_mfa_group => {
+            context.put::<User>(id, &User { has_left_mfa_group, ..user })
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Empties the groups of a deleted connection, and makes them ordinary groups. Returns false if a further step is needed.

@@ -100,6 +100,7 @@ impl ClientSettings {
             || (self.has_devices() && !before.has_devices())
             || (has_users && self.is_enabled && !before.is_enabled)
             || (has_users && self.changes_identities(before))
+            || self.drops_protection(before)
             || (self.is_privileged() && self.extends_access(before));
         if routes_logins { Impact::RouteLogins } else { Impact::WeakenRule }
     }
@@ -123,6 +124,13 @@ impl ClientSettings {
         self.organization != before.organization
             || self.username != before.username
             || (before.requires_verified_email && !self.requires_verified_email)
+    }
+
+    /// True if a stolen code or token becomes usable, or a forged request.
+    fn drops_protection(&self, before: &Self) -> bool {
+        (before.requires_pkce && !self.requires_pkce)
+            || (before.requires_par && !self.requires_par)
+            || (before.requires_dpop && !self.requires_dpop)
     }
 
     /// True if another party can act as the client, or if the client obtains other tokens.

@@ -274,9 +274,13 @@ async fn neither_other_groups_nor_a_new_connection_lift_the_mfa_rule_of_a_group(
     assert!(ldap::log_in(&node, "u25").await.text.contains("enroll_mfa"));
     let path = format!("/ldap-connections/{id}");
     node.manage(Method::PATCH, &path, json!({ "groups": null })).await.expect_http(409);
+    directory.add_group("staff", &(1..26).map(dn).collect::<Vec<_>>());
+    assert!(ldap::log_in(&node, "u0").await.text.contains("enroll_mfa"));
+    ldap::synchronize(&node, &id).await;
+    assert!(ldap::log_in(&node, "u0").await.text.contains("accessToken"));
     directory.remove(&group_dn("staff"));
     let held = ldap::synchronize(&node, &id).await;
-    assert!(ldap::log_in(&node, "u1").await.text.contains("enroll_mfa"));
+    assert!(ldap::log_in(&node, "u0").await.text.contains("enroll_mfa"));
     ldap::start_run(&node, &id, json!({ "confirm": held["id"] })).await.expect_ok(202);
     ldap::last_run(&node, &id).await;
     for path in [path, format!("/groups/{}", staff.as_str().expect("an id"))] {

@@ -80,3 +80,27 @@ async fn a_directory_with_a_secret_key_makes_no_stranger_a_member() {
     node.server_within(&corp.id, Method::POST, "/scim/v2/Users", user).await.expect_http(201);
     stranger.session.expect_revoked().await;
 }
+
+#[tokio::test]
+async fn a_login_method_from_a_connection_ends_with_the_domain_or_the_address() {
+    let (node, dns) = scene().await;
+    let (corp, issuer, connection) = connected(&node, &dns, "corp").await;
+    let mut users = Vec::new();
+    for name in ["ada", "bob"] {
+        let login =
+            sign_in(&node, &issuer, &connection, &corp.employee(name)).await.expect("a login");
+        let session = Session::of(&node.api, login.data());
+        let (_, passkey) = session.register_passkey().await;
+        users.push((format!("/users/{}", login.text_of("user.id")), passkey));
+    }
+    let has_passkey = async |(path, passkey): &(String, String)| {
+        let listed = node.manage(Method::GET, &format!("{path}/passkeys"), Value::Null).await;
+        listed.expect_ok(200).text.contains(passkey)
+    };
+    node.manage(Method::PATCH, &users[0].0, json!({ "email": "ada@home.example" }))
+        .await
+        .expect_ok(200);
+    assert!(!has_passkey(&users[0]).await && has_passkey(&users[1]).await);
+    corp.send(Method::DELETE, &format!("/domains/{}", corp.domain), json!({})).await.expect_ok(200);
+    assert!(!has_passkey(&users[1]).await);
+}

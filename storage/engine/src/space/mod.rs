@@ -4,8 +4,8 @@
 //! failed write. Only the log uses the last bytes, and then waits for space.
 
 mod ballast;
-mod last_space;
 mod monitor;
+mod shares;
 mod waiting;
 
 use std::io;
@@ -21,8 +21,8 @@ use rustix::io::Errno;
 use tokio::sync::{Notify, watch};
 
 use self::ballast::Ballast;
-use self::last_space::LastSpace;
 pub(crate) use self::monitor::monitor;
+use self::shares::Shares;
 pub(crate) use self::waiting::{Waiting, take_snapshot};
 use crate::files::{Disk, DiskSpace};
 use crate::{MIB, Options, Payload, Shard, Shards};
@@ -35,8 +35,6 @@ const CRITICAL_BYTES: u64 = 2 * MIB;
 const FINAL_BYTES: u64 = MIB + MIB / 4;
 /// Free bytes that proposals leave to votes, markers and the next start.
 const FULL_BYTES: u64 = MIB;
-/// Size of an entry in the log, without its payload.
-const ENTRY_BYTES: u64 = 128;
 /// Maximum size of the ballast, which is a third of the minimum reserve.
 const MAX_BALLAST: u64 = 1024 * MIB;
 /// Maximum age of the measurement that a proposal uses, in milliseconds.
@@ -71,7 +69,7 @@ pub struct Space {
     /// Size of the database that a compaction is writing, which takes its part of the reserve.
     pub(crate) copied_bytes: AtomicU64,
     ballast: Mutex<Ballast>,
-    last_space: Mutex<LastSpace>,
+    shares: Mutex<Shares>,
     level: watch::Sender<SpaceLevel>,
     /// Copy of `level != Sufficient`, for proposals.
     is_low: AtomicBool,
@@ -138,10 +136,7 @@ impl Space {
         } else if level == SpaceLevel::Sufficient {
             ballast.allocate();
         }
-        let of_voters = self.voter_levels.iter().map(|level| level.load(Ordering::Relaxed));
-        if of_voters.fold(level as u8, u8::max) < SpaceLevel::Critical as u8 {
-            *self.last_space.lock() = LastSpace::default();
-        }
+        self.shares.lock().update(level, space.free);
         self.is_low.store(level != SpaceLevel::Sufficient, Ordering::Relaxed);
         self.level.send_if_modified(|before| std::mem::replace(before, level) != level);
         Some(space)
@@ -215,8 +210,8 @@ impl Shards {
 }
 
 impl Shard {
-    /// Returns the level for a proposal of this time: that of this node, or a worse one of the other voters.
-    pub fn space_level(&self, proposed: Timestamp) -> SpaceLevel {
+    /// Returns the level for a tenant's proposal of this time: that of this node, or a worse one of the other voters.
+    pub fn space_level(&self, tenant: TenantNumber, proposed: Timestamp) -> SpaceLevel {
         let space = self.core.store.space();
         if space.measured_ms.load(Ordering::Relaxed).abs_diff(proposed.0) > MAX_AGE_MS {
             space.measure();
@@ -224,14 +219,16 @@ impl Shard {
         }
         let of_voters = self.voter_level().map_or(0, |level| level.load(Ordering::Relaxed));
         let of_voters = SpaceLevel::ALL[usize::from(of_voters)];
-        if space.is_low.load(Ordering::Relaxed) { space.level().max(of_voters) } else { of_voters }
+        if space.is_low.load(Ordering::Relaxed) {
+            space.shares.lock().level_of(tenant).max(of_voters)
+        } else {
+            of_voters
+        }
     }
 
-    /// Counts a tenant's entry at the level [`SpaceLevel::Critical`]. Returns false if it exceeds the tenant's share.
-    pub fn take_last_space(&self, tenant: TenantNumber, payload: &Payload) -> bool {
-        let space = self.core.store.space();
-        let free = space.measure().map_or(u64::MAX, |disk| disk.free);
-        space.last_space.lock().take(tenant, ENTRY_BYTES + payload.content.len() as u64, free)
+    /// Counts a tenant's entry for its share of the reserve.
+    pub fn charge_reserve(&self, tenant: TenantNumber, payload: &Payload) {
+        self.core.store.space().shares.lock().charge(tenant, payload.content.len() as u64);
     }
 
     /// Sets the level that the disks of the other voters impose.
@@ -259,14 +256,5 @@ mod tests {
             level
         });
         assert_eq!(levels, [Sufficient, Low, Scarce, Final, Full, Low, Sufficient]);
-    }
-
-    #[test]
-    fn each_tenant_leaves_half_of_the_last_space() {
-        let mut space = LastSpace::default();
-        let entries = [1, 2, 1, 3].map(|tenant| {
-            (0..1000).take_while(|_| space.take(TenantNumber(tenant), 1024, u64::MAX)).count()
-        });
-        assert_eq!(entries, [384, 192, 0, 96]);
     }
 }

@@ -104,7 +104,12 @@ async fn a_record_that_is_missing_after_a_clean_stop_is_noticed_soon() {
     drop(shards);
     remove_a_record(dir.path());
     let shards = open().await.expect("an open data directory");
-    write(&shards, 1_000..1_100).await;
+    for number in 1_000..1_100 {
+        // The rebuild may begin between two writes.
+        while shard(&shards).write(proposal(number)).await.is_err() {
+            tokio::task::yield_now().await;
+        }
+    }
     let there = |view: View| matches!(view.get(&left(7)), Ok(Some(_)));
     while !shard(&shards).read().await.is_ok_and(there) {
         tokio::task::yield_now().await;

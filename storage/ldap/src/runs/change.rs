@@ -93,6 +93,7 @@ impl Change {
                 counts.updated += u32::from(outcome.is_updated);
                 counts.suspended += u32::from(outcome.is_suspended);
                 if let Some(user) = outcome.user {
+                    groups::set_left_mfa_group(context, user, false)?;
                     outcome.problems.extend(groups::replace(context, id, user, groups)?);
                 }
                 return Ok(outcome.problems);

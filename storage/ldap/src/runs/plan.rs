@@ -111,11 +111,12 @@ impl Plan {
         let found: BTreeSet<_> =
             scanned_groups.iter().map(|(_, group)| group.group_id(connection)).collect();
         let stored = groups::of_connection(view, connection)?.into_iter().map(|group| group.id);
-        let mut vanished: Vec<_> = stored.filter(|id| !found.contains(id)).collect();
+        let with_mfa = view.login_policy()?.mfa_groups();
+        let (with_mfa, vanished): (Vec<_>, Vec<_>) =
+            stored.filter(|id| !found.contains(id)).partition(|id| with_mfa.contains(id));
+        // The rule of these groups applies to all users from now on, also if the run is held.
+        changes.extend(with_mfa.into_iter().map(Change::MissingGroup).map(unnamed));
         if is_held && !run.is_dry {
-            // Logins empty a vanished group also while the run is held.
-            let with_mfa = view.login_policy()?.mfa_groups();
-            vanished.retain(|id| with_mfa.contains(id));
             let unlisted = missing.iter().filter(|subject| !listed.contains_key(subject));
             changes.extend(unlisted.copied().map(Change::List).map(unnamed));
         } else {
@@ -127,8 +128,8 @@ impl Plan {
             for ScannedUser { dn, entry, groups, new_user } in known.into_values().chain(new) {
                 changes.push((dn, Change::User { entry, groups, new_user }));
             }
+            changes.extend(vanished.into_iter().map(Change::MissingGroup).map(unnamed));
         }
-        changes.extend(vanished.into_iter().map(Change::MissingGroup).map(unnamed));
         // The list ends last, so that a new leader finds it.
         let settled = listed.keys().filter(|subject| !missing.contains(subject));
         changes.extend(settled.copied().map(Change::Unlist).map(unnamed));

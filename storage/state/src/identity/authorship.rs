@@ -18,7 +18,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::record;
 use crate::frame::record::{Bound, Record};
 use crate::identity::api_keys::ApiKey;
-use crate::identity::organizations::foreign_authors::ForeignAuthor;
+use crate::identity::organizations::domain_access::{Addition, DomainAccess};
 use crate::identity::organizations::{Invitation, authors};
 use crate::identity::sessions::Impersonation;
 use crate::identity::tenants::Tenant;
@@ -132,7 +132,9 @@ impl ApplyContext<'_, '_> {
         key: R::Key<'_>,
         ending: Ending,
     ) -> Result<(), ApplyError> {
-        ForeignAuthor::record(self)?;
+        if let (Principal::User { user, .. }, Some(_)) = (self.principal, self.organization_id()) {
+            DomainAccess::record(self, user, Addition::Credential)?;
+        }
         let (author, ending) = match (authors::administrator(self)?, ending) {
             (Some(author), ending) => (Some(author), ending),
             (None, Ending::Impersonation) => return Ok(()),

@@ -21,6 +21,7 @@ use crate::frame::view::View;
 use crate::identity::audit::resources;
 use crate::identity::hooks::Hooks;
 use crate::identity::login_policy::LoginMethod;
+use crate::identity::organizations::domain_access::{Addition, DomainAccess};
 use crate::identity::sessions::{EndReason, NewCookie, wrong_proof};
 use crate::identity::users::User;
 use crate::identity::{device_tokens, proofs, sessions};
@@ -265,6 +266,10 @@ impl Command for SetPassword {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
         context.view().require_method(LoginMethod::Password)?;
         let mut user = confirmed_user(context, self.verified)?;
+        // The present password proves the user.
+        if self.verified.is_none() {
+            DomainAccess::record(context, user.profile.id, Addition::LoginMethod)?;
+        }
         let current = context.session()?;
         device_tokens::end_others(context, &current)?;
         unlock(context, &user)?;
@@ -273,6 +278,8 @@ impl Command for SetPassword {
         let reason = EndReason::PasswordChanged;
         let session = self.cookie.replace(context, &mut user, reason)?;
         let ended = if self.log_out_others {
+            // A thief of the password may also have created personal access keys.
+            context.end_all_sessions(user.profile.id, reason)?;
             sessions::end_all(context, &mut user, Some(session), reason)?
         } else {
             0

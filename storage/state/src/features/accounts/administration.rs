@@ -10,6 +10,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::priority::Priority;
 use crate::identity::impact::Impact;
+use crate::identity::organizations::domain_access::{Addition, DomainAccess};
 use crate::identity::organizations::suspensions;
 use crate::identity::sessions::EndReason;
 use crate::identity::users::{
@@ -169,6 +170,7 @@ impl Command for UpdateAccount {
         }
         if let Some(phc) = self.password {
             context.require(Impact::DelegateAuthority)?;
+            DomainAccess::record(context, self.user, Addition::LoginMethod)?;
             user.set_password(phc, context.now)?;
             device_tokens::end_all(context, self.user);
             passwords::unlock(context, &user)?;

@@ -21,6 +21,7 @@ use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::hooks::Hooks;
 use crate::identity::login_policy::LoginMethod;
+use crate::identity::organizations::domain_access::{Addition, DomainAccess};
 use crate::identity::sessions::{Login, LoginOutcome, Method, NewCookie, NewSession};
 use crate::identity::users::{MAX_PASSKEYS, Passkey, User};
 use crate::identity::{device_tokens, proofs, sessions, users};
@@ -214,6 +215,7 @@ impl Command for Register {
         if self.passkey.user != user {
             return Err(Rejection::InvalidToken.into());
         }
+        DomainAccess::record(context, user, Addition::LoginMethod)?;
         let purpose = CeremonyPurpose::Register { user, session };
         let passkey = self.passkey.register(context, self.challenge, &purpose)?;
         context.add_factor_to_browser(Method::Passkey, self.cookie)?;

@@ -6,9 +6,9 @@ mod counts;
 pub(crate) mod demotions;
 mod departure;
 mod directory;
+pub(crate) mod domain_access;
 mod earlier_memberships;
 mod features;
-pub(crate) mod foreign_authors;
 mod invitation_limits;
 mod invitations;
 mod invitees;
@@ -100,8 +100,8 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<authors::AuthoredInvitation>(),
         RecordType::of::<withdrawal::Withdrawal>(),
         RecordType::of::<withdrawal::TenantWithdrawal>(),
-        RecordType::of::<foreign_authors::ForeignAuthor>(),
-        RecordType::of::<foreign_authors::DomainWithdrawal>(),
+        RecordType::of::<domain_access::DomainAccess>(),
+        RecordType::of::<domain_access::DomainWithdrawal>(),
         // Behind the records that it counts: the removal of an organization follows this order.
         RecordType::of::<MemberCounts>(),
         RecordType::of::<Removal>(),
@@ -124,7 +124,10 @@ pub const CAPABILITY: Capability = Capability {
         INVITE_REVOKED,
     ],
     hooks: Hooks {
-        erase_user: Some(departure::erase_user),
+        erase_user: Some(|context, user| {
+            domain_access::DomainAccess::erase(context, user)?;
+            departure::erase_user(context, user)
+        }),
         revoke_access: Some(withdrawal::after_proof),
         ..Hooks::NONE
     },

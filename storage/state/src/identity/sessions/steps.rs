@@ -275,7 +275,10 @@ impl LoginPolicy {
         if let Some(entry) = &user.ldap {
             for &id in &groups {
                 let source = view.get::<ScimGroup>((Scope::Tenant, id))?.map(|group| group.source);
-                if source == Some(GroupSource::MissingInLdap(entry.connection)) {
+                if source == Some(GroupSource::MissingInLdap(entry.connection))
+                    || (user.has_left_mfa_group
+                        && source == Some(GroupSource::Ldap(entry.connection)))
+                {
                     return Ok(true);
                 }
             }

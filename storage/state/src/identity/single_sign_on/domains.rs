@@ -17,7 +17,7 @@ use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::organizations;
 use crate::identity::organizations::Organization;
-use crate::identity::organizations::foreign_authors::DomainWithdrawal;
+use crate::identity::organizations::domain_access::DomainWithdrawal;
 
 /// Maximum number of domains of an organization.
 const MAX_DOMAINS: usize = 100;

@@ -42,6 +42,7 @@ use crate::frame::event_type::details::{EMAIL, FIELDS, METHOD, PROVIDER};
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::audit::resources;
+use crate::identity::organizations::domain_access::DomainAccess;
 use crate::identity::passwords::confirmed_user;
 use crate::identity::{email_verification, groups, linked_accounts, organizations, proofs};
 
@@ -212,6 +213,8 @@ pub struct User {
     /// True from a change of the address or username by a directory without `trustEmail`, until a server confirms it.
     /// The user may have chosen another person's name, to receive what is meant for that person.
     pub has_unproven_name: bool,
+    /// True from a login that has missed an MFA group in the directory until the next run. The whole group may be gone.
+    pub has_left_mfa_group: bool,
     /// True from the removal of the password by a proof of the address until a login has reported it.
     pub password_removed: bool,
     /// Id in another system.
@@ -381,11 +384,12 @@ pub(crate) fn change_email(
     erasure::give_up_address(context, user)?;
     linked_accounts::unlink_address(context, &user.profile, email.as_deref())?;
     proofs::revoke_tokens(context, user)?;
-    user.profile.email = email;
+    let former = std::mem::replace(&mut user.profile.email, email);
     user.profile.email_verified = false;
     user.profile.pending_email = None;
     user.set_owner_verified(user.profile.email.is_none(), context.now);
     // At the former server, the new address may belong to another person.
     user.password_migration = false;
+    DomainAccess::leave_address(context, user, former.as_deref())?;
     Ok(linked_accounts::unlink_former_organizations(context, &user.profile)?)
 }
