@@ -132,7 +132,7 @@ impl ShardHandle {
         // Administrators can log in for longer than users.
         let last =
             if tenant == TenantNumber::CLUSTER { SpaceLevel::Scarce } else { SpaceLevel::Low };
-        match (self.0.space_level(tenant, now), context.ip) {
+        match (self.0.space_level(tenant.0, now), context.ip) {
             (level, Some(client)) if (SpaceLevel::Low..=last).contains(&level) => {
                 let (records, principal) = (self.follow()?, context.authorization.principal);
                 Ok(view::View::new(&records, tenant)

@@ -67,7 +67,7 @@ impl Timeline for ShardTimeline {
 ///
 /// Invariant: the commands of tenants reach this function only through the admission of their actors.
 pub async fn write(shard: &Shard, proposal: &Proposal) -> Result<(Outcome, Duration), Unavailable> {
-    match shard.space_level(proposal.tenant, proposal.proposed) {
+    match shard.space_level(proposal.tenant.0, proposal.proposed) {
         SpaceLevel::Sufficient => propose(shard, proposal).await,
         level => Box::pin(write_into_reserve(shard, proposal, level)).await,
     }
@@ -111,7 +111,7 @@ async fn write_into_reserve(
     if let Some(outcome) = outcome {
         return Ok((outcome, started.elapsed()));
     }
-    shard.charge_reserve(proposal.tenant, &encode(&proposal)?);
+    shard.charge_reserve(proposal.tenant.0, &encode(&proposal)?);
     propose(shard, &proposal).await
 }
 

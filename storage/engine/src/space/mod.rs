@@ -14,7 +14,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
 
 use janua_base::error::StorageError;
-use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use parking_lot::Mutex;
 use rustix::io::Errno;
@@ -27,11 +26,11 @@ pub(crate) use self::waiting::{Waiting, take_snapshot};
 use crate::files::{Disk, DiskSpace};
 use crate::{MIB, Options, Payload, Shard, Shards};
 
-/// Free bytes that the logins of users leave.
+/// Free bytes that the logins leave.
 const SCARCE_BYTES: u64 = 4 * MIB;
 /// Free bytes that strangers, sled and snapshots leave to the log.
 const CRITICAL_BYTES: u64 = 2 * MIB;
-/// Free bytes that tenants leave to the operator.
+/// Free bytes that all other parties leave to the operator.
 const FINAL_BYTES: u64 = MIB + MIB / 4;
 /// Free bytes that proposals leave to votes, markers and the next start.
 const FULL_BYTES: u64 = MIB;
@@ -49,9 +48,9 @@ pub enum SpaceLevel {
     Low,
     /// The reserve is used up. The log has room for a few urgent entries.
     Scarce,
-    /// The rest of the log belongs to those who administer the cluster or a tenant.
+    /// The rest of the log belongs to administrators.
     Critical,
-    /// The rest belongs to the operator, so that no tenant prevents a revocation in another one.
+    /// The rest belongs to the operator, so that no other party prevents a revocation.
     Final,
     /// No entry may be proposed.
     Full,
@@ -210,8 +209,8 @@ impl Shards {
 }
 
 impl Shard {
-    /// Returns the level for a tenant's proposal of this time: that of this node, or a worse one of the other voters.
-    pub fn space_level(&self, tenant: TenantNumber, proposed: Timestamp) -> SpaceLevel {
+    /// Returns the level for a party's proposal of this time: that of this node, or a worse one of the other voters.
+    pub fn space_level(&self, party: u32, proposed: Timestamp) -> SpaceLevel {
         let space = self.core.store.space();
         if space.measured_ms.load(Ordering::Relaxed).abs_diff(proposed.0) > MAX_AGE_MS {
             space.measure();
@@ -220,15 +219,15 @@ impl Shard {
         let of_voters = self.voter_level().map_or(0, |level| level.load(Ordering::Relaxed));
         let of_voters = SpaceLevel::ALL[usize::from(of_voters)];
         if space.is_low.load(Ordering::Relaxed) {
-            space.shares.lock().level_of(tenant).max(of_voters)
+            space.shares.lock().level_of(party).max(of_voters)
         } else {
             of_voters
         }
     }
 
-    /// Counts a tenant's entry for its share of the reserve.
-    pub fn charge_reserve(&self, tenant: TenantNumber, payload: &Payload) {
-        self.core.store.space().shares.lock().charge(tenant, payload.content.len() as u64);
+    /// Counts a party's entry for its share of the reserve.
+    pub fn charge_reserve(&self, party: u32, payload: &Payload) {
+        self.core.store.space().shares.lock().charge(party, payload.content.len() as u64);
     }
 
     /// Sets the level that the disks of the other voters impose.

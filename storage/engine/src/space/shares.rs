@@ -1,12 +1,10 @@
-//! The shares of tenants in the reserve of a disk.
+//! The shares of parties in the reserve of a disk. The proposer of an entry names its party by a number.
 //!
-//! Invariant: at each level, a tenant uses at most as much space as it leaves. The next level then applies to it alone.
+//! Invariant: at each level, a party uses at most as much space as it leaves. The next level then applies to it alone.
 //!
-//! Decision: the cost of an entry on disk is unknown. Tenants divide the measured loss of space by their proposed bytes.
+//! Decision: the cost of an entry on disk is unknown. Parties divide the measured loss of space by their proposed bytes.
 
 use std::collections::BTreeMap;
-
-use janua_base::ids::TenantNumber;
 
 use super::{CRITICAL_BYTES, FINAL_BYTES, SCARCE_BYTES, SpaceLevel};
 
@@ -19,7 +17,7 @@ pub(super) struct Shares {
     level: SpaceLevel,
     free: u64,
     max_free: u64,
-    proposed: BTreeMap<TenantNumber, u64>,
+    proposed: BTreeMap<u32, u64>,
 }
 
 impl Shares {
@@ -31,20 +29,20 @@ impl Shares {
         (self.free, self.max_free) = (free, self.max_free.max(free));
     }
 
-    /// Counts an entry of a tenant.
-    pub fn charge(&mut self, tenant: TenantNumber, bytes: u64) {
-        *self.proposed.entry(tenant).or_default() += bytes;
+    /// Counts an entry of a party.
+    pub fn charge(&mut self, party: u32, bytes: u64) {
+        *self.proposed.entry(party).or_default() += bytes;
     }
 
-    /// Returns the level that applies to a tenant.
-    pub fn level_of(&self, tenant: TenantNumber) -> SpaceLevel {
+    /// Returns the level that applies to a party.
+    pub fn level_of(&self, party: u32) -> SpaceLevel {
         let (end, next) = match self.level {
             SpaceLevel::Low => (SCARCE_BYTES, SpaceLevel::Scarce),
             SpaceLevel::Scarce => (CRITICAL_BYTES, SpaceLevel::Critical),
             SpaceLevel::Critical => (FINAL_BYTES, SpaceLevel::Final),
             level => return level,
         };
-        let Some(&own) = self.proposed.get(&tenant) else { return self.level };
+        let Some(&own) = self.proposed.get(&party) else { return self.level };
         let all: u64 = self.proposed.values().sum();
         let lost = (self.max_free - self.free).min(all * MAX_AMPLIFICATION);
         let used = u128::from(lost) * u128::from(own) / u128::from(all.max(1));
@@ -58,13 +56,13 @@ mod tests {
     use crate::MIB;
 
     #[test]
-    fn each_tenant_leaves_half_of_the_space() {
+    fn each_party_leaves_half_of_the_space() {
         let mut shares = Shares::default();
         shares.update(SpaceLevel::Low, SCARCE_BYTES + 16 * MIB);
-        let entries = [1, 2, 1, 3].map(TenantNumber).map(|tenant| {
+        let entries = [1, 2, 1, 3].map(|party| {
             let mut entries = 0;
-            while shares.level_of(tenant) == SpaceLevel::Low {
-                shares.charge(tenant, 4096);
+            while shares.level_of(party) == SpaceLevel::Low {
+                shares.charge(party, 4096);
                 shares.update(SpaceLevel::Low, shares.free - MIB / 64);
                 entries += 1;
             }
@@ -77,8 +75,8 @@ mod tests {
     fn other_files_use_no_share() {
         let mut shares = Shares::default();
         shares.update(SpaceLevel::Low, 100 * MIB);
-        shares.charge(TenantNumber(1), 4096);
+        shares.charge(1, 4096);
         shares.update(SpaceLevel::Low, 5 * MIB);
-        assert_eq!(shares.level_of(TenantNumber(1)), SpaceLevel::Low);
+        assert_eq!(shares.level_of(1), SpaceLevel::Low);
     }
 }
