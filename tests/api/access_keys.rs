@@ -62,7 +62,6 @@ async fn a_personal_access_key_is_created_verified_rotated_and_revoked() {
     assert!(!is_valid(&node, &key, None).await);
     admin.session.post(OWN, body.clone()).await.expect_error(403, "feature_not_enabled");
     node.configure(json!({ "accessKeys": { "enabled": true } })).await;
-    admin.change_password("A-second-river-41!").await.expect_ok(200);
     assert!(is_valid(&node, &key, None).await);
 
     let path = format!("{OWN}/{id}");

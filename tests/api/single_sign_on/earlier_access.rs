@@ -1,6 +1,7 @@
 //! Connections and directories activate nothing that has ended, or that was meant for another person.
 
 use janua_tests::Session;
+use janua_tests::node::answer;
 use janua_tests::users::PASSWORD;
 use reqwest::Method;
 
@@ -103,4 +104,28 @@ async fn a_login_method_from_a_connection_ends_with_the_domain_or_the_address() 
     assert!(!has_passkey(&users[0]).await && has_passkey(&users[1]).await);
     corp.send(Method::DELETE, &format!("/domains/{}", corp.domain), json!({})).await.expect_ok(200);
     assert!(!has_passkey(&users[1]).await);
+}
+
+#[tokio::test]
+async fn the_end_of_a_domain_removes_the_password_of_its_directory_and_no_earlier_factor() {
+    let (node, _dns) = scene().await;
+    let (corp, ada) = (Customer::create(&node, "corp").await, node.register_verified("ada").await);
+    let (_, passkey) = ada.session.register_passkey().await;
+    node.verifies_domain(&corp.id, "example.com").await;
+    let path = format!("/organizations/{}", corp.id);
+    let token =
+        node.manage(Method::POST, &format!("{path}/scim/token"), json!({})).await.text_of("token");
+    let user = json!({ "userName": ada.email, "password": "Another-river-12!" });
+    let scim =
+        |method, path: &str| answer(node.api.request(method, path).bearer_auth(&token).json(&user));
+    scim(Method::POST, "/scim/v2/Users").await.expect_http(201);
+    scim(Method::PUT, &format!("/scim/v2/Users/{}", ada.id)).await.expect_http(200);
+    ada.guess("Another-river-12!").await.expect_ok(200);
+    node.manage(Method::DELETE, &format!("{path}/domains/example.com"), Value::Null)
+        .await
+        .expect_ok(200);
+    ada.guess("Another-river-12!").await.expect_http(401);
+    let listed =
+        node.manage(Method::GET, &format!("/users/{}/passkeys", ada.id), Value::Null).await;
+    assert!(listed.text.contains(&passkey));
 }

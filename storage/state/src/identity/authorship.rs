@@ -132,8 +132,12 @@ impl ApplyContext<'_, '_> {
         key: R::Key<'_>,
         ending: Ending,
     ) -> Result<(), ApplyError> {
-        if let (Principal::User { user, .. }, Some(_)) = (self.principal, self.organization_id()) {
-            DomainAccess::record(self, user, Addition::Credential)?;
+        if let (Principal::User { user, .. }, Some(id)) = (self.principal, self.organization_id()) {
+            let addition = match ending {
+                Ending::Listed { .. } => Addition::Resource(id),
+                _ => Addition::Credential(id),
+            };
+            DomainAccess::record(self, user, addition)?;
         }
         let (author, ending) = match (authors::administrator(self)?, ending) {
             (Some(author), ending) => (Some(author), ending),

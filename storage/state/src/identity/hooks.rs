@@ -5,6 +5,7 @@
 
 use janua_base::error::StorageError;
 use janua_base::ids::{LdapConnectionId, OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
 
 use crate::frame::capability::registry;
 use crate::frame::command::ApplyError;
@@ -30,6 +31,8 @@ pub struct Hooks {
     /// Removes every way into an account that passes to the owner of its address. A stranger may have used the account
     /// until now. The caller saves the user.
     pub revoke_access: Option<RevokeAccess>,
+    /// Removes the first factors that were added at or after a time. The caller saves the user.
+    pub remove_login_methods: Option<RemoveLoginMethods>,
     /// Runs after a command, for each account that it has changed.
     pub update_user: Option<UpdateUser>,
     /// Runs after a command, for each user who has lost an organization or a group of the tenant.
@@ -72,6 +75,8 @@ pub struct Hooks {
 type EraseUser = fn(&mut ApplyContext<'_, '_>, &User) -> Result<(), ApplyError>;
 type LeaveAddress = fn(&mut ApplyContext<'_, '_>, &User) -> Result<(), StorageError>;
 type RevokeAccess = fn(&mut ApplyContext<'_, '_>, &mut User) -> Result<(), ApplyError>;
+type RemoveLoginMethods =
+    fn(&mut ApplyContext<'_, '_>, &mut User, Timestamp) -> Result<(), ApplyError>;
 type UpdateUser = fn(&mut ApplyContext<'_, '_>, UserId) -> Result<(), StorageError>;
 type FindDecider = fn(&View<'_>, Occasion) -> Result<Option<Decider>, StorageError>;
 type ReliesOnFactor = fn(&View<'_>, &User, &[Method]) -> Result<bool, StorageError>;
@@ -97,6 +102,7 @@ impl Hooks {
         erase_user: None,
         leave_address: None,
         revoke_access: None,
+        remove_login_methods: None,
         update_user: None,
         review_access: None,
         relies_on_factor: None,
@@ -130,6 +136,14 @@ impl ApplyContext<'_, '_> {
 
     pub(crate) fn leave_address(&mut self, user: &User) -> Result<(), StorageError> {
         declared(|hooks| hooks.leave_address).try_for_each(|hook| hook(self, user))
+    }
+
+    pub(crate) fn remove_login_methods(
+        &mut self,
+        user: &mut User,
+        since: Timestamp,
+    ) -> Result<(), ApplyError> {
+        declared(|hooks| hooks.remove_login_methods).try_for_each(|hook| hook(self, user, since))
     }
 
     /// Runs the hooks `revoke_access`. The caller saves the user.

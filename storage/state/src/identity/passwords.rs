@@ -35,7 +35,11 @@ pub const CAPABILITY: Capability = Capability {
     ],
     records: &[RecordType::of::<Lockout>()],
     events: &[CHANGED, REMOVED, ACCOUNT_LOCKED],
-    hooks: Hooks { revoke_access: Some(remove_password), ..Hooks::NONE },
+    hooks: Hooks {
+        revoke_access: Some(remove_password),
+        remove_login_methods: Some(remove_since),
+        ..Hooks::NONE
+    },
     ..Capability::EMPTY
 };
 
@@ -346,6 +350,18 @@ fn remove_password(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Resul
         user.password_removed = true;
         context
             .record(PendingEvent::new(REMOVED, user.profile.id).with("reason", "address_proven"));
+    }
+    Ok(())
+}
+
+fn remove_since(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    since: Timestamp,
+) -> Result<(), ApplyError> {
+    if user.ldap.is_none() && user.password.take_if(|password| password.changed >= since).is_some()
+    {
+        context.record(PendingEvent::new(REMOVED, user.profile.id).with("reason", "domain_left"));
     }
     Ok(())
 }

@@ -9,6 +9,7 @@ pub use ceremony::{
 use janua_base::error::StorageError;
 use janua_base::ids::{CredentialId, UserId};
 use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::frame::capability::{Capability, CommandType, RecordType, TokenType};
@@ -39,7 +40,12 @@ pub const CAPABILITY: Capability = Capability {
     records: &[RecordType::of::<Passkey>(), RecordType::of::<CredentialOwner>()],
     tokens: &[TokenType::of::<Ceremony>()],
     events: &[REGISTERED, REMOVED],
-    hooks: Hooks { erase_user: Some(erase), revoke_access: Some(remove_all), ..Hooks::NONE },
+    hooks: Hooks {
+        erase_user: Some(erase),
+        revoke_access: Some(|context, user| remove_since(context, user, Timestamp(0))),
+        remove_login_methods: Some(remove_since),
+        ..Hooks::NONE
+    },
     ..Capability::EMPTY
 };
 
@@ -136,9 +142,15 @@ fn erase(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyErr
 }
 
 /// Removes the passkeys of a user whose account continues.
-fn remove_all(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
+fn remove_since(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    since: Timestamp,
+) -> Result<(), ApplyError> {
     for passkey in context.list::<Passkey>(user.profile.id)? {
-        passkey.remove_from_account(context);
+        if passkey.created >= since {
+            passkey.remove_from_account(context);
+        }
     }
     Ok(())
 }

@@ -28,7 +28,12 @@ use crate::identity::{groups, proofs};
 pub const CAPABILITY: Capability = Capability {
     records: &[RecordType::of::<Identity>(), RecordType::of::<IdentityOwner>()],
     events: &[LINKED, UNLINKED],
-    hooks: Hooks { erase_user: Some(erase), revoke_access: Some(unlink_all), ..Hooks::NONE },
+    hooks: Hooks {
+        erase_user: Some(erase),
+        revoke_access: Some(|context, user| unlink_since(context, user, Timestamp(0))),
+        remove_login_methods: Some(unlink_since),
+        ..Hooks::NONE
+    },
     ..Capability::EMPTY
 };
 
@@ -281,10 +286,16 @@ impl View<'_> {
 }
 
 /// Unlinks the accounts of a user whose account continues.
-fn unlink_all(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
+fn unlink_since(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    since: Timestamp,
+) -> Result<(), ApplyError> {
     for identity in context.list::<Identity>(user.profile.id)? {
-        identity.unlink(context);
-        groups::leave_mapped(context, identity.user, &identity.account)?;
+        if identity.linked >= since {
+            identity.unlink(context);
+            groups::leave_mapped(context, identity.user, &identity.account)?;
+        }
     }
     Ok(())
 }

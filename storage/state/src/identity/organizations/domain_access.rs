@@ -3,8 +3,9 @@
 //! Invariant: it ends when the organization no longer manages the account.
 //!
 //! Decision: the account has the mark, not the credential, because one login method can add further ones.
+//! Earlier methods and authenticator apps stay. An organization could otherwise remove a second factor at will.
 
-use janua_base::ids::{OrganizationId, UserId};
+use janua_base::ids::{OrganizationId, SessionId, UserId};
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -13,16 +14,20 @@ use crate::frame::authorization::Principal;
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
+use crate::identity::proofs;
+use crate::identity::sessions::{self, EndReason};
 use crate::identity::users::User;
 
 /// The changes of a step after which it ends no further account. One account can fill most of a log entry.
 const MAX_EARLIER_CHANGES: usize = 200;
 
-/// The thing that was added. Each variant includes those before it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+/// The thing that was added.
+#[derive(Debug, Clone, Copy)]
 pub(crate) enum Addition {
-    /// A credential of another organization, such as an invitation.
-    Credential,
+    /// A credential of an organization, such as an invitation.
+    Credential(OrganizationId),
+    /// Another thing that gives access to an organization, such as a connection.
+    Resource(OrganizationId),
     /// A password, a passkey or a linked account.
     LoginMethod,
 }
@@ -31,7 +36,10 @@ pub(crate) enum Addition {
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct DomainAccess {
     user: UserId,
-    addition: Addition,
+    /// Time of the first added login method.
+    methods_since: Option<Timestamp>,
+    /// The other organizations of the user that have an added resource.
+    with_resources: Vec<OrganizationId>,
 }
 
 impl Record for DomainAccess {
@@ -52,17 +60,26 @@ impl DomainAccess {
             Principal::Credential { .. } => context.organization_id(),
             _ => None,
         };
-        if let Some(manager) = manager
-            && (addition == Addition::LoginMethod || context.organization_id() != Some(manager))
-            && context.view().manages_user(manager, user)?
-            && context.get::<Self>((manager, user))?.is_none_or(|mark| mark.addition < addition)
-        {
-            context.put::<Self>((manager, user), &Self { user, addition })?;
+        let Some(manager) = manager else { return Ok(()) };
+        if !context.view().manages_user(manager, user)? {
+            return Ok(());
         }
-        Ok(())
+        let new = Self { user, methods_since: None, with_resources: Vec::new() };
+        let mut mark = context.get::<Self>((manager, user))?.unwrap_or(new);
+        match addition {
+            Addition::Credential(id) | Addition::Resource(id) if id == manager => return Ok(()),
+            Addition::Credential(_) => {}
+            Addition::Resource(id) => {
+                let present = context.view().organization_ids(user)?;
+                mark.with_resources.retain(|other| *other != id && present.contains(other));
+                mark.with_resources.push(id);
+            }
+            Addition::LoginMethod => mark.methods_since = mark.methods_since.or(Some(context.now)),
+        }
+        Ok(context.put::<Self>((manager, user), &mark)?)
     }
 
-    /// Follows a change of the address. A user who has made it keeps the login methods. The caller saves the user.
+    /// Follows a change of the address. The caller saves the user.
     pub fn leave_address(
         context: &mut ApplyContext<'_, '_>,
         user: &mut User,
@@ -72,9 +89,8 @@ impl DomainAccess {
             && !context.view().manages(manager, user.profile.email())?
             && let Some(mark) = context.get::<Self>((manager, user.profile.id))?
         {
-            let addition =
-                if context.principal.is_server() { mark.addition } else { Addition::Credential };
-            Self { addition, ..mark }.end(context, manager, user)?;
+            let own = context.user_session().ok().map(|(_, session)| session);
+            mark.end(context, manager, user, own)?;
         }
         Ok(())
     }
@@ -92,13 +108,20 @@ impl DomainAccess {
         context: &mut ApplyContext<'_, '_>,
         manager: OrganizationId,
         user: &mut User,
+        spared: Option<SessionId>,
     ) -> Result<(), ApplyError> {
         context.lift_read_limit();
-        if self.addition == Addition::LoginMethod && user.ldap.is_none() {
-            context.revoke_access(user)?;
+        if let Some(since) = self.methods_since {
+            context.remove_login_methods(user, since)?;
+            proofs::revoke_tokens(context, user)?;
+            sessions::end_all(context, user, spared, EndReason::Revoked)?;
+            // Personal keys end as after a new password.
+            context.end_all_sessions(self.user, EndReason::PasswordChanged)?;
         }
         for other in context.view().organization_ids(self.user)? {
-            if other != manager {
+            if self.with_resources.contains(&other) {
+                withdrawal::end_everything(context, other, self.user)?;
+            } else if other != manager {
                 withdrawal::end_credentials(context, other, self.user)?;
             }
         }
@@ -149,7 +172,7 @@ impl Record for DomainWithdrawal {
             match context.get::<User>(entry.user)? {
                 Some(user) if context.view().manages(manager, user.profile.email())? => {}
                 Some(mut user) => {
-                    entry.end(context, manager, &mut user)?;
+                    entry.end(context, manager, &mut user, None)?;
                     user.save(context)?;
                 }
                 None => context.delete_key(key.clone()),

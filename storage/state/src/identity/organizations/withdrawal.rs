@@ -12,7 +12,6 @@ use serde::{Deserialize, Serialize};
 
 use super::authors::AuthoredInvitation;
 use super::counts::RoleHolder;
-use super::domain_access::DomainAccess;
 use super::members::OWNER;
 use super::{Admission, Invitation, InvitationId, Member, Organization};
 use crate::frame::command::ApplyError;
@@ -149,6 +148,15 @@ pub(super) fn end_credentials(
     start(context, organization, Some(author), Extent::Credentials, &mut Vec::new()).map(drop)
 }
 
+/// Also disables everything else that the author has set up there.
+pub(super) fn end_everything(
+    context: &mut ApplyContext<'_, '_>,
+    organization: OrganizationId,
+    author: UserId,
+) -> Result<(), StorageError> {
+    start(context, organization, Some(author), Extent::Everything, &mut Vec::new()).map(drop)
+}
+
 /// Follows a proof of the address that has removed the access of others. A mail lists the things that have ended.
 pub(super) fn after_proof(
     context: &mut ApplyContext<'_, '_>,
@@ -165,7 +173,7 @@ pub(crate) fn after_undo(
     after_recovery(context, user, Extent::Everything)
 }
 
-/// Ends everything that an account has attached. In the organization that has managed it so far, `if_managed` applies.
+/// Ends everything that an account has attached. In the organization that manages it, `if_managed` applies.
 fn after_recovery(
     context: &mut ApplyContext<'_, '_>,
     user: &User,
@@ -174,8 +182,7 @@ fn after_recovery(
     let profile = &user.profile;
     let mut notice = Notice::new(NoticeKind::AttachmentsEnded, user);
     for (organization, member) in context.view().organizations_of(profile.id)? {
-        let is_managed = context.view().manages(organization.id, profile.email())?
-            || context.contains::<DomainAccess>((organization.id, profile.id))?;
+        let is_managed = context.view().manages(organization.id, profile.email())?;
         let extent = if is_managed { if_managed } else { Extent::Everything };
         // The domain was verified for the founder. The account of any other member may have been a stranger's.
         let is_founder = member.role == OWNER
