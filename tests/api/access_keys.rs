@@ -30,7 +30,7 @@ async fn is_valid(node: &Node, key: &str, address: Option<&str>) -> bool {
 #[tokio::test]
 async fn a_personal_access_key_is_created_verified_rotated_and_revoked() {
     let node = Node::start().await;
-    let (owner, mut admin, organization) = prepare(&node).await;
+    let (owner, admin, organization) = prepare(&node).await;
     let body = json!({ "name": "CI", "organizationId": organization, "permissions": ["content:read"], "userId": owner.id });
     let create = || {
         answer(admin.session.request(Method::POST, OWN).header("Idempotency-Key", "1").json(&body))
