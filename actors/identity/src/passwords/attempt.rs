@@ -116,6 +116,7 @@ impl<C: Command + Send + Sync + 'static> PasswordAttempt<C> {
         tenant: TenantRef,
         context: Context,
     ) -> Result<AttemptResult, RequestError> {
+        require_space(&tenant, &context)?;
         match self.bind(&tenant, &context).await {
             Ok(None) => {}
             Ok(Some(verified)) => return Ok(AttemptResult::Correct(verified)),
@@ -148,10 +149,8 @@ impl<C: Command + Send + Sync + 'static> PasswordAttempt<C> {
         }
         let generation = self.stored.as_ref().map(|stored| stored.generation);
         let check = tenant.node().verify_password(self.party, self.password, self.stored).await?;
-        // A wrong password could not be counted, so a correct one must have the same result.
-        if tenant.shard().is_out_of_space(tenant.number(), &context, tenant.node().clock.now())? {
-            return Err(Rejection::InsufficientStorage.into());
-        }
+        // The disk may have filled during the hash.
+        require_space(&tenant, &context)?;
         if let Some(generation) = generation.filter(|_| check.matches) {
             let rehashed = check.rehashed;
             return Ok(AttemptResult::Correct(VerifiedPassword {
@@ -164,6 +163,14 @@ impl<C: Command + Send + Sync + 'static> PasswordAttempt<C> {
         let rejection = tenant.record_failure(&context, &self.failure).await;
         Ok(AttemptResult::Wrong { rejection, delay: check.delay })
     }
+}
+
+/// Rejects an attempt whose failure could not be counted. A correct password must have the same result.
+fn require_space(tenant: &TenantRef, context: &Context) -> Result<(), RequestError> {
+    if tenant.shard().is_out_of_space(tenant.number(), context, tenant.node().clock.now())? {
+        return Err(Rejection::InsufficientStorage.into());
+    }
+    Ok(())
 }
 
 async fn verify_externally(

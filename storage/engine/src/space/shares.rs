@@ -1,6 +1,6 @@
 //! The shares of parties in the reserve of a disk. The proposer of an entry names its party by a number.
 //!
-//! Invariant: at each level, a party uses at most as much space as it leaves. The next level then applies to it alone.
+//! Invariant: a party drops by one level after half, two thirds and three quarters of the space that others have left.
 //!
 //! Decision: the cost of an entry on disk is unknown. Parties divide the measured loss of space by their proposed bytes.
 
@@ -36,17 +36,19 @@ impl Shares {
 
     /// Returns the level that applies to a party.
     pub fn level_of(&self, party: u32) -> SpaceLevel {
-        let (end, next) = match self.level {
-            SpaceLevel::Low => (SCARCE_BYTES, SpaceLevel::Scarce),
-            SpaceLevel::Scarce => (CRITICAL_BYTES, SpaceLevel::Critical),
-            SpaceLevel::Critical => (FINAL_BYTES, SpaceLevel::Final),
+        let end = match self.level {
+            SpaceLevel::Low => SCARCE_BYTES,
+            SpaceLevel::Scarce => CRITICAL_BYTES,
+            SpaceLevel::Critical => FINAL_BYTES,
             level => return level,
         };
         let Some(&own) = self.proposed.get(&party) else { return self.level };
         let all: u64 = self.proposed.values().sum();
         let lost = (self.max_free - self.free).min(all * MAX_AMPLIFICATION);
         let used = u128::from(lost) * u128::from(own) / u128::from(all.max(1));
-        if used > self.free.saturating_sub(end).into() { next } else { self.level }
+        let left = u128::from(self.free.saturating_sub(end));
+        let steps = (1..=3).filter(|multiple| used > multiple * left).count();
+        SpaceLevel::ALL[(self.level as usize + steps).min(SpaceLevel::Final as usize)]
     }
 }
 
@@ -69,6 +71,19 @@ mod tests {
             entries
         });
         assert_eq!(entries, [513, 256, 0, 128]);
+    }
+
+    #[test]
+    fn the_removals_of_a_party_leave_a_quarter_of_the_space() {
+        let mut shares = Shares::default();
+        shares.update(SpaceLevel::Low, SCARCE_BYTES + 16 * MIB);
+        shares.charge(1, MIB);
+        let levels = [7, 5, 3].map(|left| {
+            shares.update(SpaceLevel::Low, SCARCE_BYTES + left * MIB);
+            shares.level_of(1)
+        });
+        assert_eq!(levels, [SpaceLevel::Scarce, SpaceLevel::Critical, SpaceLevel::Final]);
+        assert_eq!(shares.level_of(2), SpaceLevel::Low);
     }
 
     #[test]
