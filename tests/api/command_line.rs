@@ -214,6 +214,7 @@ async fn groups_organizations_clients_and_hooks_are_managed_by_their_names() {
         assert_eq!(object(&node, line).await.pointer(field), Some(&expected), "{line}");
     }
     for (line, code, words) in [
+        ("member set-role corp eve@example.com admin", 1, "is not verified"),
         ("member add corp eve@example.com", 1, "is not verified"),
         ("organization create Acme --owner eve@example.com", 1, "is not verified"),
         ("client update wiki --allow-user eve@example.com", 1, "is not verified"),

@@ -77,7 +77,7 @@ pub fn run(command: &MemberCommand) -> Result<(), Failure> {
             Ok((member, format!("Added {user} to {organization} as {role}.\n")))
         }),
         MemberCommand::SetRole { organization, user, role, target } => target.run(async |node| {
-            let id = lookup::user_id(node, user).await?;
+            let id = lookup::grantee_id(node, user).await?;
             let path = format!("{}/{id}/role", path(node, organization).await?);
             let member = node.call(Method::POST, &path, Some(json!({ "role": role }))).await?;
             Ok((member, format!("{user} now has the role {role} in {organization}.\n")))
