@@ -126,7 +126,7 @@ impl ClientSettings {
             || (before.requires_verified_email && !self.requires_verified_email)
     }
 
-    /// True if a stolen code or token becomes usable, or a forged request.
+    /// True if the client no longer requires PKCE, PAR or DPoP.
     fn drops_protection(&self, before: &Self) -> bool {
         (before.requires_pkce && !self.requires_pkce)
             || (before.requires_par && !self.requires_par)

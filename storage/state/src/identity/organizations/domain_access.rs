@@ -18,10 +18,10 @@ use crate::identity::proofs;
 use crate::identity::sessions::{self, EndReason};
 use crate::identity::users::User;
 
-/// The changes of a step after which it ends no further account. One account can fill most of a log entry.
+/// The changes of a step after which it processes no further account. One account can fill most of a log entry.
 const MAX_EARLIER_CHANGES: usize = 200;
 
-/// The thing that was added.
+/// A kind of access that a connection or directory has added.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Addition {
     /// A credential of an organization, such as an invitation.

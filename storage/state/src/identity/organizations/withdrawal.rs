@@ -148,7 +148,7 @@ pub(super) fn end_credentials(
     start(context, organization, Some(author), Extent::Credentials, &mut Vec::new()).map(drop)
 }
 
-/// Also disables everything else that the author has set up there.
+/// Ends the credentials of an author in one organization, and disables all else that the author has set up there.
 pub(super) fn end_everything(
     context: &mut ApplyContext<'_, '_>,
     organization: OrganizationId,
