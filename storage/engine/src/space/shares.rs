@@ -16,7 +16,8 @@ const MAX_AMPLIFICATION: u64 = 32;
 pub(super) struct Shares {
     level: SpaceLevel,
     free: u64,
-    max_free: u64,
+    /// The loss of space that the entries may have caused.
+    lost: u64,
     proposed: BTreeMap<u32, u64>,
 }
 
@@ -26,7 +27,9 @@ impl Shares {
         if level != self.level {
             *self = Self { level, ..Self::default() };
         }
-        (self.free, self.max_free) = (free, self.max_free.max(free));
+        let max_lost = self.proposed.values().sum::<u64>() * MAX_AMPLIFICATION;
+        self.lost = (self.lost + self.free).saturating_sub(free).min(max_lost);
+        self.free = free;
     }
 
     /// Counts an entry of a party.
@@ -44,8 +47,7 @@ impl Shares {
         };
         let Some(&own) = self.proposed.get(&party) else { return self.level };
         let all: u64 = self.proposed.values().sum();
-        let lost = (self.max_free - self.free).min(all * MAX_AMPLIFICATION);
-        let used = u128::from(lost) * u128::from(own) / u128::from(all.max(1));
+        let used = u128::from(self.lost) * u128::from(own) / u128::from(all.max(1));
         let left = u128::from(self.free.saturating_sub(end));
         let steps = (1..=3).filter(|multiple| used > multiple * left).count();
         SpaceLevel::ALL[(self.level as usize + steps).min(SpaceLevel::Final as usize)]
@@ -92,6 +94,7 @@ mod tests {
         shares.update(SpaceLevel::Low, 100 * MIB);
         shares.charge(1, 4096);
         shares.update(SpaceLevel::Low, 5 * MIB);
+        shares.charge(1, MIB);
         assert_eq!(shares.level_of(1), SpaceLevel::Low);
     }
 }
