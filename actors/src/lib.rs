@@ -13,6 +13,7 @@ mod cluster;
 pub mod context;
 pub mod custom_claims;
 mod deliveries;
+mod disk_share;
 pub mod entity_tag;
 pub mod error;
 pub mod event_notifier;

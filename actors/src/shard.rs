@@ -17,12 +17,13 @@ use tokio::sync::watch;
 
 use crate::admission::{Budget, Grant};
 use crate::context::Context;
+use crate::disk_share::DiskShares;
 use crate::error::{NotLeader, RequestError};
 use crate::replica_reads::scope;
 
 /// Handle of a shard. Clones refer to the same shard.
 #[derive(Clone)]
-pub struct ShardHandle(Arc<Shard>, Arc<Budget>);
+pub struct ShardHandle(Arc<Shard>, Arc<Budget>, Arc<DiskShares>);
 
 impl ShardHandle {
     /// The id of the shard.
@@ -132,7 +133,7 @@ impl ShardHandle {
         // Administrators can log in for longer than users.
         let last =
             if tenant == TenantNumber::CLUSTER { SpaceLevel::Scarce } else { SpaceLevel::Low };
-        match (self.0.space_level(tenant.0, now), context.ip) {
+        match (self.space_level(tenant, now)?, context.ip) {
             (level, Some(client)) if (SpaceLevel::Low..=last).contains(&level) => {
                 let (records, principal) = (self.follow()?, context.authorization.principal);
                 Ok(view::View::new(&records, tenant)
@@ -141,6 +142,18 @@ impl ShardHandle {
             }
             (level, _) => Ok(level > last),
         }
+    }
+
+    /// The level of disk space that applies to a tenant.
+    fn space_level(
+        &self,
+        tenant: TenantNumber,
+        now: Timestamp,
+    ) -> Result<SpaceLevel, RequestError> {
+        Ok(match self.0.space_level(tenant.0, now) {
+            SpaceLevel::Sufficient if self.2.is_used_up(self.id(), tenant, now)? => SpaceLevel::Low,
+            level => level,
+        })
     }
 
     /// The current limit of the work in flight.
@@ -163,7 +176,8 @@ impl ShardHandle {
         if self.0.has_lost_quorum() {
             return Err(self.not_leader());
         }
-        let written = replication::write(&self.0, proposal).await;
+        let level = self.space_level(proposal.tenant, proposal.proposed)?;
+        let written = replication::write_at(&self.0, proposal, level).await;
         written.map_err(|unavailable| self.write_error(&unavailable))
     }
 
@@ -226,11 +240,12 @@ pub struct ShardHandles {
 
 impl ShardHandles {
     pub(crate) fn new(shards: Arc<Shards>, backlog: Duration) -> Self {
+        let disk_shares = DiskShares::new(&shards);
         let handles = shards.iter().map(|shard| {
             let (all, own) = (Arc::downgrade(&shards), shard.clone());
             let commit_time =
                 move || all.upgrade().map_or(Duration::ZERO, |all| all.commit_time(&own));
-            ShardHandle(shard.clone(), Budget::new(backlog, commit_time))
+            ShardHandle(shard.clone(), Budget::new(backlog, commit_time), disk_shares.clone())
         });
         Self { handles: handles.collect(), shards }
     }

@@ -67,7 +67,16 @@ impl Timeline for ShardTimeline {
 ///
 /// Invariant: the commands of tenants reach this function only through the admission of their actors.
 pub async fn write(shard: &Shard, proposal: &Proposal) -> Result<(Outcome, Duration), Unavailable> {
-    match shard.space_level(proposal.tenant.0, proposal.proposed) {
+    write_at(shard, proposal, shard.space_level(proposal.tenant.0, proposal.proposed)).await
+}
+
+/// Proposes a command like [`write`], under the rules of a level of disk space.
+pub async fn write_at(
+    shard: &Shard,
+    proposal: &Proposal,
+    level: SpaceLevel,
+) -> Result<(Outcome, Duration), Unavailable> {
+    match level {
         SpaceLevel::Sufficient => propose(shard, proposal).await,
         level => Box::pin(write_into_reserve(shard, proposal, level)).await,
     }

@@ -114,6 +114,28 @@ async fn a_disk_that_the_data_fills_stops_growth_and_nothing_else() {
 }
 
 #[tokio::test]
+async fn one_tenant_leaves_space_for_the_others_unless_it_has_a_quota() {
+    let disk = SmallDisk::of(48);
+    let node = Node::prepare().with_data_in(disk.path().join("data")).start().await;
+    let other = node.create_tenant("other").await;
+    let alice = node.register("alice").await;
+    let user = |number: u32| json!({ "email": format!("{number}@example.com"), "metadata": { "a": "x".repeat(16_000) } });
+    let create = |number| answer(node.server(Method::POST, "/users").json(&user(number)));
+    let mut number = 0;
+    while create(number).await.status == 201 {
+        number += 1;
+    }
+    create(number).await.expect_error(507, "insufficient_storage");
+    expect_service(&alice).await;
+    let request = node.api.request(Method::POST, "/users").header("X-Tenant-ID", other);
+    answer(request.bearer_auth(node.keys().operator).json(&user(0))).await.expect_ok(201);
+
+    let quota = Some(json!({ "storageQuota": 1 << 30 }));
+    node.operator(Method::PATCH, "/admin/tenants/default", quota).await.expect_ok(200);
+    create(number).await.expect_ok(201);
+}
+
+#[tokio::test]
 async fn a_client_beyond_its_share_of_the_reserve_tests_no_password_and_keeps_its_session() {
     let disk = SmallDisk::of(64);
     let setup = Node::prepare().with_data_in(disk.path().join("data"));

@@ -65,6 +65,8 @@ pub struct Space {
     /// The part of the reserve that does not depend on the data.
     min_reserve: u64,
     reserve: AtomicU64,
+    /// Free bytes at the last measurement.
+    free: AtomicU64,
     /// Size of the database that a compaction is writing, which takes its part of the reserve.
     pub(crate) copied_bytes: AtomicU64,
     ballast: Mutex<Ballast>,
@@ -107,6 +109,11 @@ impl Space {
         self.reserve.load(Ordering::Relaxed)
     }
 
+    /// Returns the free bytes above the reserve at the last measurement, if the disk reports its size.
+    pub fn headroom(&self) -> Option<u64> {
+        self.disk.as_ref().map(|_| self.free.load(Ordering::Relaxed).saturating_sub(self.reserve()))
+    }
+
     /// Returns the level of the last measurement.
     pub fn level(&self) -> SpaceLevel {
         *self.level.borrow()
@@ -135,6 +142,7 @@ impl Space {
         } else if level == SpaceLevel::Sufficient {
             ballast.allocate();
         }
+        self.free.store(space.free, Ordering::Relaxed);
         self.shares.lock().update(level, space.free);
         self.is_low.store(level != SpaceLevel::Sufficient, Ordering::Relaxed);
         self.level.send_if_modified(|before| std::mem::replace(before, level) != level);
