@@ -13,16 +13,27 @@ const FEW: usize = 1000;
 /// Number of users for which the lower targets are defined.
 const MANY: usize = 100_000;
 
-const WORKS: [&str; 3] =
-    ["`GET /users/me` with a known token", "`POST /auth/refresh`", "login less hashing"];
+#[derive(Clone, Copy)]
+enum Work {
+    Check,
+    Refresh,
+    Login,
+}
 
-/// Returns the CPU time of each of `WORKS` in microseconds.
-async fn costs(population: &mut Population, time: Duration) -> [f64; 3] {
-    [
-        cost(&population.node, &mut population.me, time).await,
-        cost(&population.node, &mut population.refresh, time).await,
-        cost(&population.node, &mut population.login, time).await,
-    ]
+/// Checks come first. The others invalidate cached responses, which only the large node would have to compute again.
+const WORKS: [(Work, &str); 3] = [
+    (Work::Check, "`GET /users/me` with a known token"),
+    (Work::Refresh, "`POST /auth/refresh`"),
+    (Work::Login, "login less hashing"),
+];
+
+/// Returns the CPU time of a request in microseconds.
+async fn cost_of(work: Work, population: &mut Population, time: Duration) -> f64 {
+    match work {
+        Work::Check => cost(&population.node, &mut population.me, time).await,
+        Work::Refresh => cost(&population.node, &mut population.refresh, time).await,
+        Work::Login => cost(&population.node, &mut population.login, time).await,
+    }
 }
 
 /// Measures the rows with 100,000 users, and then with all. One node grows to both sizes.
@@ -47,16 +58,17 @@ pub async fn measure(effort: Effort, table: &mut Table) {
 }
 
 async fn compare(many: &mut Population, effort: Effort, table: &mut Table) {
-    let mut rounds = Vec::new();
-    for _ in 0..effort.rounds {
-        // Logins add records, so each round needs a new small node.
-        let mut few = Population::start().await;
-        few.grow(FEW).await;
-        rounds.push((costs(many, effort.time).await, costs(&mut few, effort.time).await));
-    }
     let target = if effort.users > MANY { "at most 1.5" } else { "at most 1.2" };
-    for (index, work) in WORKS.into_iter().enumerate() {
-        let costs = rounds.iter().map(|(many, few)| (many[index], few[index]));
-        table.add_costs(&format!("{work}, {} users", effort.users), costs, FEW, target);
+    for (work, name) in WORKS {
+        let mut rounds = Vec::new();
+        for _ in 0..effort.rounds {
+            // Logins add records, so each round needs a new small node.
+            let mut few = Population::start().await;
+            few.grow(FEW).await;
+            let large = cost_of(work, many, effort.time).await;
+            rounds.push((large, cost_of(work, &mut few, effort.time).await));
+        }
+        let name = format!("{name}, {} users", effort.users);
+        table.add_costs(&name, rounds.into_iter(), FEW, target);
     }
 }
