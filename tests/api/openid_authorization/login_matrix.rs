@@ -55,7 +55,7 @@ impl Scene {
     }
 }
 
-fn claims(email: &str) -> Value {
+pub(super) fn claims(email: &str) -> Value {
     json!({ "sub": email, "email": email, "email_verified": true })
 }
 

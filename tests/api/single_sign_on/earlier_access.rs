@@ -129,3 +129,24 @@ async fn the_end_of_a_domain_removes_the_password_of_its_directory_and_no_earlie
         node.manage(Method::GET, &format!("/users/{}/passkeys", ada.id), Value::Null).await;
     assert!(listed.text.contains(&passkey));
 }
+
+#[tokio::test]
+async fn an_account_that_a_directory_has_created_with_a_password_loses_its_proof_with_the_domain() {
+    let (node, _dns) = scene().await;
+    let corp = Customer::create(&node, "corp").await;
+    node.verifies_domain(&corp.id, &corp.domain).await;
+    let path = format!("/organizations/{}", corp.id);
+    let token =
+        node.manage(Method::POST, &format!("{path}/scim/token"), json!({})).await.text_of("token");
+    let email = format!("ceo@{}", corp.domain);
+    let request = node.api.request(Method::POST, "/scim/v2/Users").bearer_auth(&token);
+    answer(request.json(&json!({ "userName": email, "password": PASSWORD })))
+        .await
+        .expect_http(201);
+    node.configure(json!({ "requireVerifiedEmail": true })).await;
+    node.api.login(&email, PASSWORD).await.expect_ok(200);
+    node.manage(Method::DELETE, &format!("{path}/domains/{}", corp.domain), Value::Null)
+        .await
+        .expect_ok(200);
+    node.api.login(&email, PASSWORD).await.expect_error(403, "email_not_verified");
+}

@@ -7,6 +7,7 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::identity::email_verification;
 use janua_state::identity::groups::{IndexedAttribute, Scope};
 use janua_state::identity::impact::Impact;
+use janua_state::identity::organizations::domain_access::{Addition, DomainAccess};
 use janua_state::identity::users::{AccountSource, Changes, EmailOwner, NewUser, Profile, User};
 
 use super::{UserData, authority};
@@ -51,6 +52,9 @@ pub(super) fn create(
     // The first login of the person then removes a password that somebody below an owner has chosen.
     user.owner_verified &= user.password.is_none() || authority::acts_as_owner(context, scope)?;
     user.save(context)?;
+    if user.password.is_some() {
+        DomainAccess::record(context, id, Addition::FirstPassword)?;
+    }
     Ok(user.profile)
 }
 

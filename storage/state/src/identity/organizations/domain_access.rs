@@ -23,21 +23,25 @@ const MAX_EARLIER_CHANGES: usize = 200;
 
 /// A kind of access that a connection or directory has added.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Addition {
+pub enum Addition {
     /// A credential of an organization, such as an invitation.
     Credential(OrganizationId),
     /// Another thing that gives access to an organization, such as a connection.
     Resource(OrganizationId),
     /// A password, a passkey or a linked account.
     LoginMethod,
+    /// The password of a new account. Only the domain has verified its email address.
+    FirstPassword,
 }
 
 /// The mark of an account, by the organization that manages it.
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct DomainAccess {
+pub struct DomainAccess {
     user: UserId,
     /// Time of the first added login method.
     methods_since: Option<Timestamp>,
+    /// True if the directory has created the account with a password.
+    has_first_password: bool,
     /// The other organizations of the user that have an added resource.
     with_resources: Vec<OrganizationId>,
 }
@@ -60,11 +64,25 @@ impl DomainAccess {
             Principal::Credential { .. } => context.organization_id(),
             _ => None,
         };
-        let Some(manager) = manager else { return Ok(()) };
+        manager.map_or(Ok(()), |manager| Self::record_for(context, manager, user, addition))
+    }
+
+    /// Marks an account if this organization manages it.
+    pub(crate) fn record_for(
+        context: &mut ApplyContext<'_, '_>,
+        manager: OrganizationId,
+        user: UserId,
+        addition: Addition,
+    ) -> Result<(), ApplyError> {
         if !context.view().manages_user(manager, user)? {
             return Ok(());
         }
-        let new = Self { user, methods_since: None, with_resources: Vec::new() };
+        let new = Self {
+            user,
+            methods_since: None,
+            has_first_password: false,
+            with_resources: Vec::new(),
+        };
         let mut mark = context.get::<Self>((manager, user))?.unwrap_or(new);
         match addition {
             Addition::Credential(id) | Addition::Resource(id) if id == manager => return Ok(()),
@@ -75,12 +93,13 @@ impl DomainAccess {
                 mark.with_resources.push(id);
             }
             Addition::LoginMethod => mark.methods_since = mark.methods_since.or(Some(context.now)),
+            Addition::FirstPassword => mark.has_first_password = true,
         }
         Ok(context.put::<Self>((manager, user), &mark)?)
     }
 
     /// Follows a change of the address. The caller saves the user.
-    pub fn leave_address(
+    pub(crate) fn leave_address(
         context: &mut ApplyContext<'_, '_>,
         user: &mut User,
         former: Option<&str>,
@@ -111,6 +130,8 @@ impl DomainAccess {
         spared: Option<SessionId>,
     ) -> Result<(), ApplyError> {
         context.lift_read_limit();
+        // The next proof of the mailbox then removes all earlier access, as after a stranger's registration.
+        user.owner_verified &= !self.has_first_password || user.profile.email.is_none();
         if let Some(since) = self.methods_since {
             context.remove_login_methods(user, since)?;
             proofs::revoke_tokens(context, user)?;

@@ -6,7 +6,7 @@ mod counts;
 pub(crate) mod demotions;
 mod departure;
 mod directory;
-pub(crate) mod domain_access;
+pub mod domain_access;
 mod earlier_memberships;
 mod features;
 mod invitation_limits;

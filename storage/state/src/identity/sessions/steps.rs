@@ -164,7 +164,7 @@ impl Login {
     }
 
     /// The connection of an organization, if the login is a single sign-on.
-    pub(super) fn connection(&self) -> Option<ConnectionId> {
+    pub(crate) fn connection(&self) -> Option<ConnectionId> {
         self.provider.as_ref()?.parse().ok()
     }
 
