@@ -25,8 +25,9 @@ async fn every_node_verifies_an_access_key_and_counts_for_that_key_or_its_sender
     let create = async || {
         session.post("/users/me/access-keys", json!({ "name": "CI" })).await.text_of("key")
     };
+    // A follower that lacks the new key first counts it for the IP address, so this request has its own.
     let verified =
-        from_replica(follower, async || verify(follower, &create().await, "192.0.2.1").await).await;
+        from_replica(follower, async || verify(follower, &create().await, "192.0.2.3").await).await;
     assert_eq!(verified.data()["valid"], true);
 
     // The invalid keys use up the limit of the IP address, which does not apply to the valid one.
