@@ -150,10 +150,11 @@ impl ShardHandle {
         tenant: TenantNumber,
         now: Timestamp,
     ) -> Result<SpaceLevel, RequestError> {
-        Ok(match self.0.space_level(tenant.0, now) {
-            SpaceLevel::Sufficient if self.2.is_used_up(self.id(), tenant, now)? => SpaceLevel::Low,
-            level => level,
-        })
+        let level = self.0.space_level(tenant.0, now);
+        let is_limited = level == SpaceLevel::Sufficient
+            && self.0.has_used_share(tenant.0, now)
+            && self.2.limits(tenant, now)?;
+        Ok(if is_limited { SpaceLevel::Low } else { level })
     }
 
     /// The current limit of the work in flight.

@@ -77,7 +77,7 @@ pub async fn write_at(
     level: SpaceLevel,
 ) -> Result<(Outcome, Duration), Unavailable> {
     match level {
-        SpaceLevel::Sufficient => propose(shard, proposal).await,
+        SpaceLevel::Sufficient => propose(shard, proposal, level).await,
         level => Box::pin(write_into_reserve(shard, proposal, level)).await,
     }
 }
@@ -120,12 +120,18 @@ async fn write_into_reserve(
     if let Some(outcome) = outcome {
         return Ok((outcome, started.elapsed()));
     }
-    shard.charge_reserve(proposal.tenant.0, &encode(&proposal)?);
-    propose(shard, &proposal).await
+    propose(shard, &proposal, level).await
 }
 
-async fn propose(shard: &Shard, proposal: &Proposal) -> Result<(Outcome, Duration), Unavailable> {
-    let applied = shard.write(encode(proposal)?).await?;
+async fn propose(
+    shard: &Shard,
+    proposal: &Proposal,
+    level: SpaceLevel,
+) -> Result<(Outcome, Duration), Unavailable> {
+    let payload = encode(proposal)?;
+    let proposed_bytes = payload.content.len();
+    let applied = shard.write(payload).await?;
+    shard.charge_space(proposal.tenant.0, level, proposed_bytes + applied.written_bytes);
     Ok((decode(&applied.reply)?, applied.apply_time))
 }
 

@@ -136,6 +136,27 @@ async fn one_tenant_leaves_space_for_the_others_unless_it_has_a_quota() {
 }
 
 #[tokio::test]
+async fn the_logins_of_one_tenant_leave_space_for_the_others() {
+    let disk = SmallDisk::of(64);
+    let setup = Node::prepare().with_data_in(disk.path().join("data"));
+    let node = setup.with("limits.account_changes", "2000/day").start().await;
+    let other = node.create_tenant("other").await;
+    let stranger = node.register("stranger").await;
+    let large = json!({ "metadata": { "a": "x".repeat(16_000) } });
+    node.manage(Method::PATCH, &format!("/users/{}", stranger.id), large).await.expect_ok(200);
+    let credentials = json!({ "email": stranger.email, "password": PASSWORD });
+    for number in 0.. {
+        let login = node.api.request(Method::POST, "/auth/login").json(&credentials);
+        if answer(login.header("Idempotency-Key", format!("login-{number}"))).await.status == 507 {
+            break;
+        }
+    }
+    let request = node.api.request(Method::POST, "/users").header("X-Tenant-ID", other);
+    let request = request.bearer_auth(node.keys().operator);
+    answer(request.json(&json!({ "email": "ada@example.com" }))).await.expect_ok(201);
+}
+
+#[tokio::test]
 async fn a_client_beyond_its_share_of_the_reserve_tests_no_password_and_keeps_its_session() {
     let disk = SmallDisk::of(64);
     let setup = Node::prepare().with_data_in(disk.path().join("data"));

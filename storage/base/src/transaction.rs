@@ -31,6 +31,8 @@ pub struct Transaction<'a> {
     pending: Changes,
     /// The size of the values that the current command has read. It is the same on every node.
     read_bytes: AtomicUsize,
+    /// The size of the keys and values that were accepted.
+    written_bytes: usize,
     /// The size beyond which reads fail.
     pub max_read_bytes: usize,
 }
@@ -43,6 +45,7 @@ impl<'a> Transaction<'a> {
             accepted: Changes::default(),
             pending: Changes::default(),
             read_bytes: AtomicUsize::new(0),
+            written_bytes: 0,
             max_read_bytes: usize::MAX,
         }
     }
@@ -96,9 +99,16 @@ impl<'a> Transaction<'a> {
 
     /// Accepts the changes of the current command.
     pub fn accept(&mut self) {
+        let sizes = self.writes().map(|(key, value)| key.len() + value.map_or(0, <[u8]>::len));
+        self.written_bytes += sizes.sum::<usize>();
         // Insert entries individually: `append` would rebuild the whole map for each command.
         self.accepted.writes.extend(std::mem::take(&mut self.pending.writes));
         self.accepted.effects.append(&mut self.pending.effects);
+    }
+
+    /// Returns the size of the keys and values that were accepted since the last call.
+    pub fn take_written_bytes(&mut self) -> usize {
+        std::mem::take(&mut self.written_bytes)
     }
 
     /// Discards the changes of the current command.

@@ -14,6 +14,8 @@ pub struct AppliedEntry {
     pub reply: Vec<u8>,
     /// Time for which the entry has occupied the state machine, with its part of the write to the tree.
     pub apply_time: Duration,
+    /// Size of the keys and values that the entry has written.
+    pub written_bytes: usize,
 }
 
 impl Shards {

@@ -175,7 +175,9 @@ impl Core {
             let reply = self.apply_entry(&mut transaction, entry, &mut membership)?;
             let apply_time = started.elapsed().saturating_sub(in_logic);
             in_logic += apply_time;
-            replies.push((responder, reply.map(|reply| AppliedEntry { reply, apply_time })));
+            let written_bytes = transaction.take_written_bytes();
+            let applied = reply.map(|reply| AppliedEntry { reply, apply_time, written_bytes });
+            replies.push((responder, applied));
         }
         let changes = transaction.finish();
         self.progress.start(tree.next_index() + replies.len() as u64);

@@ -24,7 +24,7 @@ pub(crate) use self::monitor::monitor;
 use self::shares::Shares;
 pub(crate) use self::waiting::{Waiting, take_snapshot};
 use crate::files::{Disk, DiskSpace};
-use crate::{MIB, Options, Payload, Shard, Shards};
+use crate::{MIB, Options, Shard, Shards};
 
 /// Free bytes that the logins leave.
 const SCARCE_BYTES: u64 = 4 * MIB;
@@ -65,8 +65,6 @@ pub struct Space {
     /// The part of the reserve that does not depend on the data.
     min_reserve: u64,
     reserve: AtomicU64,
-    /// Free bytes at the last measurement.
-    free: AtomicU64,
     /// Size of the database that a compaction is writing, which takes its part of the reserve.
     pub(crate) copied_bytes: AtomicU64,
     ballast: Mutex<Ballast>,
@@ -109,11 +107,6 @@ impl Space {
         self.reserve.load(Ordering::Relaxed)
     }
 
-    /// Returns the free bytes above the reserve at the last measurement, if the disk reports its size.
-    pub fn headroom(&self) -> Option<u64> {
-        self.disk.as_ref().map(|_| self.free.load(Ordering::Relaxed).saturating_sub(self.reserve()))
-    }
-
     /// Returns the level of the last measurement.
     pub fn level(&self) -> SpaceLevel {
         *self.level.borrow()
@@ -142,8 +135,7 @@ impl Space {
         } else if level == SpaceLevel::Sufficient {
             ballast.allocate();
         }
-        self.free.store(space.free, Ordering::Relaxed);
-        self.shares.lock().update(level, space.free);
+        self.shares.lock().update(level, space.free, reserve);
         self.is_low.store(level != SpaceLevel::Sufficient, Ordering::Relaxed);
         self.level.send_if_modified(|before| std::mem::replace(before, level) != level);
         Some(space)
@@ -227,15 +219,23 @@ impl Shard {
         let of_voters = self.voter_level().map_or(0, |level| level.load(Ordering::Relaxed));
         let of_voters = SpaceLevel::ALL[usize::from(of_voters)];
         if space.is_low.load(Ordering::Relaxed) {
-            space.shares.lock().level_of(party).max(of_voters)
+            space.shares.lock().level_of(party, proposed).max(of_voters)
         } else {
             of_voters
         }
     }
 
-    /// Counts a party's entry for its share of the reserve.
-    pub fn charge_reserve(&self, party: u32, payload: &Payload) {
-        self.core.store.space().shares.lock().charge(party, payload.content.len() as u64);
+    /// True if a party has used half of the space above the reserve in a day. Its proposer decides the consequence.
+    pub fn has_used_share(&self, party: u32, now: Timestamp) -> bool {
+        self.core.store.space().shares.lock().level_of(party, now) > SpaceLevel::Sufficient
+    }
+
+    /// Counts the bytes of a party's entry for its share of the disk.
+    pub fn charge_space(&self, party: u32, accepted_at: SpaceLevel, bytes: usize) {
+        let space = self.core.store.space();
+        if space.disk.is_some() {
+            space.shares.lock().charge(party, accepted_at, bytes);
+        }
     }
 
     /// Sets the level that the disks of the other voters impose.

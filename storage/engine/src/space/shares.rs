@@ -1,100 +1,163 @@
-//! The shares of parties in the reserve of a disk. The proposer of an entry names its party by a number.
+//! The shares of parties in the free space of a disk. The proposer of an entry names its party by a number.
 //!
-//! Invariant: a party drops by one level after half, two thirds and three quarters of the space that others have left.
+//! Invariant: a party drops by one level each time that its own entries of a day have halved the remaining space.
+//! The entries of others never lower its level.
 //!
-//! Decision: the cost of an entry on disk is unknown. Parties divide the measured loss of space by their proposed bytes.
+//! Decision: the cost of an entry on disk is unknown. A high estimate counts, up to the measured loss of space.
 
 use std::collections::BTreeMap;
+use std::f64::consts::LN_2;
+
+use janua_base::timestamp::Timestamp;
 
 use super::{CRITICAL_BYTES, FINAL_BYTES, SCARCE_BYTES, SpaceLevel};
 
-/// Maximum ratio of an entry's cost to its size. A larger loss of space is due to other files.
-const MAX_AMPLIFICATION: u64 = 32;
+/// Estimated ratio of an entry's cost to its size: it takes space in the log, the database, a snapshot and the reserve.
+const AMPLIFICATION: f64 = 6.0;
 
-/// The use of this node's disk since its level has changed.
+/// Time after which all shares start again, in milliseconds.
+const PERIOD_MS: u64 = 24 * 3600 * 1000;
+
+/// The use of this node's disk since its level has changed, or the period has begun.
 #[derive(Default)]
 pub(super) struct Shares {
     level: SpaceLevel,
-    free: u64,
-    /// The loss of space that the entries may have caused.
-    lost: u64,
-    proposed: BTreeMap<u32, u64>,
+    /// Free bytes until the next level.
+    left: f64,
+    since: Timestamp,
+    parties: BTreeMap<u32, Share>,
+}
+
+struct Share {
+    /// The most space that was left at one of the party's entries.
+    start: f64,
+    /// How often the entries have halved the space.
+    halvings: f64,
+}
+
+impl Share {
+    fn halvings(&self, left: f64) -> f64 {
+        self.halvings.min((self.start / left).log2()).max(0.0)
+    }
 }
 
 impl Shares {
     /// Records a measurement.
-    pub fn update(&mut self, level: SpaceLevel, free: u64) {
+    pub fn update(&mut self, level: SpaceLevel, free: u64, reserve: u64) {
         if level != self.level {
             *self = Self { level, ..Self::default() };
         }
-        let max_lost = self.proposed.values().sum::<u64>() * MAX_AMPLIFICATION;
-        self.lost = (self.lost + self.free).saturating_sub(free).min(max_lost);
-        self.free = free;
-    }
-
-    /// Counts an entry of a party.
-    pub fn charge(&mut self, party: u32, bytes: u64) {
-        *self.proposed.entry(party).or_default() += bytes;
-    }
-
-    /// Returns the level that applies to a party.
-    pub fn level_of(&self, party: u32) -> SpaceLevel {
-        let end = match self.level {
+        let end = match level {
+            SpaceLevel::Sufficient => reserve,
             SpaceLevel::Low => SCARCE_BYTES,
             SpaceLevel::Scarce => CRITICAL_BYTES,
-            SpaceLevel::Critical => FINAL_BYTES,
-            level => return level,
+            _ => FINAL_BYTES,
         };
-        let Some(&own) = self.proposed.get(&party) else { return self.level };
-        let all: u64 = self.proposed.values().sum();
-        let used = u128::from(self.lost) * u128::from(own) / u128::from(all.max(1));
-        let left = u128::from(self.free.saturating_sub(end));
-        let steps = (1..=3).filter(|multiple| used > multiple * left).count();
-        SpaceLevel::ALL[(self.level as usize + steps).min(SpaceLevel::Final as usize)]
+        // The minimum keeps a few entries from using a whole share just before the next level.
+        self.left = free.saturating_sub(end).max(end.min(SCARCE_BYTES) / 4) as f64;
+    }
+
+    /// Counts an entry that was accepted at a level. Concurrent entries together drop their party by at most one level.
+    pub fn charge(&mut self, party: u32, accepted_at: SpaceLevel, bytes: usize) {
+        let left = self.left;
+        let share = self.parties.entry(party).or_insert(Share { start: left, halvings: 0.0 });
+        let (before, cost) = (share.halvings(left), AMPLIFICATION * bytes as f64 / left / LN_2);
+        let limit = f64::from((accepted_at as u8).saturating_sub(self.level as u8) + 1);
+        *share = Share {
+            start: share.start.max(left),
+            halvings: (before + cost).min(limit).max(before),
+        };
+    }
+
+    /// Returns the level that applies to a party at a time.
+    pub fn level_of(&mut self, party: u32, now: Timestamp) -> SpaceLevel {
+        if now.0.abs_diff(self.since.0) > PERIOD_MS {
+            (self.since, self.parties) = (now, BTreeMap::new());
+        }
+        let steps = self.parties.get(&party).map_or(0, |share| share.halvings(self.left) as usize);
+        let lowest = self.level.max(SpaceLevel::Final);
+        SpaceLevel::ALL[(self.level as usize + steps).min(lowest as usize)]
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use super::SpaceLevel::{Critical, Low, Scarce};
     use super::*;
     use crate::MIB;
 
-    #[test]
-    fn each_party_leaves_half_of_the_space() {
-        let mut shares = Shares::default();
-        shares.update(SpaceLevel::Low, SCARCE_BYTES + 16 * MIB);
-        let entries = [1, 2, 1, 3].map(|party| {
-            let mut entries = 0;
-            while shares.level_of(party) == SpaceLevel::Low {
-                shares.charge(party, 4096);
-                shares.update(SpaceLevel::Low, shares.free - MIB / 64);
-                entries += 1;
+    const NOW: Timestamp = Timestamp(PERIOD_MS);
+
+    /// A disk below its reserve, with 64 MiB for logins.
+    struct Disk(Shares, u64);
+
+    impl Disk {
+        fn new() -> Self {
+            let mut disk = Self(Shares::default(), 0);
+            disk.leave(64 * MIB);
+            disk
+        }
+
+        fn leave(&mut self, bytes: u64) {
+            self.1 = bytes;
+            self.0.update(Low, SCARCE_BYTES + bytes, 100 * MIB);
+        }
+
+        /// Writes an entry that takes 16 KiB.
+        fn write(&mut self, party: u32, level: SpaceLevel) {
+            self.0.charge(party, level, 4096);
+            self.leave(self.1 - 16 * 1024);
+        }
+
+        /// Writes while the party has a level. Returns the remaining MiB.
+        fn fill(&mut self, party: u32, level: SpaceLevel) -> u64 {
+            while self.0.level_of(party, NOW) == level {
+                self.write(party, level);
             }
-            entries
-        });
-        assert_eq!(entries, [513, 256, 0, 128]);
+            (self.1 + MIB / 2) / MIB
+        }
     }
 
     #[test]
-    fn the_removals_of_a_party_leave_a_quarter_of_the_space() {
-        let mut shares = Shares::default();
-        shares.update(SpaceLevel::Low, SCARCE_BYTES + 16 * MIB);
-        shares.charge(1, MIB);
-        let levels = [7, 5, 3].map(|left| {
-            shares.update(SpaceLevel::Low, SCARCE_BYTES + left * MIB);
-            shares.level_of(1)
-        });
-        assert_eq!(levels, [SpaceLevel::Scarce, SpaceLevel::Critical, SpaceLevel::Final]);
-        assert_eq!(shares.level_of(2), SpaceLevel::Low);
+    fn each_party_leaves_half_of_the_space_at_each_level() {
+        let mut disk = Disk::new();
+        let turns = [(1, Low), (2, Low), (1, Low), (1, Scarce), (3, Low)];
+        assert_eq!(turns.map(|(party, level)| disk.fill(party, level)), [32, 16, 16, 10, 5]);
     }
 
     #[test]
-    fn other_files_use_no_share() {
-        let mut shares = Shares::default();
-        shares.update(SpaceLevel::Low, 100 * MIB);
-        shares.charge(1, 4096);
-        shares.update(SpaceLevel::Low, 5 * MIB);
-        shares.charge(1, MIB);
-        assert_eq!(shares.level_of(1), SpaceLevel::Low);
+    fn the_entries_of_others_lower_no_level() {
+        let mut disk = Disk::new();
+        disk.fill(1, Low);
+        (0..100).for_each(|_| disk.write(2, Low));
+        for (party, level) in [(3, Low), (3, Scarce), (3, Critical), (4, Low)] {
+            disk.fill(party, level);
+        }
+        disk.write(1, Scarce);
+        assert_eq!([1, 2].map(|party| disk.0.level_of(party, NOW)), [Scarce, Low]);
+    }
+
+    #[test]
+    fn concurrent_entries_skip_no_level() {
+        let mut disk = Disk::new();
+        (0..4000).for_each(|_| disk.write(1, Low));
+        assert_eq!(disk.0.level_of(1, NOW), Scarce);
+    }
+
+    #[test]
+    fn other_files_and_entries_without_lasting_cost_use_no_share() {
+        let mut disk = Disk::new();
+        (0..100_000).for_each(|_| disk.0.charge(1, Low, 4096));
+        disk.leave(5 * MIB);
+        assert_eq!(disk.0.level_of(1, NOW), Low);
+    }
+
+    #[test]
+    fn a_share_returns_with_new_space_and_on_the_next_day() {
+        let mut disk = Disk::new();
+        disk.fill(1, Low);
+        disk.leave(64 * MIB);
+        assert_eq!(disk.fill(1, Low), 32);
+        assert_eq!(disk.0.level_of(1, Timestamp(3 * PERIOD_MS)), Low);
     }
 }
