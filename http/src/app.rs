@@ -11,7 +11,7 @@ use janua_actors::context::Operation;
 use janua_actors::gateway::Gateway;
 use janua_actors::runtime::Runtime;
 use janua_actors::tenant::TenantRef;
-use janua_base::ids::{RequestId, TenantId};
+use janua_base::ids::TenantId;
 use janua_services::clock::SharedClock;
 use janua_storage::membership::Membership;
 use metrics::Gauge;
@@ -31,6 +31,7 @@ use crate::limits::Limits;
 use crate::limits::ticks::Ticks;
 use crate::openapi::{Published, Tag};
 use crate::protocol::Protocols;
+use crate::request_id::RequestIds;
 use crate::router::{InvalidRoutes, Parameters, Router};
 use crate::settings::Settings;
 
@@ -79,6 +80,7 @@ pub struct App {
     pub(crate) grant_exports: Vec<ExportedList>,
     pub(crate) credential_exports: Vec<ExportedList>,
     pub(crate) checks: Checks,
+    request_ids: RequestIds,
     pub(crate) node: HeaderValue,
     pub(crate) https: bool,
     pub(crate) base_path: BasePath,
@@ -129,6 +131,7 @@ impl App {
         Ok(Arc::new(Self {
             limits,
             checks: Checks::new(settings.check_cache_bytes, &*services.clock),
+            request_ids: RequestIds::new(&*services.clock),
             setup_links,
             account_pages,
             sections,
@@ -229,8 +232,7 @@ impl App {
 
     /// Creates a request id.
     pub(crate) fn request_id(&self) -> String {
-        let (unix_ms, random) = self.services.clock.id_bits();
-        RequestId::new(unix_ms, random).to_string()
+        self.request_ids.next(&*self.services.clock).to_string()
     }
 
     /// Creates an operation id, if the cluster has other nodes.

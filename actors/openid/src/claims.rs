@@ -25,6 +25,9 @@ pub const CLAIMS: &str = "iss sub aud exp iat auth_time acr amr sid at_hash nonc
 /// Maximum length of the claims of a token, in bytes. The token then has at most 12 KiB, and fits into a request head.
 pub(crate) const MAX_TOKEN_CLAIMS_BYTES: usize = 8704;
 
+/// Length that the claims of most tokens do not exceed, in bytes.
+const USUAL_TOKEN_CLAIMS_BYTES: usize = 768;
+
 /// The claims that a longer token loses, in this order. `/userinfo` has them. The limits of the others ensure that they fit.
 const OPTIONAL_CLAIMS: [&str; 7] =
     ["permissions", "groups", "roles", "picture", "name", "given_name", "family_name"];
@@ -53,30 +56,35 @@ impl Claims {
         self.0.into()
     }
 
-    /// Returns the claims for a token.
+    /// Returns the claims for a token, as JSON.
     ///
     /// Invariant: Janua accepts every token that it issues, so no token exceeds the limit.
-    pub fn finish_token(mut self) -> Value {
+    pub fn finish_token(mut self) -> Vec<u8> {
+        let mut json = self.to_json();
         for name in OPTIONAL_CLAIMS {
-            if self.excess_bytes() == 0 {
+            let excess = json.len().saturating_sub(MAX_TOKEN_CLAIMS_BYTES);
+            if excess == 0 {
                 break;
             }
             if name == "groups" {
-                self.cut_groups();
+                self.cut_groups(excess);
             } else {
                 self.0.remove(name);
             }
+            json = self.to_json();
         }
-        self.finish()
+        json
     }
 
-    fn excess_bytes(&self) -> usize {
-        let bytes = serde_json::to_vec(&self.0).map_or(0, |json| json.len());
-        bytes.saturating_sub(MAX_TOKEN_CLAIMS_BYTES)
+    fn to_json(&self) -> Vec<u8> {
+        let mut json = Vec::with_capacity(USUAL_TOKEN_CLAIMS_BYTES);
+        // Neither a JSON object nor a vector can fail.
+        drop(serde_json::to_writer(&mut json, &self.0));
+        json
     }
 
-    fn cut_groups(&mut self) {
-        let mut excess = self.excess_bytes() + r#","groups_overage":true"#.len();
+    fn cut_groups(&mut self, excess: usize) {
+        let mut excess = excess + r#","groups_overage":true"#.len();
         let groups = self.0.get_mut("groups").and_then(Value::as_array_mut);
         let Some(groups) = groups.filter(|groups| !groups.is_empty()) else { return };
         while excess > 0

@@ -134,9 +134,7 @@ impl Provider {
     /// Returns the id of a client that a server of the tenant has created. The records may be stale.
     pub fn client_with_own_limit(&self, client_id: &str) -> Result<Option<ClientId>, RequestError> {
         let records = self.tenant.shard().follow()?;
-        let view = self.tenant.view(&records);
-        let client = Client::find(&view, client_id)?;
-        Ok(client.filter(|it| !it.is_self_registered()).map(|it| it.id))
+        Ok(ClientId::of_server(&self.tenant.view(&records), client_id)?)
     }
 
     /// Resolves the id or the `client_id` of a client, which need not exist.

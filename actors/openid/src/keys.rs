@@ -25,6 +25,9 @@ const MAX_CACHED: usize = 1024;
 /// Maximum number of attempts to generate keys while the tenant's signing key is being replaced.
 const MAX_ATTEMPTS: usize = 4;
 
+/// Length of an RS256 signature, the longer one.
+const SIGNATURE_BYTES: usize = 256;
+
 /// The keys of one number, with their parsed public parts.
 pub(crate) struct KeySet {
     stored: IssuerKeys,
@@ -59,21 +62,24 @@ impl Provider {
         Ok(json!({ "keys": stored.iter().rev().flat_map(public_keys).collect::<Vec<_>>() }))
     }
 
-    /// Signs a token of a type (RFC 8725 §3.11) with the current key.
+    /// Signs a token of a type (RFC 8725 §3.11) with the current key. The claims are JSON.
     pub(crate) async fn sign(
         &self,
         algorithm: Algorithm,
         token_type: &str,
-        claims: &Value,
+        claims: &[u8],
     ) -> Result<String, RequestError> {
         let keys = self.current_keys().await?;
         let IssuerKeys { rs256, es256 } = &keys.stored;
         let key = if algorithm == Algorithm::ES256 { es256 } else { rs256 };
-        let alg = algorithm_name(key.algorithm);
-        let header = json!({ "alg": alg, "typ": token_type, "kid": key.kid });
-        let mut token = URL_SAFE_NO_PAD.encode(header.to_string());
+        // None of these values needs an escape.
+        let (alg, kid) = (algorithm_name(key.algorithm), &key.kid);
+        let header = format!(r#"{{"alg":"{alg}","kid":"{kid}","typ":"{token_type}"}}"#);
+        let mut token =
+            String::with_capacity((header.len() + claims.len() + SIGNATURE_BYTES) * 3 / 2);
+        URL_SAFE_NO_PAD.encode_string(header, &mut token);
         token.push('.');
-        URL_SAFE_NO_PAD.encode_string(claims.to_string(), &mut token);
+        URL_SAFE_NO_PAD.encode_string(claims, &mut token);
         let signature = self.tenant.sign(key, &token).await?;
         token.push('.');
         URL_SAFE_NO_PAD.encode_string(signature, &mut token);

@@ -252,6 +252,7 @@ impl Provider {
             "jti": URL_SAFE_NO_PAD.encode(self.tenant.node().clock.random::<16>()),
             "events": { "http://schemas.openid.net/event/backchannel-logout": {} },
         });
+        let claims = claims.to_string().into_bytes();
         let token = self.sign(settings.id_token_algorithm, "logout+jwt", &claims).await?;
         let form = HeaderValue::from_static("application/x-www-form-urlencoded");
         let headers = HeaderMap::from_iter([(CONTENT_TYPE, form)]);

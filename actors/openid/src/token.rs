@@ -20,7 +20,7 @@ use janua_openid_state::{
 use janua_state::frame::command::Command;
 use janua_state::identity::tenants::Algorithm;
 use janua_state::identity::tenants::claims::ClaimTarget;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::claims::Claims;
 use crate::custom_claims::TokenParties;
@@ -305,14 +305,15 @@ impl Provider {
         let (client, random) =
             (request.client, self.tenant.node().clock.random::<RANDOM_ID_BYTES>());
         let id = [&client.id.as_bytes()[..], &owner[..], &random[..]].concat();
-        let mut audience = json!(audience.unwrap_or_else(|| self.issuer()));
+        let (issuer, client_id) = (self.issuer(), client.client_id());
+        let mut audience = Value::from(audience.unwrap_or_else(|| issuer.clone()));
         if client.settings.audience_includes_client {
-            audience = json!([audience, client.client_id()]);
+            audience = json!([audience, client_id]);
         }
         claims
-            .set("iss", self.issuer())
+            .set("iss", issuer)
             .set("aud", audience)
-            .set("client_id", request.client.client_id())
+            .set("client_id", client_id)
             .set("scope", scope.as_str())
             .set("iat", issued.unix_seconds())
             .set("exp", expires.unix_seconds())

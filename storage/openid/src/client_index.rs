@@ -73,6 +73,16 @@ impl ClientId {
         }
         Ok(Self::of(client_id))
     }
+
+    /// The id of the client that [`Client::find`] returns, if a server has created it. An id decodes no client.
+    pub fn of_server(view: &View<'_>, client_id: &str) -> Result<Option<Self>, StorageError> {
+        if let Ok(id) = client_id.parse::<Self>()
+            && view.contains::<ListedClient>((ListedClient::OF_SERVERS, id))?
+        {
+            return Ok(Some(id));
+        }
+        Ok(Client::find(view, client_id)?.filter(|it| !it.is_self_registered()).map(|it| it.id))
+    }
 }
 
 impl Client {

@@ -30,6 +30,9 @@ pub(crate) fn authorization<'a>(headers: &'a HeaderMap, scheme: &str) -> Option<
 fn decode_basic(encoded: &str) -> Option<(String, Vec<Secret>)> {
     let bytes = STANDARD_NO_PAD.decode(encoded.trim_end_matches('=')).ok()?;
     let (id, secret) = str::from_utf8(&bytes).ok()?.split_once(':')?;
+    if !bytes.iter().any(|byte| matches!(byte, b'+' | b'%')) {
+        return Some((id.into(), vec![Secret::given(secret)]));
+    }
     let decode =
         |text: &str| percent_decode_str(&text.replace('+', " ")).decode_utf8_lossy().into_owned();
     Some((decode(id), vec![Secret::given(&decode(secret)), Secret::given(secret)]))
