@@ -131,7 +131,7 @@ async fn the_end_of_a_domain_removes_the_password_of_its_directory_and_no_earlie
 }
 
 #[tokio::test]
-async fn an_account_that_a_directory_has_created_with_a_password_loses_its_proof_with_the_domain() {
+async fn an_account_that_a_directory_has_created_loses_its_first_password_with_the_domain() {
     let (node, _dns) = scene().await;
     let corp = Customer::create(&node, "corp").await;
     node.verifies_domain(&corp.id, &corp.domain).await;
@@ -143,10 +143,11 @@ async fn an_account_that_a_directory_has_created_with_a_password_loses_its_proof
     answer(request.json(&json!({ "userName": email, "password": PASSWORD })))
         .await
         .expect_http(201);
-    node.configure(json!({ "requireVerifiedEmail": true })).await;
-    node.api.login(&email, PASSWORD).await.expect_ok(200);
+    let session =
+        Session::of(&node.api, node.api.login(&email, PASSWORD).await.expect_ok(200).data());
     node.manage(Method::DELETE, &format!("{path}/domains/{}", corp.domain), Value::Null)
         .await
         .expect_ok(200);
-    node.api.login(&email, PASSWORD).await.expect_error(403, "email_not_verified");
+    node.api.login(&email, PASSWORD).await.expect_error(401, "invalid_credentials");
+    session.me().await.expect_http(401);
 }

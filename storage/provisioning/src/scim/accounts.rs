@@ -53,7 +53,7 @@ pub(super) fn create(
     user.owner_verified &= user.password.is_none() || authority::acts_as_owner(context, scope)?;
     user.save(context)?;
     if user.password.is_some() {
-        DomainAccess::record(context, id, Addition::FirstPassword)?;
+        DomainAccess::record(context, id, Addition::LoginMethod)?;
     }
     Ok(user.profile)
 }

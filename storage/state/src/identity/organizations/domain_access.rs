@@ -30,8 +30,6 @@ pub enum Addition {
     Resource(OrganizationId),
     /// A password, a passkey or a linked account.
     LoginMethod,
-    /// The password of a new account. Only the domain has verified its email address.
-    FirstPassword,
 }
 
 /// The mark of an account, by the organization that manages it.
@@ -40,8 +38,6 @@ pub struct DomainAccess {
     user: UserId,
     /// Time of the first added login method.
     methods_since: Option<Timestamp>,
-    /// True if the directory has created the account with a password.
-    has_first_password: bool,
     /// The other organizations of the user that have an added resource.
     with_resources: Vec<OrganizationId>,
 }
@@ -77,12 +73,7 @@ impl DomainAccess {
         if !context.view().manages_user(manager, user)? {
             return Ok(());
         }
-        let new = Self {
-            user,
-            methods_since: None,
-            has_first_password: false,
-            with_resources: Vec::new(),
-        };
+        let new = Self { user, methods_since: None, with_resources: Vec::new() };
         let mut mark = context.get::<Self>((manager, user))?.unwrap_or(new);
         match addition {
             Addition::Credential(id) | Addition::Resource(id) if id == manager => return Ok(()),
@@ -93,7 +84,6 @@ impl DomainAccess {
                 mark.with_resources.push(id);
             }
             Addition::LoginMethod => mark.methods_since = mark.methods_since.or(Some(context.now)),
-            Addition::FirstPassword => mark.has_first_password = true,
         }
         Ok(context.put::<Self>((manager, user), &mark)?)
     }
@@ -130,8 +120,6 @@ impl DomainAccess {
         spared: Option<SessionId>,
     ) -> Result<(), ApplyError> {
         context.lift_read_limit();
-        // The next proof of the mailbox then removes all earlier access, as after a stranger's registration.
-        user.owner_verified &= !self.has_first_password || user.profile.email.is_none();
         if let Some(since) = self.methods_since {
             context.remove_login_methods(user, since)?;
             proofs::revoke_tokens(context, user)?;
