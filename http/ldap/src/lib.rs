@@ -20,7 +20,6 @@ use janua_http::query::Query;
 use janua_ldap_actors::Ldap;
 use janua_ldap_state as records;
 use janua_state::frame::permission::Permission;
-use janua_state::identity::impact::Impact;
 
 use self::requests::{LdapConnectionRequest, LdapTestRequest};
 use self::responses::{LdapConnection, LdapConnections, LdapTest};
@@ -152,7 +151,7 @@ impl Section for ConnectionSection {
             // `save` keeps the ciphertext of an unchanged password.
             let hash = SecretHash::of_bytes(&codec::encode(&stored.bind_password)?);
             found.extend(resource.map(|it| {
-                it.with_impact(Impact::RouteLogins).with_secret("bindPassword", Some(hash))
+                it.with_impact(stored.settings.impact()).with_secret("bindPassword", Some(hash))
             }));
         }
         Ok(found)

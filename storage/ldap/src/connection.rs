@@ -121,6 +121,7 @@ impl Command for Create {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<LdapConnection, ApplyError> {
         let Self { id, settings, bind_password } = self;
         context.require(Impact::RouteLogins)?;
+        context.require(settings.impact())?;
         if context.list::<LdapConnection>(())?.len() >= MAX_CONNECTIONS {
             return Err(Rejection::TooMany.into());
         }
@@ -152,8 +153,12 @@ impl Command for Update {
         if before.revision != revision {
             return Err(Rejection::Stale.into());
         }
-        if bind_password.is_none() && !settings.has_same_receiver(&before.settings) {
+        let has_same_receiver = settings.has_same_receiver(&before.settings);
+        if bind_password.is_none() && !has_same_receiver {
             return Err(Rejection::InvalidInput.into());
+        }
+        if !has_same_receiver || !before.settings.trust_email {
+            context.require(settings.impact())?;
         }
         if settings.groups.is_none() && before.settings.groups.is_some() {
             groups::require_no_mfa_rule(&context.view(), id)?;

@@ -183,6 +183,7 @@ impl Entry {
             update.apply(context)?;
             user = context.get::<User>(link.user)?.ok_or(Rejection::NotFound)?;
             user.has_unproven_name |= is_renamed && !connection.settings.trust_email;
+            user.has_unproven_email |= is_unproven;
             outcome.is_updated = true;
         }
         // Active Directory sets 0 when an administrator assigns a password that must change.

@@ -139,3 +139,24 @@ async fn a_configured_connection_keeps_its_password_to_itself() {
         .expect_ok(200);
     node.manage(Method::GET, &path, Value::Null).await.expect_http(404);
 }
+
+#[tokio::test]
+async fn only_a_key_with_every_scope_sends_the_passwords_of_local_accounts_to_a_directory() {
+    let (node, directory) = tokio::join!(ldap::start_node(), ScriptedDirectory::start());
+    let key = json!({ "name": "ci", "type": "secret", "scopes": ["tenant:write", "users:write"] });
+    let key = node.manage(Method::POST, "/api-keys", key).await.text_of("key");
+    let send = |method, path: &str, body: &Value| {
+        answer(node.api.request(method, path).header("X-API-Key", &key).json(body))
+    };
+    let (trust, mut body) = (json!({ "trustEmail": true }), directory.connection());
+    let created = send(Method::POST, "/ldap-connections", &body).await.expect_ok(201);
+    let path = format!("/ldap-connections/{}", created.text_of("id"));
+    merge(&mut body, &trust);
+    send(Method::POST, "/ldap-connections", &body).await.expect_http(403);
+    send(Method::PATCH, &path, &trust).await.expect_http(403);
+
+    node.manage(Method::PATCH, &path, trust).await.expect_ok(200);
+    let elsewhere = json!({ "urls": ["ldap://127.0.0.1:1"], "bindPassword": "x" });
+    send(Method::PATCH, &path, &elsewhere).await.expect_http(403);
+    send(Method::PATCH, &path, &json!({ "enabled": false })).await.expect_ok(200);
+}

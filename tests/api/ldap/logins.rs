@@ -312,3 +312,18 @@ async fn an_excluded_entry_receives_no_second_account_from_the_password_hook() {
     node.manage(Method::PATCH, &path, json!({ "enabled": false })).await.expect_ok(200);
     node.api.login("alias@corp.example", PASSWORD).await.expect_http(401);
 }
+
+#[tokio::test]
+async fn the_password_hook_restores_no_deleted_account_of_a_renamed_entry() {
+    let (node, backend) = tokio::join!(ldap::start_node(), WebhookReceiver::start());
+    let (directory, _) = connect(&node).await;
+    backend.respond_with(|_| json!({ "decision": "allow" }));
+    let hook = json!({ "url": backend.url_of("password") });
+    node.manage(Method::PUT, "/hooks/password", hook).await.expect_ok(200);
+    let id = log_in(&node, "ada").await.expect_ok(200).text_of("user.id");
+    directory.set(&user_dn("ada"), "sAMAccountName", &["lovelace"]);
+    assert_eq!(log_in(&node, "lovelace").await.text_of("user.username"), "lovelace");
+    directory.remove(&user_dn("ada"));
+    node.manage(Method::DELETE, &format!("/users/{id}"), Value::Null).await.expect_ok(200);
+    node.api.login("ada@corp.example", PASSWORD).await.expect_http(401);
+}

@@ -250,6 +250,31 @@ async fn another_source_cannot_take_the_references_to_a_group_of_the_directory()
 }
 
 #[tokio::test]
+async fn a_new_group_with_a_former_name_takes_no_reference_of_a_document() {
+    let (node, directory, id) = start().await;
+    let settings = json!({ "source": "a", "settings": { "login": { "mfaGroups": ["staff"] } } });
+    let access = json!({ "allow": { "groups": ["staff"] } });
+    let client = json!({ "name": "App", "redirectUris": ["https://app.example/callback"], "access": access });
+    let documents = [settings, json!({ "source": "b", "clients": { "app": client } })];
+    let expect = async |query: &str, status| {
+        for document in &documents {
+            let path = format!("/tenant/configuration{query}");
+            node.manage(Method::PUT, &path, document.clone()).await.expect_http(status);
+        }
+    };
+    expect("", 200).await;
+    directory.set(&group_dn("staff"), "cn", &["platform"]);
+    ldap::synchronize(&node, &id).await;
+    directory.add_group("new", &[dn(0)]);
+    directory.set(&group_dn("new"), "cn", &["staff"]);
+    ldap::synchronize(&node, &id).await;
+    assert_eq!(groups(&node).await, json!({ "platform": 25, "staff": 1 }));
+    for (query, status) in [("", 400), ("?force=true", 200), ("", 200)] {
+        expect(query, status).await;
+    }
+}
+
+#[tokio::test]
 async fn groups_that_hold_or_fail_a_run_prevent_no_suspension() {
     let (node, directory, id) = start().await;
     directory.remove(&dn(1));

@@ -252,6 +252,7 @@ mod tests {
             owner_verified: false,
             owned_until: None,
             has_unproven_name: false,
+            has_unproven_email: false,
             has_left_mfa_group: false,
             is_self_registered: false,
             password_removed: false,

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use janua_http::configuration::{Outline, Plan, Reference, Resource, SectionType};
-use janua_http::error::{Detail, Error};
+use janua_http::error::{Code, Detail, Error};
 use janua_state::identity::configuration::Mark;
 use janua_state::identity::groups::{ScimGroup, Scope};
 use serde_json::{Map, Value};
@@ -40,6 +40,7 @@ impl Inventory {
         }
         // Invariant: only a key of the document itself takes the references to the group of a directory.
         for group in groups.into_iter().filter(|group| group.require_unmanaged().is_err()) {
+            keys.directory_groups.insert(group.id.to_string(), group.name.clone());
             let (id, name) = (group.id.to_string(), (ScimGroup::SECTION, group.name));
             if keys.ids.get(&name) != Some(&id) {
                 keys.ids.remove(&name);
@@ -85,6 +86,8 @@ impl Inventory {
 pub(super) struct Keys {
     ids: BTreeMap<(&'static str, String), String>,
     keys: BTreeMap<(&'static str, String), String>,
+    /// The names of the groups of directories, by their ids.
+    directory_groups: BTreeMap<String, String>,
 }
 
 impl Keys {
@@ -160,6 +163,28 @@ impl Keys {
         unknown.map_or(Ok(fields), |detail| Err(Error::invalid(vec![detail])))
     }
 
+    /// Returns the groups of directories among resolved fields, for their mark.
+    ///
+    /// Invariant: a name keeps the group of the `former` mark. A directory can rename it, and give the name to another.
+    pub fn directory_groups(
+        &self,
+        fields: &Value,
+        former: Option<&Mark>,
+    ) -> Result<BTreeMap<String, String>, Error> {
+        let ids = texts_in(fields);
+        for (name, id) in former.iter().flat_map(|mark| &mark.directory_groups) {
+            let present = self.ids.get(&(ScimGroup::SECTION, name.clone()));
+            if present.is_some_and(|present| present != id && ids.contains(present.as_str())) {
+                let message = format!(
+                    "The name \"{name}\" now belongs to another group. Use the new name of the earlier group, or apply with force"
+                );
+                return Err(Error::new(Code::ValidationError, message));
+            }
+        }
+        let named = |id: &str| Some((self.directory_groups.get(id)?.clone(), id.to_owned()));
+        Ok(ids.into_iter().filter_map(named).collect())
+    }
+
     /// A field that has kept its name of the API also accepts an id.
     fn id_of(&self, reference: &Reference, key: &str) -> Option<String> {
         let as_id = reference.path.ends_with(reference.name).then(|| key.to_owned());
@@ -178,6 +203,14 @@ pub(super) fn remove_secrets(outline: &Outline, fields: &mut Value) -> bool {
         });
     }
     has_secret
+}
+
+fn texts_in(value: &Value) -> BTreeSet<&str> {
+    match value {
+        Value::Object(fields) => fields.values().flat_map(texts_in).collect(),
+        Value::Array(items) => items.iter().flat_map(texts_in).collect(),
+        other => other.as_str().into_iter().collect(),
+    }
 }
 
 fn remove_nulls(value: &mut Value) {

@@ -36,6 +36,7 @@ struct Draft {
     commands: Vec<EncodedCommand>,
     generated_secret: Option<Secret>,
     given_secrets: GivenSecrets,
+    directory_groups: BTreeMap<String, String>,
 }
 
 impl Planner<'_> {
@@ -162,6 +163,8 @@ impl Planner<'_> {
             // Invariant: only a caller who may change the resource learns whether a given secret is the stored one.
             self.authorize(&rules.update)?;
         }
+        let directory_groups =
+            self.keys.directory_groups(&fields, mark.filter(|_| !self.options.force))?;
         let mut given_secrets = mark.map(|mark| mark.given_secrets.clone()).unwrap_or_default();
         if id.is_none() || require(&self.plan, &rules.update).is_ok() {
             self.skip_rotated_secret(inventory, key, &mut fields, &mut given_secrets);
@@ -171,7 +174,14 @@ impl Planner<'_> {
         self.keys.insert(outline.name, key, &id);
         let (commands, generated_secret) =
             (self.plan.take_commands(), self.plan.generated_secret.take());
-        Ok(Some(Draft { key: key.to_owned(), id, commands, generated_secret, given_secrets }))
+        Ok(Some(Draft {
+            key: key.to_owned(),
+            id,
+            commands,
+            generated_secret,
+            given_secrets,
+            directory_groups,
+        }))
     }
 
     /// Records a given secret, or removes it from the fields if a rotation has replaced it.
@@ -207,7 +217,7 @@ impl Planner<'_> {
         interim: &Value,
         after: &Resource,
     ) -> Result<(), Error> {
-        let Draft { key, id, commands, generated_secret, given_secrets } = draft;
+        let Draft { key, id, commands, generated_secret, given_secrets, directory_groups } = draft;
         let section = inventory.section.outline.name;
         let (before, old_mark) = (inventory.resources.get(&key), inventory.marks.get(&key));
         let old_fields = before.map_or(&Value::Null, |before| &before.fields);
@@ -244,7 +254,8 @@ impl Planner<'_> {
         let mut authority = Requirement { impact: after.impact, ..rules.create.clone() };
         authority.permissions.extend(after.scopes.iter().cloned());
         let source = self.command.source.clone();
-        let mark = Mark { id, source, key, is_disabled, given_secrets, authority };
+        let mark =
+            Mark { id, source, key, is_disabled, given_secrets, directory_groups, authority };
         if skipped || (!is_changed && old_mark == Some(&mark)) {
             return Ok(());
         }

@@ -92,9 +92,10 @@ impl Planner<'_> {
         for (path, value) in wanted {
             let (old, stored) = (marks.get(&path), find(&before, &path));
             let source = self.command.source.clone();
-            require_source(old.cloned(), Some(source.as_str())).map_err(|rejection| {
-                locate(rejection.into(), &OUTLINE, &Mark::path(OUTLINE.name, &field_name(&path)))
-            })?;
+            let at = |error| locate(error, &OUTLINE, &Mark::path(OUTLINE.name, &field_name(&path)));
+            require_source(old.cloned(), Some(source.as_str())).map_err(|it| at(it.into()))?;
+            let former = old.filter(|_| !self.options.force);
+            let directory_groups = self.keys.directory_groups(&value, former).map_err(at)?;
             let is_held = is_switched_off(&path, stored) && old.is_some_and(|old| !old.is_disabled);
             if is_held && value.as_bool() == Some(true) && !self.options.force {
                 remove(&mut patch, &path);
@@ -115,8 +116,15 @@ impl Planner<'_> {
             let is_disabled = is_switched_off(&path, &value);
             let authority =
                 Requirement { impact: Some(impact_of_setting(&path)), ..rules.update.clone() };
-            let mark =
-                Mark { id: path.clone(), source, key: path, is_disabled, given_secrets, authority };
+            let mark = Mark {
+                id: path.clone(),
+                source,
+                key: path,
+                is_disabled,
+                given_secrets,
+                directory_groups,
+                authority,
+            };
             if old != Some(&mark) {
                 step.marks.push((Mark::path(OUTLINE.name, &mark.id), Some(mark)));
             }

@@ -55,6 +55,8 @@ pub struct Mark {
     /// True if the document itself has disabled the resource.
     pub is_disabled: bool,
     pub given_secrets: GivenSecrets,
+    /// The ids of the directories' groups that it refers to, by their names in the document.
+    pub directory_groups: BTreeMap<String, String>,
     /// All that a caller needs to create the resource, or to change the setting.
     pub authority: Requirement,
 }

@@ -121,7 +121,7 @@ impl Command for UpdateAccount {
         if context.principal.is_server()
             && (self.username.is_some() || self.email_verified == Some(true))
         {
-            user.has_unproven_name = false;
+            (user.has_unproven_name, user.has_unproven_email) = (false, false);
         }
         if let Some(name) = self.username.filter(|name| *name != user.profile.username) {
             context.require(Impact::DelegateAuthority)?;

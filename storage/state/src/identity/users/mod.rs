@@ -213,6 +213,8 @@ pub struct User {
     /// True from a change of the address or username by a directory without `trustEmail`, until a server confirms it.
     /// The user may have chosen another person's name, to receive what is meant for that person.
     pub has_unproven_name: bool,
+    /// True if such a change has affected the address.
+    pub has_unproven_email: bool,
     /// True from a login that has missed an MFA group in the directory until the next run. The whole group may be gone.
     pub has_left_mfa_group: bool,
     /// True from the removal of the password by a proof of the address until a login has reported it.

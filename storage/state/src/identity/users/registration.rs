@@ -155,6 +155,7 @@ impl NewUser {
             owner_verified: self.email_verified || self.email.is_none(),
             owned_until: None,
             has_unproven_name: false,
+            has_unproven_email: false,
             has_left_mfa_group: false,
             is_self_registered: !matches!(source, AccountSource::Server(_))
                 || !context.principal.is_server(),

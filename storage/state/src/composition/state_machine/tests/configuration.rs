@@ -36,6 +36,7 @@ fn a_document_applies_completely_and_only_to_the_planned_records() {
         source: "git".into(),
         is_disabled: false,
         given_secrets: Default::default(),
+        directory_groups: Default::default(),
         authority: requirement.clone(),
     };
     let command = EncodedCommand::new(&configure(1, r#"{"registration":"invite"}"#));
