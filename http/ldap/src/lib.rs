@@ -20,6 +20,7 @@ use janua_http::query::Query;
 use janua_ldap_actors::Ldap;
 use janua_ldap_state as records;
 use janua_state::frame::permission::Permission;
+use janua_state::identity::impact::Impact;
 
 use self::requests::{LdapConnectionRequest, LdapTestRequest};
 use self::responses::{LdapConnection, LdapConnections, LdapTest};
@@ -32,7 +33,7 @@ const SECTION: &str = records::LdapConnection::SECTION;
 
 const TAG: Tag = Tag {
     name: "ldap",
-    description: "LDAP and Active Directory; changes also need `users:write`",
+    description: "LDAP and Active Directory; changes also need `users:write`, and a choice of servers `*`",
     segments: &["ldap-connections"],
 };
 
@@ -151,7 +152,7 @@ impl Section for ConnectionSection {
             // `save` keeps the ciphertext of an unchanged password.
             let hash = SecretHash::of_bytes(&codec::encode(&stored.bind_password)?);
             found.extend(resource.map(|it| {
-                it.with_impact(stored.settings.impact()).with_secret("bindPassword", Some(hash))
+                it.with_impact(Impact::ReceivePasswords).with_secret("bindPassword", Some(hash))
             }));
         }
         Ok(found)

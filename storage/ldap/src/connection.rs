@@ -1,4 +1,6 @@
 //! The LDAP connections of a tenant: create, change and delete them.
+//!
+//! Invariant: only a caller that may receive passwords chooses the servers. A login sends them the typed password.
 
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
@@ -121,7 +123,7 @@ impl Command for Create {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<LdapConnection, ApplyError> {
         let Self { id, settings, bind_password } = self;
         context.require(Impact::RouteLogins)?;
-        context.require(settings.impact())?;
+        context.require(Impact::ReceivePasswords)?;
         if context.list::<LdapConnection>(())?.len() >= MAX_CONNECTIONS {
             return Err(Rejection::TooMany.into());
         }
@@ -157,8 +159,8 @@ impl Command for Update {
         if bind_password.is_none() && !has_same_receiver {
             return Err(Rejection::InvalidInput.into());
         }
-        if !has_same_receiver || !before.settings.trust_email {
-            context.require(settings.impact())?;
+        if !has_same_receiver {
+            context.require(Impact::ReceivePasswords)?;
         }
         if settings.groups.is_none() && before.settings.groups.is_some() {
             groups::require_no_mfa_rule(&context.view(), id)?;
@@ -166,7 +168,7 @@ impl Command for Update {
         if settings.enabled != before.settings.enabled {
             ProviderEnd::switch(context, &id.to_string(), settings.enabled)?;
         }
-        if !settings.enabled {
+        if before.settings.enabled && !settings.enabled {
             context.growth = Growth::Never;
         }
         let bind_password = bind_password.unwrap_or(before.bind_password);

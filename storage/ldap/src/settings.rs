@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use janua_state::identity::impact::Impact;
 use serde::{Deserialize, Serialize};
 
 /// The product of a directory.
@@ -114,11 +113,6 @@ impl Settings {
             follow(&mut groups.filter, old.filter, new.filter);
         }
         self.preset = preset;
-    }
-
-    /// The impact of choosing the servers. With `trust_email`, they receive the passwords of the local accounts that they take.
-    pub fn impact(&self) -> Impact {
-        if self.trust_email { Impact::ReceivePasswords } else { Impact::RouteLogins }
     }
 
     /// True if both send the password of the same service account to the same servers.

@@ -141,22 +141,33 @@ async fn a_configured_connection_keeps_its_password_to_itself() {
 }
 
 #[tokio::test]
-async fn only_a_key_with_every_scope_sends_the_passwords_of_local_accounts_to_a_directory() {
+async fn only_a_key_with_every_scope_chooses_the_servers_that_receive_passwords() {
     let (node, directory) = tokio::join!(ldap::start_node(), ScriptedDirectory::start());
     let key = json!({ "name": "ci", "type": "secret", "scopes": ["tenant:write", "users:write"] });
     let key = node.manage(Method::POST, "/api-keys", key).await.text_of("key");
     let send = |method, path: &str, body: &Value| {
         answer(node.api.request(method, path).header("X-API-Key", &key).json(body))
     };
-    let (trust, mut body) = (json!({ "trustEmail": true }), directory.connection());
-    let created = send(Method::POST, "/ldap-connections", &body).await.expect_ok(201);
-    let path = format!("/ldap-connections/{}", created.text_of("id"));
-    merge(&mut body, &trust);
-    send(Method::POST, "/ldap-connections", &body).await.expect_http(403);
-    send(Method::PATCH, &path, &trust).await.expect_http(403);
+    send(Method::POST, "/ldap-connections", &directory.connection()).await.expect_http(403);
+    let path = format!("/ldap-connections/{}", ldap::connect(&node, directory.connection()).await);
+    for (change, status) in [
+        (json!({ "urls": ["ldap://127.0.0.1:1"], "bindPassword": "x" }), 403),
+        (json!({ "name": "Other", "bindPassword": "x" }), 200),
+        (json!({ "enabled": false }), 200),
+    ] {
+        send(Method::PATCH, &path, &change).await.expect_http(status);
+    }
+    let document = json!({ "ldapConnections": { "Other": directory.connection() } });
+    send(Method::PUT, "/tenant/configuration", &document).await.expect_http(403);
+}
 
-    node.manage(Method::PATCH, &path, trust).await.expect_ok(200);
-    let elsewhere = json!({ "urls": ["ldap://127.0.0.1:1"], "bindPassword": "x" });
-    send(Method::PATCH, &path, &elsewhere).await.expect_http(403);
-    send(Method::PATCH, &path, &json!({ "enabled": false })).await.expect_ok(200);
+#[tokio::test]
+async fn a_tenant_at_its_quota_can_disable_a_connection_and_cannot_enlarge_it() {
+    let (node, directory) = tokio::join!(ldap::start_node(), ScriptedDirectory::start());
+    let path = format!("/ldap-connections/{}", ldap::connect(&node, directory.connection()).await);
+    let quota = Some(json!({ "storageQuota": 1 }));
+    node.operator(Method::PATCH, "/admin/tenants/default", quota).await.expect_ok(200);
+    node.manage(Method::PATCH, &path, json!({ "enabled": false })).await.expect_ok(200);
+    let change = json!({ "enabled": false, "name": "A much longer name" });
+    node.manage(Method::PATCH, &path, change).await.expect_error(409, "quota_exceeded");
 }
