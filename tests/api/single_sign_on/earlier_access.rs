@@ -1,8 +1,8 @@
 //! Connections and directories activate nothing that has ended, or that was meant for another person.
 
-use janua_tests::Session;
 use janua_tests::node::answer;
 use janua_tests::users::PASSWORD;
+use janua_tests::{Session, WebhookReceiver};
 use reqwest::Method;
 
 use super::*;
@@ -150,4 +150,35 @@ async fn an_account_that_a_directory_has_created_loses_its_first_password_with_t
         .expect_ok(200);
     node.api.login(&email, PASSWORD).await.expect_error(401, "invalid_credentials");
     session.me().await.expect_http(401);
+}
+
+#[tokio::test]
+async fn a_directory_that_has_moved_an_account_keeps_no_session_and_no_webhook() {
+    let (node, _dns) = scene().await;
+    let (corp, ada) = (Customer::create(&node, "corp").await, node.register_verified("ada").await);
+    let other = ada.session.creates_organization("Other").await;
+    node.verifies_domain(&corp.id, "example.com").await;
+    let path = format!("/organizations/{}", corp.id);
+    let token =
+        node.manage(Method::POST, &format!("{path}/scim/token"), json!({})).await.text_of("token");
+    let scim = |method, path: &str, email: &str| {
+        let request = node.api.request(method, path).bearer_auth(&token);
+        answer(request.json(&json!({ "userName": email })))
+    };
+    scim(Method::POST, "/scim/v2/Users", &ada.email).await.expect_http(201);
+    for email in ["moved@example.com", &ada.email] {
+        scim(Method::PUT, &format!("/scim/v2/Users/{}", ada.id), email).await.expect_http(200);
+    }
+    let session = ada.log_in().await;
+    let receiver = WebhookReceiver::start().await;
+    let request = node.api.request(Method::POST, "/webhooks").bearer_auth(&session.access_token);
+    let webhook = json!({ "url": receiver.url(), "events": ["*"] });
+    answer(request.header("X-Organization-ID", &other).json(&webhook)).await.expect_ok(201);
+
+    node.manage(Method::DELETE, &format!("{path}/domains/example.com"), Value::Null)
+        .await
+        .expect_ok(200);
+    session.expect_revoked().await;
+    let listed = node.server_within(&other, Method::GET, "/webhooks", Value::Null).await;
+    assert_eq!(listed.data()["webhooks"][0]["active"], false);
 }

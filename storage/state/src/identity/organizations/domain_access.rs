@@ -28,7 +28,7 @@ pub enum Addition {
     Credential(OrganizationId),
     /// Another thing that gives access to an organization, such as a connection.
     Resource(OrganizationId),
-    /// A password, a passkey or a linked account.
+    /// A password, a passkey, a linked account, or another mailbox.
     LoginMethod,
 }
 
@@ -49,18 +49,34 @@ impl Record for DomainAccess {
 }
 
 impl DomainAccess {
-    /// Marks an account if the principal is the directory of its organization, or a login by its connection.
+    /// Marks an account if the principal may be its organization: its directory, a login by its connection, or any login
+    /// after it has added a method.
     pub fn record(
         context: &mut ApplyContext<'_, '_>,
         user: UserId,
         addition: Addition,
     ) -> Result<(), ApplyError> {
         let manager = match context.principal {
-            Principal::User { .. } => context.session()?.connection.map(|(manager, _)| manager),
+            Principal::User { .. } => {
+                let by_connection = context.session()?.connection.map(|(manager, _)| manager);
+                Self::manager_with_method(context, user)?.or(by_connection)
+            }
             Principal::Credential { .. } => context.organization_id(),
             _ => None,
         };
         manager.map_or(Ok(()), |manager| Self::record_for(context, manager, user, addition))
+    }
+
+    fn manager_with_method(
+        context: &ApplyContext<'_, '_>,
+        user: UserId,
+    ) -> Result<Option<OrganizationId>, ApplyError> {
+        let email = context.get::<User>(user)?.and_then(|user| user.profile.email);
+        let Some(manager) = context.view().organization_by_address(email.as_deref())? else {
+            return Ok(None);
+        };
+        let mark = context.get::<Self>((manager, user))?;
+        Ok(mark.and_then(|mark| mark.methods_since).map(|_| manager))
     }
 
     /// Marks an account if this organization manages it.
@@ -94,10 +110,12 @@ impl DomainAccess {
         user: &mut User,
         former: Option<&str>,
     ) -> Result<(), ApplyError> {
-        if let Some(manager) = context.view().organization_by_address(former)?
-            && !context.view().manages(manager, user.profile.email())?
-            && let Some(mark) = context.get::<Self>((manager, user.profile.id))?
-        {
+        let Some(manager) = context.view().organization_by_address(former)? else { return Ok(()) };
+        if context.view().manages(manager, user.profile.email())? {
+            // The organization may read the new mailbox, sign in, and restore the address.
+            return Self::record(context, user.profile.id, Addition::LoginMethod);
+        }
+        if let Some(mark) = context.get::<Self>((manager, user.profile.id))? {
             let own = context.user_session().ok().map(|(_, session)| session);
             mark.end(context, manager, user, own)?;
         }
