@@ -151,8 +151,10 @@ impl ShardHandle {
         now: Timestamp,
     ) -> Result<SpaceLevel, RequestError> {
         let level = self.0.space_level(tenant.0, now);
-        let of_share = self.0.share_level(tenant.0, now);
-        Ok(if of_share > level && self.2.limits(tenant, now)? { of_share } else { level })
+        let is_limited = level == SpaceLevel::Sufficient
+            && self.0.has_used_share(tenant.0, now)
+            && self.2.limits(tenant, now)?;
+        Ok(if is_limited { SpaceLevel::Low } else { level })
     }
 
     /// The current limit of the work in flight.

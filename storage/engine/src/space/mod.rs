@@ -219,15 +219,15 @@ impl Shard {
         let of_voters = self.voter_level().map_or(0, |level| level.load(Ordering::Relaxed));
         let of_voters = SpaceLevel::ALL[usize::from(of_voters)];
         if space.is_low.load(Ordering::Relaxed) {
-            self.share_level(party, proposed).max(of_voters)
+            space.shares.lock().level_of(party, proposed).max(of_voters)
         } else {
             of_voters
         }
     }
 
-    /// Returns the level of a party's share, also above the reserve. There, its proposer decides whether it applies.
-    pub fn share_level(&self, party: u32, now: Timestamp) -> SpaceLevel {
-        self.core.store.space().shares.lock().level_of(party, now)
+    /// True if a party has used half of the space above the reserve in a day. Its proposer decides the consequence.
+    pub fn has_used_share(&self, party: u32, now: Timestamp) -> bool {
+        self.core.store.space().shares.lock().level_of(party, now) > SpaceLevel::Sufficient
     }
 
     /// Counts the bytes of a party's entry for its share of the disk.
