@@ -25,7 +25,7 @@ use crate::lines::Chunks;
 use crate::output::Response;
 use crate::request_head::RequestHead;
 use crate::router::Parameters;
-use crate::same_origin::is_foreign_simple_request;
+use crate::same_origin::{is_foreign_simple_request, is_same_origin};
 use crate::{access, idempotency};
 
 /// Runs the steps in their order.
@@ -169,7 +169,11 @@ fn count(
         Counter::Nobody => (Limit::Free, subject),
         Counter::InResponse => return Ok(()),
     };
-    let is_foreign = limit == Limit::Authentication && is_foreign_simple_request(&request.headers);
+    // Every page passes the preflight of a protocol that is open to all origins.
+    let is_open = endpoint.protocol.exposed_to_all_origins().is_some();
+    let is_foreign = limit == Limit::Authentication
+        && (is_foreign_simple_request(&request.headers)
+            || (is_open && !is_same_origin(&request.headers)));
     let (limit_status, taken) = app.limits.take(limit, &RateLimitSubject { is_foreign, ..subject });
     context.counted = Some(limit_status);
     if matches!(endpoint.limit, Limit::Revocation | Limit::ClientRevocation(_)) {

@@ -83,3 +83,14 @@ async fn registrations_are_small_and_plain_and_never_close_the_registration() {
         assert_eq!(node.manage(Method::GET, &path, Value::Null).await.status, status);
     }
 }
+
+#[tokio::test]
+async fn the_registrations_of_a_foreign_page_block_no_login_of_its_visitor() {
+    let node = Node::with("limits.authentication", "2/hour").start().await;
+    for status in [404, 404, 429] {
+        let request = node.api.request(Method::POST, "/tenants/default/oauth/register");
+        let request = request.header("Origin", "https://evil.example").json(&json!({}));
+        assert_eq!(answer(request).await.status, status);
+    }
+    node.api.login("nobody@example.com", "Wrong-river-11!").await.expect_http(401);
+}
