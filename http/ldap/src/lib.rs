@@ -33,7 +33,7 @@ const SECTION: &str = records::LdapConnection::SECTION;
 
 const TAG: Tag = Tag {
     name: "ldap",
-    description: "LDAP and Active Directory; changes also need `users:write`, and a choice of servers `*`",
+    description: "LDAP and Active Directory; changes also need `users:write`, and other settings `*`",
     segments: &["ldap-connections"],
 };
 

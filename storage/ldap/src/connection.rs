@@ -1,6 +1,7 @@
 //! The LDAP connections of a tenant: create, change and delete them.
 //!
-//! Invariant: only a caller that may receive passwords chooses the servers. A login sends them the typed password.
+//! Invariant: only a caller that may receive passwords chooses the settings. A login sends the typed password to the
+//! servers, and a filter can test the stored ones.
 
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
@@ -155,11 +156,12 @@ impl Command for Update {
         if before.revision != revision {
             return Err(Rejection::Stale.into());
         }
-        let has_same_receiver = settings.has_same_receiver(&before.settings);
-        if bind_password.is_none() && !has_same_receiver {
+        if bind_password.is_none() && !settings.has_same_receiver(&before.settings) {
             return Err(Rejection::InvalidInput.into());
         }
-        if !has_same_receiver {
+        let is_disabling = before.settings.enabled
+            && settings == Settings { enabled: false, ..before.settings.clone() };
+        if settings != before.settings && !is_disabling {
             context.require(Impact::ReceivePasswords)?;
         }
         if settings.groups.is_none() && before.settings.groups.is_some() {
@@ -168,7 +170,7 @@ impl Command for Update {
         if settings.enabled != before.settings.enabled {
             ProviderEnd::switch(context, &id.to_string(), settings.enabled)?;
         }
-        if before.settings.enabled && !settings.enabled {
+        if is_disabling {
             context.growth = Growth::Never;
         }
         let bind_password = bind_password.unwrap_or(before.bind_password);

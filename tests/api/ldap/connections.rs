@@ -152,8 +152,10 @@ async fn only_a_key_with_every_scope_chooses_the_servers_that_receive_passwords(
     let path = format!("/ldap-connections/{}", ldap::connect(&node, directory.connection()).await);
     for (change, status) in [
         (json!({ "urls": ["ldap://127.0.0.1:1"], "bindPassword": "x" }), 403),
-        (json!({ "name": "Other", "bindPassword": "x" }), 200),
+        (json!({ "users": { "filter": "(userPassword>=a)" } }), 403),
+        (json!({ "bindPassword": "x" }), 200),
         (json!({ "enabled": false }), 200),
+        (json!({ "enabled": true }), 403),
     ] {
         send(Method::PATCH, &path, &change).await.expect_http(status);
     }
