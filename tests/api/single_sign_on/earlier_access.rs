@@ -159,11 +159,10 @@ async fn a_directory_that_has_moved_an_account_keeps_no_session_and_no_webhook()
     let other = ada.session.creates_organization("Other").await;
     node.verifies_domain(&corp.id, "example.com").await;
     let path = format!("/organizations/{}", corp.id);
-    let token =
-        node.manage(Method::POST, &format!("{path}/scim/token"), json!({})).await.text_of("token");
+    // An owner can use SCIM without a SCIM token.
     let scim = |method, path: &str, email: &str| {
-        let request = node.api.request(method, path).bearer_auth(&token);
-        answer(request.json(&json!({ "userName": email })))
+        let request = node.api.request(method, path).bearer_auth(&corp.owner.session.access_token);
+        answer(request.header("X-Organization-ID", &corp.id).json(&json!({ "userName": email })))
     };
     scim(Method::POST, "/scim/v2/Users", &ada.email).await.expect_http(201);
     for email in ["moved@example.com", &ada.email] {
@@ -174,6 +173,11 @@ async fn a_directory_that_has_moved_an_account_keeps_no_session_and_no_webhook()
     let request = node.api.request(Method::POST, "/webhooks").bearer_auth(&session.access_token);
     let webhook = json!({ "url": receiver.url(), "events": ["*"] });
     answer(request.header("X-Organization-ID", &other).json(&webhook)).await.expect_ok(201);
+    let owner = json!({ "userId": node.register_verified("bob").await.id, "role": "owner" });
+    node.manage(Method::POST, &format!("/organizations/{other}/members"), owner)
+        .await
+        .expect_ok(201);
+    session.post(&format!("/organizations/{other}/leave"), json!({})).await.expect_ok(200);
 
     node.manage(Method::DELETE, &format!("{path}/domains/example.com"), Value::Null)
         .await

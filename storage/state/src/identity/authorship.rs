@@ -134,8 +134,8 @@ impl ApplyContext<'_, '_> {
     ) -> Result<(), ApplyError> {
         if let (Principal::User { user, .. }, Some(id)) = (self.principal, self.organization_id()) {
             let addition = match ending {
-                Ending::Listed { .. } => Addition::Resource(id),
-                _ => Addition::Credential(id),
+                Ending::Invitation => Addition::Invitation(id),
+                _ => Addition::Resource(id),
             };
             DomainAccess::record(self, user, addition)?;
         }

@@ -21,12 +21,15 @@ use crate::identity::users::User;
 /// The changes of a step after which it processes no further account. One account can fill most of a log entry.
 const MAX_EARLIER_CHANGES: usize = 200;
 
+/// The number of organizations that a mark lists. The resources in the oldest one then end at once.
+const MAX_WITH_RESOURCES: usize = 200;
+
 /// A kind of access that a connection or directory has added.
 #[derive(Debug, Clone, Copy)]
 pub enum Addition {
-    /// A credential of an organization, such as an invitation.
-    Credential(OrganizationId),
-    /// Another thing that gives access to an organization, such as a connection.
+    /// An invitation to an organization.
+    Invitation(OrganizationId),
+    /// Another thing that gives access to an organization, such as a connection or a setup link.
     Resource(OrganizationId),
     /// A password, a passkey, a linked account, or another mailbox.
     LoginMethod,
@@ -38,7 +41,7 @@ pub struct DomainAccess {
     user: UserId,
     /// Time of the first added login method.
     methods_since: Option<Timestamp>,
-    /// The other organizations of the user that have an added resource.
+    /// The other organizations that have an added resource, also those that the user has left.
     with_resources: Vec<OrganizationId>,
 }
 
@@ -57,11 +60,11 @@ impl DomainAccess {
         addition: Addition,
     ) -> Result<(), ApplyError> {
         let manager = match context.principal {
-            Principal::User { .. } => {
+            Principal::User { user: caller, .. } if caller == user => {
                 let by_connection = context.session()?.connection.map(|(manager, _)| manager);
                 Self::manager_with_method(context, user)?.or(by_connection)
             }
-            Principal::Credential { .. } => context.organization_id(),
+            Principal::User { .. } | Principal::Credential { .. } => context.organization_id(),
             _ => None,
         };
         manager.map_or(Ok(()), |manager| Self::record_for(context, manager, user, addition))
@@ -92,12 +95,14 @@ impl DomainAccess {
         let new = Self { user, methods_since: None, with_resources: Vec::new() };
         let mut mark = context.get::<Self>((manager, user))?.unwrap_or(new);
         match addition {
-            Addition::Credential(id) | Addition::Resource(id) if id == manager => return Ok(()),
-            Addition::Credential(_) => {}
+            Addition::Invitation(id) | Addition::Resource(id) if id == manager => return Ok(()),
+            Addition::Invitation(_) => {}
             Addition::Resource(id) => {
-                let present = context.view().organization_ids(user)?;
-                mark.with_resources.retain(|other| *other != id && present.contains(other));
+                mark.with_resources.retain(|other| *other != id);
                 mark.with_resources.push(id);
+                if mark.with_resources.len() > MAX_WITH_RESOURCES {
+                    withdrawal::end_everything(context, mark.with_resources.remove(0), user)?;
+                }
             }
             Addition::LoginMethod => mark.methods_since = mark.methods_since.or(Some(context.now)),
         }
@@ -145,10 +150,11 @@ impl DomainAccess {
             // Personal keys end as after a new password.
             context.end_all_sessions(self.user, EndReason::PasswordChanged)?;
         }
+        for other in &self.with_resources {
+            withdrawal::end_everything(context, *other, self.user)?;
+        }
         for other in context.view().organization_ids(self.user)? {
-            if self.with_resources.contains(&other) {
-                withdrawal::end_everything(context, other, self.user)?;
-            } else if other != manager {
+            if other != manager && !self.with_resources.contains(&other) {
                 withdrawal::end_credentials(context, other, self.user)?;
             }
         }
