@@ -164,8 +164,7 @@ impl Core {
     fn apply_run(&self, tree: &Tree, run: Vec<EntryResponder<Types>>) -> Result<(), StorageError> {
         let mut replies = Vec::with_capacity(run.len());
         let mut transaction = Transaction::new(tree);
-        let mut last = None;
-        let mut membership = None;
+        let (mut last, mut membership) = (None, None);
         let (started, mut in_logic) = (Instant::now(), Duration::ZERO);
         for ((entry, responder), index) in run.into_iter().zip(tree.next_index()..) {
             if entry.log_id.index() != index {
