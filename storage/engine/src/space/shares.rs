@@ -31,7 +31,7 @@ pub(super) struct Shares {
 struct Share {
     /// The most space that was left at one of the party's entries.
     start: f64,
-    /// How often the entries have halved the space.
+    /// The number of times that the entries have halved the space.
     halvings: f64,
 }
 
