@@ -218,7 +218,7 @@ catalogue! {
     UnsupportedMediaType() = row(S::UNSUPPORTED_MEDIA_TYPE, "unsupported_media_type",
         "Send the body as Content-Type: application/json");
     /// The organization does not accept email addresses of the domain.
-    EmailDomainNotAllowed(DomainNotAllowed, AddressNotManaged, UnverifiedDomain) = row(S::UNPROCESSABLE_ENTITY, "email_domain_not_allowed",
+    EmailDomainNotAllowed(DomainNotAllowed, AddressNotManaged, UnverifiedDomain, AccountPrecedesDomain) = row(S::UNPROCESSABLE_ENTITY, "email_domain_not_allowed",
         "The organization does not accept email addresses of this domain; see its allowedDomains")
         .form(Some("email"));
     /// The TXT record that verifies a domain was not found.
@@ -330,6 +330,9 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         }
         Rejection::UnverifiedDomain => {
             "The address is in no verified domain of the organization; verify the domain, or invite the person"
+        }
+        Rejection::AccountPrecedesDomain => {
+            "The account is older than the organization's verification of its domain; change its address with a secret key"
         }
         Rejection::RegistrationClosed => {
             "The tenant accepts no new accounts; see its setting registration"

@@ -194,6 +194,7 @@ fn require_new_address(
     email: &str,
 ) -> Result<(), ApplyError> {
     require_address(context, scope, email)?;
+    DomainAccess::require_movable(context, &account.profile, email)?;
     // The address would be verified, and the user of an LDAP entry cannot be removed from the account.
     if !account.owner_verified && authority::owns_domain(context, scope, Some(email))? {
         account.require_local()?;

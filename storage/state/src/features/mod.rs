@@ -10,4 +10,5 @@ pub mod passkeys;
 pub mod password_login;
 pub mod password_reset;
 pub mod phones;
+pub mod recovery;
 pub mod upstream;

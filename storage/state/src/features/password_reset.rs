@@ -1,10 +1,12 @@
 //! Reset of a forgotten password by a mailed token, or by a link that a server passes on.
 
+use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::recovery;
 use crate::frame::capability::{Capability, CommandType, TokenType};
 use crate::frame::command::{ApplyError, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
@@ -14,6 +16,7 @@ use crate::frame::one_time_token::{Grant, OneTimeToken, TokenPayload};
 use crate::frame::outbox;
 use crate::frame::outbox::{Channel, OutgoingMessage, TokenMail, Urgency};
 use crate::frame::subject_index::{Subject, remove_tokens};
+use crate::frame::view::View;
 use crate::identity::email_verification::MailRequested;
 use crate::identity::impact::Impact;
 use crate::identity::login_policy::LoginMethod;
@@ -71,6 +74,14 @@ impl Reset {
         user.profile.id == self.user
             && self.email.as_ref().is_none_or(|email| user.profile.has_email(email))
             && user.generation() == self.generation
+    }
+
+    /// True if the account has a suspension that this token does not end.
+    pub fn is_barred(&self, view: &View<'_>, user: &User) -> Result<bool, StorageError> {
+        match self.email {
+            Some(_) => recovery::is_barred(view, user),
+            None => Ok(user.status == Status::Suspended),
+        }
     }
 }
 
@@ -130,8 +141,8 @@ impl Command for Request {
         let level = self.limit.take(context, &self.email)?;
         outbox::require_space_for(context, Channel::Mail, Urgency::Urgent)?;
         let user = context.view().user_by_email(&self.email)?;
-        if let Some(user) =
-            user.filter(|user| user.status != Status::Suspended && user.ldap.is_none())
+        if let Some(user) = user.filter(|user| user.ldap.is_none())
+            && !recovery::is_barred(&context.view(), &user)?
         {
             let generation = user.generation();
             let payload =
@@ -174,7 +185,7 @@ impl Command for Complete {
         let (token, reset) = OneTimeToken::find::<Reset>(context, self.token)?;
         let user = context.get::<User>(reset.user)?.filter(|user| reset.is_for(user));
         let mut user = user.ok_or(Rejection::InvalidToken)?;
-        if user.status == Status::Suspended {
+        if reset.is_barred(&context.view(), &user)? {
             return Err(Rejection::AccountSuspended.into());
         }
         token.consume(context, self.token)?;
@@ -186,6 +197,7 @@ impl Command for Complete {
         }
         if reset.email.is_some() {
             email_verification::claim(context, &mut user, self.notice.ok_or(Rejection::Stale)?)?;
+            recovery::recover(context, &mut user)?;
         }
         passwords::unlock(context, &user)?;
         device_tokens::end_all(context, reset.user);

@@ -6,6 +6,7 @@ use janua_base::encryption::Encrypted;
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
+use super::disown::enabled_under;
 use super::verification::continue_login;
 use super::{ENABLED, Factors, replace_app};
 use crate::features::passkeys::CeremonyPurpose;
@@ -69,13 +70,17 @@ impl Command for EnrollAtLogin {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<LoginOutcome, ApplyError> {
         let (login, mut user) = Login::resume(context, self.temp_token, Step::EnrollMfa)?;
+        let connection = context.view().connection_key(login.connection())?;
+        let connected = connection.map(|(organization, _)| organization);
         let verified = match self.factor {
             NewFactor::App { seed, time_step: Some(time_step), backup_codes }
                 if login.seed.as_ref() == Some(&seed) =>
             {
                 replace_app(context, &mut user, seed, time_step)?;
                 let factors = context.get::<Factors>(login.user)?.unwrap_or_default();
-                context.put::<Factors>(login.user, &Factors { backup_codes, ..factors })?;
+                let enabled_under = enabled_under(context, &user, connected)?;
+                let factors = Factors { backup_codes, enabled_under, ..factors };
+                context.put::<Factors>(login.user, &factors)?;
                 device_tokens::end_all(context, login.user);
                 context.record(PendingEvent::new(ENABLED, login.user).with("method", "totp"));
                 Ok(Method::Totp)
@@ -90,7 +95,7 @@ impl Command for EnrollAtLogin {
             }
             NewFactor::Passkey { challenge, passkey } => {
                 context.view().require_method(LoginMethod::Passkey)?;
-                if let Some((manager, _)) = context.view().connection_key(login.connection())? {
+                if let Some(manager) = connected {
                     DomainAccess::record_for(context, manager, login.user, Addition::LoginMethod)?;
                 }
                 Passkey { user: login.user, ..*passkey }.register(

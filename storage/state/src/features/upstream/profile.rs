@@ -42,6 +42,7 @@ impl Connection {
         if let Some(new) = &email
             && !(account.email_verified
                 && organizations::find(context, self.organization)?.accepts_address(Some(new))
+                && DomainAccess::may_move(&view, self.organization, profile, new)?
                 && !context.contains::<EmailOwner>(new)?)
         {
             email = None;

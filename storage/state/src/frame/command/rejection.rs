@@ -213,6 +213,8 @@ pub enum Rejection {
     MfaGroupInUse,
     /// A user who may have typed another person's email address into a directory would join a group.
     UnprovenName,
+    /// An organization would move an account out of a domain that it has verified after the account's creation.
+    AccountPrecedesDomain,
 }
 
 impl Rejection {

@@ -15,6 +15,7 @@ use crate::frame::outbox::{OutgoingMessage, TokenMail, Urgency};
 use crate::frame::subject_index::Subject;
 use crate::frame::{outbox, subject_index};
 use crate::identity::groups::{GroupSource, Scope};
+use crate::identity::organizations::domain_access::DomainAccess;
 use crate::identity::organizations::search;
 use crate::identity::users::{EmailOwner, PendingEmail, Profile, User};
 use crate::identity::{decisions, organizations, users};
@@ -62,6 +63,7 @@ impl Command for RequestChange {
         }
         context.view().require_no_directory(&user)?;
         require_no_waiting_directory(context, &user)?;
+        DomainAccess::require_movable(context, &user.profile, &self.email)?;
         context.view().require_domain_of(&self.email)?;
         context.require_protecting_passkey()?;
         self.limit.take(context, &self.email)?;

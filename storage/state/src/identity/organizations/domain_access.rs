@@ -3,20 +3,24 @@
 //! Invariant: it ends when the organization no longer manages the account.
 //!
 //! Decision: the account has the mark, not the credential, because one login method can add further ones.
-//! Earlier methods and authenticator apps stay. An organization could otherwise remove a second factor at will.
+//! Earlier methods stay. An organization could otherwise remove a second factor at will. Suspensions and authenticator
+//! apps give no access, and end by a recovery.
 
+use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, SessionId, UserId};
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::withdrawal;
 use crate::frame::authorization::Principal;
-use crate::frame::command::ApplyError;
+use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
 use crate::identity::proofs;
 use crate::identity::sessions::{self, EndReason};
-use crate::identity::users::User;
+use crate::identity::single_sign_on::{Domain, domain_of};
+use crate::identity::users::{Profile, User};
 
 /// The changes of a step after which it processes no further account. One account can fill most of a log entry.
 const MAX_EARLIER_CHANGES: usize = 200;
@@ -52,34 +56,73 @@ impl Record for DomainAccess {
 }
 
 impl DomainAccess {
-    /// Marks an account if the principal may be its organization: its directory, a login by its connection, or any login
-    /// after it has added a method.
+    /// Marks an account if the principal may be the organization that manages it.
     pub fn record(
         context: &mut ApplyContext<'_, '_>,
         user: UserId,
         addition: Addition,
     ) -> Result<(), ApplyError> {
-        let manager = match context.principal {
-            Principal::User { user: caller, .. } if caller == user => {
-                let by_connection = context.session()?.connection.map(|(manager, _)| manager);
-                Self::manager_with_method(context, user)?.or(by_connection)
-            }
-            Principal::User { .. } | Principal::Credential { .. } => context.organization_id(),
-            _ => None,
-        };
+        let manager = Self::organization_behind_principal(context, user)?;
         manager.map_or(Ok(()), |manager| Self::record_for(context, manager, user, addition))
     }
 
-    fn manager_with_method(
+    /// The organization that may be acting on an account: by a login, by its directory, or by one of its members.
+    fn organization_behind_principal(
         context: &ApplyContext<'_, '_>,
         user: UserId,
     ) -> Result<Option<OrganizationId>, ApplyError> {
-        let email = context.get::<User>(user)?.and_then(|user| user.profile.email);
-        let Some(manager) = context.view().organization_by_address(email.as_deref())? else {
-            return Ok(None);
-        };
-        let mark = context.get::<Self>((manager, user))?;
-        Ok(mark.and_then(|mark| mark.methods_since).map(|_| manager))
+        Ok(match context.principal {
+            Principal::User { user: caller, .. } if caller == user => {
+                let connected = context.session()?.connection.map(|(manager, _)| manager);
+                let Some(user) = context.get::<User>(user)? else { return Ok(None) };
+                Self::manager_behind_login(&context.view(), &user.profile, connected)?
+            }
+            Principal::User { .. } | Principal::Credential { .. } => context.organization_id(),
+            _ => None,
+        })
+    }
+
+    /// The manager of an account, if a login may be its own: one by its connection, or any after it has added a method.
+    pub(crate) fn manager_behind_login(
+        view: &View<'_>,
+        user: &Profile,
+        connected: Option<OrganizationId>,
+    ) -> Result<Option<OrganizationId>, StorageError> {
+        let Some(manager) = view.organization_by_address(user.email())? else { return Ok(None) };
+        let may_be_manager = connected == Some(manager)
+            || view
+                .get::<Self>((manager, user.id))?
+                .is_some_and(|mark| mark.methods_since.is_some());
+        Ok(may_be_manager.then_some(manager))
+    }
+
+    /// Rejects a new address that [`Self::may_move`] denies, if the principal may be the manager of the account.
+    pub fn require_movable(
+        context: &ApplyContext<'_, '_>,
+        user: &Profile,
+        email: &str,
+    ) -> Result<(), ApplyError> {
+        match Self::organization_behind_principal(context, user.id)? {
+            Some(acting) if !Self::may_move(&context.view(), acting, user, email)? => {
+                Err(Rejection::AccountPrecedesDomain.into())
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// False if the account would leave a domain that the organization has verified after the account's creation.
+    ///
+    /// Invariant: a party that holds a domain for a while cannot take the accounts that it has found there.
+    pub(crate) fn may_move(
+        view: &View<'_>,
+        organization: OrganizationId,
+        user: &Profile,
+        email: &str,
+    ) -> Result<bool, StorageError> {
+        let left = user.email().map(domain_of).filter(|present| *present != domain_of(email));
+        let Some(left) = left else { return Ok(true) };
+        let verified = view.get::<Domain>((organization, left))?.and_then(|domain| domain.verified);
+        Ok(verified.is_none_or(|verified| verified <= user.created))
     }
 
     /// Marks an account if this organization manages it.
