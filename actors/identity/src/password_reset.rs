@@ -18,7 +18,7 @@ use janua_services::hashing::Plaintext;
 use janua_state::features::password_reset::{Complete, CreateLink, Request, Reset};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::email_verification::MailRequested;
-use janua_state::identity::users::User;
+use janua_state::identity::users::{Status, User};
 
 use super::passwords::Rules;
 use crate::email_verification::EmailVerification;
@@ -103,7 +103,8 @@ impl<'a> PasswordReset<'a> {
 
     /// Rejects a token that cannot reset a password. The token remains unused.
     pub async fn check(self, token: &Secret) -> Result<(), RequestError> {
-        self.owner_of(token).await.map(drop)
+        let is_suspended = self.owner_of(token).await?.status == Status::Suspended;
+        if is_suspended { Err(Rejection::AccountSuspended.into()) } else { Ok(()) }
     }
 
     /// Finds the user whose password a token resets. This serves only to check and hash the new
@@ -111,12 +112,7 @@ impl<'a> PasswordReset<'a> {
     async fn owner_of(self, token: &Secret) -> Result<User, RequestError> {
         let reset: Reset = self.tenant.unused_token(&token.hash()).await?;
         let records = self.tenant.shard().read().await?;
-        let view = self.tenant.view(&records);
-        let user = view.get::<User>(reset.user)?.filter(|user| reset.is_for(user));
-        let user = user.ok_or(Rejection::InvalidToken)?;
-        if reset.is_barred(&view, &user)? {
-            return Err(Rejection::AccountSuspended.into());
-        }
-        Ok(user)
+        let user = self.tenant.view(&records).get::<User>(reset.user)?;
+        Ok(user.filter(|user| reset.is_for(user)).ok_or(Rejection::InvalidToken)?)
     }
 }

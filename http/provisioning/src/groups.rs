@@ -42,11 +42,10 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Create a group")
             .errors(&[Code::NameTaken]),
         get(ONE, READ, Limit::Api, show).describes("Get a group").errors(not_found),
-        patch(ONE, WRITE, Limit::Api, update).describes("Change a group").errors(&[
-            Code::ResourceNotFound,
-            Code::NameTaken,
-            Code::ManagedResource,
-        ]),
+        patch(ONE, WRITE, Limit::Api, update)
+            .describes("Change a group")
+            .with_recent_login(true)
+            .errors(&[Code::ResourceNotFound, Code::NameTaken, Code::ManagedResource]),
         delete(ONE, WRITE, Limit::Api, remove)
             .describes("Delete a group, which ends the access that it grants")
             .errors(&[Code::ResourceNotFound, Code::ManagedResource]),
@@ -55,6 +54,7 @@ fn endpoints() -> Vec<Endpoint> {
             .errors(not_found),
         put(MEMBER, WRITE, Limit::Api, |call, _: Empty| set_member(call, true))
             .describes("Add a user to a group")
+            .with_recent_login(true)
             .errors(&[Code::ResourceNotFound, Code::ValidationError, Code::ManagedResource]),
         delete(MEMBER, WRITE, Limit::Revocation, |call, _: Empty| set_member(call, false))
             .describes("Remove a user from a group")

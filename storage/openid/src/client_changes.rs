@@ -177,7 +177,7 @@ impl Command for UpdateClient {
         }
         let has_other_users = self.settings.access != client.settings.access
             || self.settings.subject != client.settings.subject;
-        context.require(self.settings.impact(&client.settings))?;
+        context.require(client.impact_of(&self.settings))?;
         context.record_author::<Client>(client.id, Ending::listed("client", client.id))?;
         let before = std::mem::replace(&mut client.settings, self.settings);
         client.revision += 1;

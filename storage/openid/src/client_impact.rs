@@ -25,6 +25,14 @@ impl Client {
         self.settings.is_privileged() || self.chosen_id.is_some()
     }
 
+    /// The impact of new settings. A stranger has chosen the redirect URIs of a self-registered client.
+    pub(crate) fn impact_of(&self, settings: &ClientSettings) -> Impact {
+        if self.is_self_registered() && settings.extends_access(&self.settings) {
+            return Impact::RouteLogins;
+        }
+        settings.impact(&self.settings)
+    }
+
     /// Checks the credentials after a change of the settings. `secret` replaces one that a weak caller has received.
     ///
     /// Invariant: no credential that `clients:write` alone has issued ever obtains the tokens of users.
@@ -62,6 +70,11 @@ impl Client {
 }
 
 impl ResourceServer {
+    /// The impact of its creation. It decides what tokens say, or lets the clients of strangers receive them.
+    pub fn impact(&self) -> Option<Impact> {
+        (self.allows_self_registered || !self.claims.is_empty()).then_some(Impact::RouteLogins)
+    }
+
     /// True if one of these scopes is new, and a privileged client still lists it from before its removal.
     pub(crate) fn restores_privilege(
         &self,
@@ -126,11 +139,12 @@ impl ClientSettings {
             || (before.requires_verified_email && !self.requires_verified_email)
     }
 
-    /// True if the client no longer requires PKCE, PAR or DPoP.
+    /// True if the client no longer requires PKCE, PAR or DPoP, or no longer rotates refresh tokens.
     fn drops_protection(&self, before: &Self) -> bool {
         (before.requires_pkce && !self.requires_pkce)
             || (before.requires_par && !self.requires_par)
             || (before.requires_dpop && !self.requires_dpop)
+            || (before.rotates_refresh_tokens && !self.rotates_refresh_tokens)
     }
 
     /// True if another party can act as the client, or if the client obtains other tokens.

@@ -175,9 +175,7 @@ impl Command for CreateResourceServer {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ResourceServer, ApplyError> {
         let Self(server) = self;
-        if !server.claims.is_empty() {
-            context.require(Impact::RouteLogins)?;
-        }
+        server.impact().map_or(Ok(()), |impact| context.require(impact))?;
         let key = without_final_slash(&server.identifier);
         if context.contains::<IdentifierOwner>(key)? {
             return Err(Rejection::IdentifierTaken.into());
@@ -213,7 +211,11 @@ impl Command for UpdateResourceServer {
         server.access_ttl = self.access_ttl.unwrap_or(server.access_ttl);
         server.allows_self_registered =
             self.allows_self_registered.unwrap_or(server.allows_self_registered);
-        server.history.record(&rights, &server.rights());
+        let new_rights = server.rights();
+        if server.allows_self_registered && new_rights.iter().any(|new| !rights.contains(new)) {
+            context.require(Impact::RouteLogins)?;
+        }
+        server.history.record(&rights, &new_rights);
         server.store(context)?;
         server.record(context, SERVER_UPDATED);
         Ok(server)

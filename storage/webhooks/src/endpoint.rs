@@ -13,6 +13,7 @@ use janua_state::frame::event_type::{EventType, matches};
 use janua_state::frame::feature_set::Feature;
 use janua_state::frame::record::{self, Bound, QuotaShare, Record};
 use janua_state::frame::snapshot::Snapshot;
+use janua_state::identity::authorship::Ending;
 use janua_state::identity::impact::Impact;
 use janua_state::identity::organizations;
 use serde::{Deserialize, Serialize};
@@ -372,6 +373,7 @@ impl Command for RotateSecret {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Webhook, ApplyError> {
         let mut webhook = Webhook::managed(context, self.id)?;
         context.require_feature(Feature::EventDelivery)?;
+        context.record_author::<Webhook>(self.id, Ending::listed("webhook", self.id))?;
         let expires = Timestamp(context.now.0.saturating_add(self.grace_ms));
         let secret = std::mem::replace(&mut webhook.secret, self.secret);
         webhook.previous_secret = Some(PreviousSecret { secret, expires });

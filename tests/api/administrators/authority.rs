@@ -29,6 +29,55 @@ async fn an_old_login_deletes_nothing_by_a_bulk_request() {
 }
 
 #[tokio::test]
+async fn an_old_login_changes_no_group_and_verifies_no_address() {
+    let node = Node::with("console.fresh", "1ms").start().await;
+    let ada = Administrator::with_role(&node, "admin").await;
+    let (alice, bob) = (node.register_verified("alice").await.id, node.register("bob").await.id);
+    let group = |name: &str| json!({ "displayName": name, "members": [{ "value": alice }] });
+    let created = answer(node.server(Method::POST, "/scim/v2/Groups").json(&group("IT"))).await;
+    let id = created.body["id"].as_str().unwrap();
+    let removal = json!({ "Operations": [{ "op": "remove", "path": "members" }] });
+    let verified = json!({ "email": "cfo@example.com", "emailVerified": true });
+    for (method, path, body) in [
+        (Method::POST, "/scim/v2/Groups".into(), group("Finance")),
+        (Method::PATCH, format!("/scim/v2/Groups/{id}"), removal),
+        (Method::PATCH, format!("/groups/{id}"), json!({ "name": "admins" })),
+        (Method::PUT, format!("/groups/{id}/members/{bob}"), json!({})),
+        (Method::PATCH, format!("/users/{alice}"), json!({ "emailVerified": false })),
+        (Method::PATCH, format!("/users/{bob}"), json!({ "emailVerified": true })),
+        (Method::POST, "/users".into(), verified),
+    ] {
+        let refused = ada.send(method, &path, body).await;
+        assert!(refused.text.contains("recent login"), "{path}: {}", refused.text);
+    }
+}
+
+#[tokio::test]
+async fn a_password_link_ends_with_the_authority_of_its_issuer() {
+    let node = Node::start().await;
+    let operator = Administrator::with_role(&node, "operator").await;
+    let ada = Administrator::with_role(&node, "admin").await;
+    let path = format!("/users/{}/password-link", node.register("alice").await.id);
+    let expect_ended = async |link: Response| {
+        let url = link.text_of("url");
+        let token = url.split_once("token=").expect("a token").1;
+        let reset = json!({ "token": token, "newPassword": "tulip-Gravel-91-orbit" });
+        node.api.post("/auth/password/reset", reset).await.expect_error(401, "invalid_token");
+    };
+    let link = ada.send(Method::POST, &path, json!({})).await;
+    operator.send(Method::DELETE, &ada.path(), json!({})).await.expect_ok(200);
+    expect_ended(link).await;
+
+    let key = json!({ "name": "Support", "type": "secret", "scopes": ["users:write"] });
+    let key = node.manage(Method::POST, "/api-keys", key).await;
+    let request = node.api.request(Method::POST, &path).header("X-API-Key", key.text_of("key"));
+    let link = answer(request).await;
+    let key = format!("/api-keys/{}", key.text_of("id"));
+    node.manage(Method::DELETE, &key, Value::Null).await.expect_ok(200);
+    expect_ended(link).await;
+}
+
+#[tokio::test]
 async fn an_old_login_tightens_the_rules_of_an_organization_and_weakens_none() {
     let node = Node::with("console.fresh", "1ms").start().await;
     let ada = Administrator::with_role(&node, "admin").await;

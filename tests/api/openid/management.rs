@@ -118,7 +118,18 @@ async fn a_self_registered_client_gains_no_privilege_by_a_change() {
     ] {
         node.manage(Method::PATCH, &path, body).await.expect_error(400, "validation_error");
     }
-    node.manage(Method::PATCH, &path, json!({ "enabled": false })).await.expect_ok(200);
+    let api = json!({ "name": "API", "identifier": "https://api.example/" });
+    node.manage(Method::POST, "/resource-servers", api).await.expect_ok(201);
+    let key = json!({ "name": "Clients", "type": "secret", "scopes": ["clients:write"] });
+    let key = node.manage(Method::POST, "/api-keys", key).await.text_of("key");
+    let change = |body: Value| {
+        let request = node.api.request(Method::PATCH, &path).header("X-API-Key", &key);
+        answer(request.json(&body))
+    };
+    change(json!({ "resources": [{ "identifier": "https://api.example/", "scopes": [] }] }))
+        .await
+        .expect_error(403, "insufficient_permissions");
+    change(json!({ "enabled": false })).await.expect_ok(200);
 }
 
 #[tokio::test]

@@ -38,7 +38,12 @@ pub fn admin_endpoints() -> Vec<Endpoint> {
         post("/users", WRITE, Limit::Api, create)
             .describes("Create a user")
             .errors(NEW_PASSWORD)
-            .errors(&[Code::EmailAlreadyExists, Code::UsernameTaken, Code::IdentifierTaken]),
+            .errors(&[
+                Code::EmailAlreadyExists,
+                Code::UsernameTaken,
+                Code::IdentifierTaken,
+                Code::ReauthenticationRequired,
+            ]),
         post("/users/import", WRITE, Limit::Api, import::import)
             .describes("Import or update users of another system, one JSON object per line")
             .errors(&[Code::ReauthenticationRequired]),

@@ -15,7 +15,6 @@ use janua_openid_actors::{NewResourceServer, Provider};
 use janua_openid_state::{
     self as records, CreateResourceServer, DeleteResourceServer, Scope, UpdateResourceServer,
 };
-use janua_state::identity::impact::Impact;
 use janua_state::identity::tenants::claims::ClaimDefinition;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -287,7 +286,7 @@ impl Section for ResourceServerSection {
         let mut found = Vec::new();
         for server in plan.view().list::<records::ResourceServer>(())? {
             let shown = ResourceServer::from(server.clone());
-            let impact = (!server.claims.is_empty()).then_some(Impact::RouteLogins);
+            let impact = server.impact();
             let resource = plan.resource(server.id, &server, &server.name, &shown)?;
             found.extend(resource.map(|one| Resource { impact, ..one }));
         }

@@ -15,6 +15,7 @@ use janua_state::identity::groups::{
     self, FormerGroups, GroupId, GroupMember, ScimGroup, Scope, default_role, record_members,
     remove_member,
 };
+use janua_state::identity::impact::Impact;
 use janua_state::identity::organizations::Member;
 use janua_state::identity::roles::RoleId;
 use janua_state::identity::users::User;
@@ -112,6 +113,7 @@ pub(super) fn change(
     }
     let group = context.get::<ScimGroup>((scope, id))?.ok_or(Rejection::NotFound)?;
     roles::require_grantable(context, scope, group.role)?;
+    context.require(Impact::DelegateAuthority)?;
     for member in &added {
         if !context.view().can_join_group(scope, id, member.user)? {
             return Err(Rejection::TooManyGroups.into());

@@ -5,7 +5,6 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::recovery;
 use crate::features::upstream::{CompletedLogin, FlowOutcome, NextStep};
 use crate::frame::capability::{Capability, CommandType, TokenType};
 use crate::frame::command::{ApplyError, Command, Rejection};
@@ -18,7 +17,7 @@ use crate::frame::subject_index::Subject;
 use crate::identity::email_verification::MailRequested;
 use crate::identity::login_policy::LoginMethod;
 use crate::identity::sessions::Method;
-use crate::identity::users::{AccountSource, NewUser};
+use crate::identity::users::{AccountSource, NewUser, Status};
 use crate::identity::{email_verification, users};
 
 /// Registration of the capability.
@@ -108,7 +107,7 @@ impl Send {
         let expires = Timestamp(context.now.0.saturating_add(self.mail.mail.ttl_ms));
         let user = context.view().user_by_email(&self.email)?;
         let is_accepted = match &user {
-            Some(user) => user.ldap.is_none() && !recovery::is_barred(&context.view(), user)?,
+            Some(user) => user.status != Status::Suspended && user.ldap.is_none(),
             None => self.may_sign_up && context.view().accepts_domain_of(&self.email)?,
         };
         if is_accepted {
@@ -151,7 +150,7 @@ impl Redeem {
         context.attempt_login(method, known.as_ref().map(|user| user.profile.id));
         let is_new_user = known.is_none();
         let mut user = match known {
-            Some(user) if recovery::is_barred(&context.view(), &user)? => {
+            Some(user) if user.status == Status::Suspended => {
                 return Err(Rejection::AccountSuspended.into());
             }
             Some(user) if user.generation() == link.generation => user,
@@ -163,7 +162,6 @@ impl Redeem {
         };
         token.consume(context, self.token)?;
         email_verification::claim(context, &mut user, self.notice)?;
-        recovery::recover(context, &mut user)?;
         let login = CompletedLogin { method, is_new_user, provider: None, auth_time: None };
         let outcome = self.next.run(context, &mut user, login)?;
         user.save(context)?;

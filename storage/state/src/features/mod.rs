@@ -10,5 +10,4 @@ pub mod passkeys;
 pub mod password_login;
 pub mod password_reset;
 pub mod phones;
-pub mod recovery;
 pub mod upstream;

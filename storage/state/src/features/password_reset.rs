@@ -1,12 +1,11 @@
 //! Reset of a forgotten password by a mailed token, or by a link that a server passes on.
 
-use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::recovery;
+use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, CommandType, TokenType};
 use crate::frame::command::{ApplyError, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
@@ -15,8 +14,9 @@ use crate::frame::limits::ActionLimit;
 use crate::frame::one_time_token::{Grant, OneTimeToken, TokenPayload};
 use crate::frame::outbox;
 use crate::frame::outbox::{Channel, OutgoingMessage, TokenMail, Urgency};
+use crate::frame::permission::Permission;
 use crate::frame::subject_index::{Subject, remove_tokens};
-use crate::frame::view::View;
+use crate::identity::authorship::Ending;
 use crate::identity::email_verification::MailRequested;
 use crate::identity::impact::Impact;
 use crate::identity::login_policy::LoginMethod;
@@ -53,6 +53,8 @@ pub struct Reset {
     pub email: Option<String>,
     /// Generation of the password. The token ends with another password.
     pub generation: u32,
+    /// The server that has created the link. The link ends with its permission.
+    pub issuer: Option<Principal>,
 }
 
 impl TokenPayload for Reset {
@@ -74,14 +76,6 @@ impl Reset {
         user.profile.id == self.user
             && self.email.as_ref().is_none_or(|email| user.profile.has_email(email))
             && user.generation() == self.generation
-    }
-
-    /// True if the account has a suspension that this token does not end.
-    pub fn is_barred(&self, view: &View<'_>, user: &User) -> Result<bool, StorageError> {
-        match self.email {
-            Some(_) => recovery::is_barred(view, user),
-            None => Ok(user.status == Status::Suspended),
-        }
     }
 }
 
@@ -141,12 +135,16 @@ impl Command for Request {
         let level = self.limit.take(context, &self.email)?;
         outbox::require_space_for(context, Channel::Mail, Urgency::Urgent)?;
         let user = context.view().user_by_email(&self.email)?;
-        if let Some(user) = user.filter(|user| user.ldap.is_none())
-            && !recovery::is_barred(&context.view(), &user)?
+        if let Some(user) =
+            user.filter(|user| user.status != Status::Suspended && user.ldap.is_none())
         {
             let generation = user.generation();
-            let payload =
-                Reset { user: user.profile.id, email: Some(self.email.clone()), generation };
+            let payload = Reset {
+                user: user.profile.id,
+                email: Some(self.email.clone()),
+                generation,
+                issuer: None,
+            };
             self.mail.send_to(context, Subject::Address(&self.email), &payload, Urgency::Urgent)?;
             users::record_mail(context, user.profile.id, "password_reset");
         }
@@ -169,8 +167,10 @@ impl Command for CreateLink {
         remove_tokens(context, Subject::User(self.user), |_, token| {
             Ok(token.payload::<Reset>()?.is_some_and(|reset| reset.email.is_none()))
         })?;
-        let payload = Reset { user: self.user, email: None, generation: user.generation() };
+        let (generation, issuer) = (user.generation(), Some(context.principal));
+        let payload = Reset { user: self.user, email: None, generation, issuer };
         let expires = OneTimeToken::issue(context, self.token, &payload, self.ttl_ms)?;
+        context.record_author::<OneTimeToken>(self.token, Ending::Token)?;
         context.record(PendingEvent::new(LINK_CREATED, self.user));
         Ok(CreatedLink { user: self.user, expires })
     }
@@ -185,7 +185,12 @@ impl Command for Complete {
         let (token, reset) = OneTimeToken::find::<Reset>(context, self.token)?;
         let user = context.get::<User>(reset.user)?.filter(|user| reset.is_for(user));
         let mut user = user.ok_or(Rejection::InvalidToken)?;
-        if reset.is_barred(&context.view(), &user)? {
+        if let Some(issuer) = reset.issuer
+            && !issuer.permissions(context)?.covers(&Permission::new("users:write"))
+        {
+            return Err(Rejection::InvalidToken.into());
+        }
+        if user.status == Status::Suspended {
             return Err(Rejection::AccountSuspended.into());
         }
         token.consume(context, self.token)?;
@@ -197,7 +202,6 @@ impl Command for Complete {
         }
         if reset.email.is_some() {
             email_verification::claim(context, &mut user, self.notice.ok_or(Rejection::Stale)?)?;
-            recovery::recover(context, &mut user)?;
         }
         passwords::unlock(context, &user)?;
         device_tokens::end_all(context, reset.user);

@@ -43,6 +43,8 @@ pub enum Ending {
     Listed { kind: String, id: String },
     /// The API key remains and is listed. Its secret can gain no further rights.
     ApiKey,
+    /// The one-time token is removed.
+    Token,
 }
 
 impl Ending {
@@ -107,6 +109,10 @@ impl Authorship {
                 record::decode::<Impersonation>(&value)?.end(context)?;
                 return Ok(None);
             }
+            Ending::Token => {
+                context.delete_key(self.key);
+                return Ok(None);
+            }
             Ending::Invitation => record::decode::<Invitation>(&value)?.withdraw(context)?,
             Ending::Credential { kind, organization, token } => {
                 (registry().credential(kind)?.withdraw)(context, organization, token)?;
@@ -141,7 +147,7 @@ impl ApplyContext<'_, '_> {
         }
         let (author, ending) = match (authors::administrator(self)?, ending) {
             (Some(author), ending) => (Some(author), ending),
-            (None, Ending::Impersonation) => return Ok(()),
+            (None, Ending::Impersonation | Ending::Token) => return Ok(()),
             (None, Ending::Invitation) => {
                 (self.inherited_author()?, Ending::listed("invitation", self.organization()?.id))
             }

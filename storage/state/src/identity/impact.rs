@@ -8,7 +8,9 @@ use serde::{Deserialize, Serialize};
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
+use crate::frame::event::PendingEvent;
 use crate::frame::permission::{Permission, Permissions};
+use crate::identity::groups::GROUP_UPDATED;
 
 /// An effect that needs a scope of a secret key, or a recent login of an administrator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -89,12 +91,15 @@ impl ApplyContext<'_, '_> {
         }
     }
 
-    /// Treats each event of a deletion as [`Impact::Delete`], so that no command can omit it.
+    /// Requires a recent login for each event of a deletion or of a changed group, so that no command can omit it.
+    /// The name and the members of a group decide about access to applications, and about second factors.
     pub(crate) fn require_recorded_impacts(&mut self) -> Result<(), ApplyError> {
-        if self.has_old_login()
-            && self.last_event(|event| event.event_type.name.ends_with("deleted")).is_some()
-        {
-            self.require(Impact::Delete)?;
+        let is_sensitive = |event: &PendingEvent| {
+            event.event_type.name.ends_with("deleted")
+                || event.event_type.name == GROUP_UPDATED.name
+        };
+        if self.has_old_login() && self.last_event(is_sensitive).is_some() {
+            return Err(Rejection::OldConsoleLogin.into());
         }
         Ok(())
     }

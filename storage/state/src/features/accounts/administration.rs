@@ -136,6 +136,9 @@ impl Command for UpdateAccount {
         search::update(context, &before, &user.profile)?;
         let email_verified = self.email_verified.filter(|_| user.profile.email.is_some());
         if let Some(verified) = email_verified {
+            if verified != user.owner_verified {
+                context.require(Impact::DelegateAuthority)?;
+            }
             user.set_owner_verified(verified, context.now);
         }
         set("emailVerified", &mut user.profile.email_verified, email_verified, &mut fields);

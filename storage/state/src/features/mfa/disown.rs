@@ -7,7 +7,6 @@
 //! possible until a code was presented.
 
 use janua_base::error::StorageError;
-use janua_base::ids::OrganizationId;
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
@@ -17,10 +16,8 @@ use super::verification::unlock;
 use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
-use crate::identity::organizations::domain_access::DomainAccess;
 use crate::identity::sessions::{Login, LoginOutcome, NewSession, Step};
-use crate::identity::single_sign_on::domain_of;
-use crate::identity::users::{Passkey, User};
+use crate::identity::users::User;
 use crate::identity::{proofs, sessions};
 
 /// Removes an authenticator app that the owner of the address has not set up, and continues their login.
@@ -49,40 +46,11 @@ pub(super) fn mark_unconfirmed(
     Ok(context.put::<Factors>(user, &factors)?)
 }
 
-/// The value of [`Factors::enabled_under`] for a first app. `connected` is the organization of the login's connection.
-pub(super) fn enabled_under(
-    context: &ApplyContext<'_, '_>,
-    user: &User,
-    connected: Option<OrganizationId>,
-) -> Result<Option<(OrganizationId, String)>, StorageError> {
-    let manager = DomainAccess::manager_behind_login(&context.view(), &user.profile, connected)?;
-    Ok(manager.zip(user.profile.email().map(|email| domain_of(email).into())))
-}
-
-/// Marks the app as unconfirmed after a mailed proof, if an organization that has lost the domain may have enabled it.
-pub(crate) fn doubt_app_of_former_manager(
-    context: &mut ApplyContext<'_, '_>,
-    user: &User,
-) -> Result<(), StorageError> {
-    let (id, email) = (user.profile.id, user.profile.email());
-    if let Some(factors) = context.get::<Factors>(id)?
-        && let Some((manager, domain)) = &factors.enabled_under
-        && email.map(domain_of) == Some(domain)
-        && !context.view().manages(*manager, email)?
-    {
-        context.put::<Factors>(id, &Factors { unconfirmed: true, ..factors })?;
-    }
-    Ok(())
-}
-
 impl Disown {
-    /// True if the app of a user may be a stranger's. The password of a directory is no proof of the mailbox, and a
-    /// passkey must not be skipped.
+    /// True if the app of a user may be a stranger's. The password of a directory is no proof of the mailbox.
     pub fn is_possible(view: &View<'_>, user: &User) -> Result<bool, StorageError> {
         let factors = view.get::<Factors>(user.profile.id)?;
-        Ok(user.ldap.is_none()
-            && factors.is_some_and(|factors| factors.unconfirmed)
-            && view.list::<Passkey>(user.profile.id)?.is_empty())
+        Ok(user.ldap.is_none() && factors.is_some_and(|factors| factors.unconfirmed))
     }
 }
 

@@ -7,7 +7,6 @@ use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
-use super::disown::enabled_under;
 use super::factors::{Factors, Totp};
 use super::verification::{Guesses, Proof, unlock};
 use super::{DISABLED, ENABLED};
@@ -102,14 +101,11 @@ impl Command for Enable {
         if !self.time_step.is_some_and(|time_step| app.take(self.generation, time_step)) {
             return Err(guesses.count(context, Method::Totp)?);
         }
-        let mut user = context.user()?;
-        if factors.totp.replace(app).is_none() {
-            let connected = context.session()?.connection.map(|(organization, _)| organization);
-            factors.enabled_under = enabled_under(context, &user, connected)?;
-        }
+        factors.totp = Some(app);
         factors.backup_codes = self.backup_codes;
         factors.record_verification(session, context.now);
         context.put::<Factors>(id, &factors)?;
+        let mut user = context.user()?;
         user.profile.mfa_enabled = true;
         user.save(context)?;
         device_tokens::end_all(context, id);

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use janua_base::encryption::Encrypted;
-use janua_base::ids::{OrganizationId, SessionId, UserId};
+use janua_base::ids::{SessionId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -36,9 +36,6 @@ pub struct Factors {
     /// True if the app was enabled before the owner of the address signed in, and no code was
     /// presented since: it may belong to a stranger.
     pub unconfirmed: bool,
-    /// The organization that may have enabled the app, and its domain at that time. A code after the end of that
-    /// domain clears it.
-    pub enabled_under: Option<(OrganizationId, String)>,
 }
 
 /// An authenticator app (RFC 6238).

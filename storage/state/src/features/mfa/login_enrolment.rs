@@ -6,7 +6,6 @@ use janua_base::encryption::Encrypted;
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
-use super::disown::enabled_under;
 use super::verification::continue_login;
 use super::{ENABLED, Factors, replace_app};
 use crate::features::passkeys::CeremonyPurpose;
@@ -70,17 +69,13 @@ impl Command for EnrollAtLogin {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<LoginOutcome, ApplyError> {
         let (login, mut user) = Login::resume(context, self.temp_token, Step::EnrollMfa)?;
-        let connection = context.view().connection_key(login.connection())?;
-        let connected = connection.map(|(organization, _)| organization);
         let verified = match self.factor {
             NewFactor::App { seed, time_step: Some(time_step), backup_codes }
                 if login.seed.as_ref() == Some(&seed) =>
             {
                 replace_app(context, &mut user, seed, time_step)?;
                 let factors = context.get::<Factors>(login.user)?.unwrap_or_default();
-                let enabled_under = enabled_under(context, &user, connected)?;
-                let factors = Factors { backup_codes, enabled_under, ..factors };
-                context.put::<Factors>(login.user, &factors)?;
+                context.put::<Factors>(login.user, &Factors { backup_codes, ..factors })?;
                 device_tokens::end_all(context, login.user);
                 context.record(PendingEvent::new(ENABLED, login.user).with("method", "totp"));
                 Ok(Method::Totp)
@@ -95,7 +90,7 @@ impl Command for EnrollAtLogin {
             }
             NewFactor::Passkey { challenge, passkey } => {
                 context.view().require_method(LoginMethod::Passkey)?;
-                if let Some(manager) = connected {
+                if let Some((manager, _)) = context.view().connection_key(login.connection())? {
                     DomainAccess::record_for(context, manager, login.user, Addition::LoginMethod)?;
                 }
                 Passkey { user: login.user, ..*passkey }.register(

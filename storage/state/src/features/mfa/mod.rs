@@ -7,7 +7,6 @@ mod login_enrolment;
 mod verification;
 
 pub use disown::Disown;
-pub(super) use disown::doubt_app_of_former_manager;
 pub use enrolment::{Disable, Enable, Enroll, RenewBackupCodes, disable, replace_app};
 pub(crate) use enrolment::{import_app, reset};
 pub use factors::{FactorVerification, Factors, Totp, VERIFICATION_TTL};

@@ -197,11 +197,6 @@ impl<'a> Guesses<'a> {
             return Err(self.count(context, method)?);
         }
         factors.unconfirmed = false;
-        if let Some((manager, _)) = factors.enabled_under
-            && !context.view().manages_user(manager, self.user)?
-        {
-            factors.enabled_under = None;
-        }
         context.put::<Factors>(self.user, &factors)?;
         context.delete::<FailedCodes>(self.key());
         Ok(method)

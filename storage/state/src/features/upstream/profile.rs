@@ -56,12 +56,7 @@ impl Connection {
             organizations::revoke_invitation(context, new, self.organization)?;
         }
         if email.is_some() {
-            DomainAccess::record_for(
-                context,
-                self.organization,
-                profile.id,
-                Addition::LoginMethod,
-            )?;
+            DomainAccess::record_for(context, self.organization, profile.id, Addition::Address)?;
         }
         user.save(context)?;
         let (first_name, last_name) = (first_name.map(Some), last_name.map(Some));

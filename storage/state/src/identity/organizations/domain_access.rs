@@ -3,8 +3,7 @@
 //! Invariant: it ends when the organization no longer manages the account.
 //!
 //! Decision: the account has the mark, not the credential, because one login method can add further ones.
-//! Earlier methods stay. An organization could otherwise remove a second factor at will. Suspensions and authenticator
-//! apps give no access, and end by a recovery.
+//! Earlier methods and authenticator apps stay. An organization could otherwise remove a second factor at will.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, SessionId, UserId};
@@ -20,7 +19,7 @@ use crate::frame::view::View;
 use crate::identity::proofs;
 use crate::identity::sessions::{self, EndReason};
 use crate::identity::single_sign_on::{Domain, domain_of};
-use crate::identity::users::{Profile, User};
+use crate::identity::users::{self, Profile, SuspendedBy, User};
 
 /// The changes of a step after which it processes no further account. One account can fill most of a log entry.
 const MAX_EARLIER_CHANGES: usize = 200;
@@ -35,8 +34,10 @@ pub enum Addition {
     Invitation(OrganizationId),
     /// Another thing that gives access to an organization, such as a connection or a setup link.
     Resource(OrganizationId),
-    /// A password, a passkey, a linked account, or another mailbox.
+    /// A password, a passkey or a linked account.
     LoginMethod,
+    /// Another address in the organization's domains. The organization may read that mailbox.
+    Address,
 }
 
 /// The mark of an account, by the organization that manages it.
@@ -47,12 +48,24 @@ pub struct DomainAccess {
     methods_since: Option<Timestamp>,
     /// The other organizations that have an added resource, also those that the user has left.
     with_resources: Vec<OrganizationId>,
+    /// True if the account is older than the verification of its domain, and has received another address.
+    is_renamed: bool,
 }
 
 impl Record for DomainAccess {
     const KIND: u16 = 115;
     const BOUND: Bound = Bound::Per("User");
     type Key<'a> = (OrganizationId, UserId);
+}
+
+/// An organization whose mark has a login method. It leads to the mark after the organization has lost the domain.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct MethodAuthor(OrganizationId);
+
+impl Record for MethodAuthor {
+    const KIND: u16 = 117;
+    const BOUND: Bound = Bound::Per("User");
+    type Key<'a> = (UserId, OrganizationId);
 }
 
 impl DomainAccess {
@@ -83,17 +96,20 @@ impl DomainAccess {
     }
 
     /// The manager of an account, if a login may be its own: one by its connection, or any after it has added a method.
-    pub(crate) fn manager_behind_login(
+    ///
+    /// # Errors
+    /// `SessionRevoked` if a former manager has added a method. A later step ends all logins of the account.
+    fn manager_behind_login(
         view: &View<'_>,
         user: &Profile,
         connected: Option<OrganizationId>,
-    ) -> Result<Option<OrganizationId>, StorageError> {
-        let Some(manager) = view.organization_by_address(user.email())? else { return Ok(None) };
-        let may_be_manager = connected == Some(manager)
-            || view
-                .get::<Self>((manager, user.id))?
-                .is_some_and(|mark| mark.methods_since.is_some());
-        Ok(may_be_manager.then_some(manager))
+    ) -> Result<Option<OrganizationId>, ApplyError> {
+        let manager = view.organization_by_address(user.email())?;
+        let authors = view.list::<MethodAuthor>(user.id)?;
+        if authors.iter().any(|author| Some(author.0) != manager) {
+            return Err(Rejection::SessionRevoked.into());
+        }
+        Ok(manager.filter(|_| connected == manager || !authors.is_empty()))
     }
 
     /// Rejects a new address that [`Self::may_move`] denies, if the principal may be the manager of the account.
@@ -119,10 +135,19 @@ impl DomainAccess {
         user: &Profile,
         email: &str,
     ) -> Result<bool, StorageError> {
-        let left = user.email().map(domain_of).filter(|present| *present != domain_of(email));
-        let Some(left) = left else { return Ok(true) };
-        let verified = view.get::<Domain>((organization, left))?.and_then(|domain| domain.verified);
-        Ok(verified.is_none_or(|verified| verified <= user.created))
+        let stays = user.email().map(domain_of) == Some(domain_of(email));
+        Ok(stays || !Self::was_found(view, organization, user)?)
+    }
+
+    /// True if the organization has verified the domain of an account after the account's creation.
+    fn was_found(
+        view: &View<'_>,
+        organization: OrganizationId,
+        user: &Profile,
+    ) -> Result<bool, StorageError> {
+        let Some(email) = user.email() else { return Ok(false) };
+        let domain = view.get::<Domain>((organization, domain_of(email)))?;
+        Ok(domain.and_then(|domain| domain.verified) > Some(user.created))
     }
 
     /// Marks an account if this organization manages it.
@@ -132,10 +157,11 @@ impl DomainAccess {
         user: UserId,
         addition: Addition,
     ) -> Result<(), ApplyError> {
-        if !context.view().manages_user(manager, user)? {
+        let Some(User { profile, .. }) = context.get(user)? else { return Ok(()) };
+        if !context.view().manages(manager, profile.email())? {
             return Ok(());
         }
-        let new = Self { user, methods_since: None, with_resources: Vec::new() };
+        let new = Self { user, methods_since: None, with_resources: Vec::new(), is_renamed: false };
         let mut mark = context.get::<Self>((manager, user))?.unwrap_or(new);
         match addition {
             Addition::Invitation(id) | Addition::Resource(id) if id == manager => return Ok(()),
@@ -147,7 +173,12 @@ impl DomainAccess {
                     withdrawal::end_everything(context, mark.with_resources.remove(0), user)?;
                 }
             }
-            Addition::LoginMethod => mark.methods_since = mark.methods_since.or(Some(context.now)),
+            Addition::LoginMethod | Addition::Address => {
+                mark.methods_since = mark.methods_since.or(Some(context.now));
+                mark.is_renamed |= matches!(addition, Addition::Address)
+                    && Self::was_found(&context.view(), manager, &profile)?;
+                context.put::<MethodAuthor>((user, manager), &MethodAuthor(manager))?;
+            }
         }
         Ok(context.put::<Self>((manager, user), &mark)?)
     }
@@ -158,10 +189,11 @@ impl DomainAccess {
         user: &mut User,
         former: Option<&str>,
     ) -> Result<(), ApplyError> {
+        let acting = Self::organization_behind_principal(context, user.profile.id)?;
         let Some(manager) = context.view().organization_by_address(former)? else { return Ok(()) };
         if context.view().manages(manager, user.profile.email())? {
-            // The organization may read the new mailbox, sign in, and restore the address.
-            return Self::record(context, user.profile.id, Addition::LoginMethod);
+            let Some(acting) = acting else { return Ok(()) };
+            return Self::record_for(context, acting, user.profile.id, Addition::Address);
         }
         if let Some(mark) = context.get::<Self>((manager, user.profile.id))? {
             let own = context.user_session().ok().map(|(_, session)| session);
@@ -173,9 +205,14 @@ impl DomainAccess {
     /// Removes the mark of an account that ends.
     pub(super) fn erase(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyError> {
         if let Some(manager) = context.view().organization_by_address(user.profile.email())? {
-            context.delete::<Self>((manager, user.profile.id));
+            Self::delete(context, manager, user.profile.id);
         }
         Ok(())
+    }
+
+    fn delete(context: &mut ApplyContext<'_, '_>, manager: OrganizationId, user: UserId) {
+        context.delete::<Self>((manager, user));
+        context.delete::<MethodAuthor>((user, manager));
     }
 
     fn end(
@@ -201,7 +238,7 @@ impl DomainAccess {
                 withdrawal::end_credentials(context, other, self.user)?;
             }
         }
-        context.delete::<Self>((manager, self.user));
+        Self::delete(context, manager, self.user);
         Ok(())
     }
 }
@@ -248,10 +285,14 @@ impl Record for DomainWithdrawal {
             match context.get::<User>(entry.user)? {
                 Some(user) if context.view().manages(manager, user.profile.email())? => {}
                 Some(mut user) => {
+                    // The new mailbox may be the organization's, and the former one another person's by now.
+                    if entry.is_renamed {
+                        users::suspend(context, &mut user, SuspendedBy::Server)?;
+                    }
                     entry.end(context, manager, &mut user, None)?;
                     user.save(context)?;
                 }
-                None => context.delete_key(key.clone()),
+                None => DomainAccess::delete(context, manager, entry.user),
             }
             context.reads += READS;
             self.after = Some(key);

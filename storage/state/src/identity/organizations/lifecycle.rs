@@ -163,7 +163,9 @@ impl Command for Update {
             require_owner(context)?;
         }
         organization.set_server_fields(context, before.server_fields())?;
-        if organization.settings.weakens(&before.settings) {
+        if organization.settings.weakens(&before.settings)
+            || organization.features != before.features
+        {
             context.require(Impact::WeakenRule)?;
         }
         if organization.slug != before.slug {

@@ -102,6 +102,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<withdrawal::TenantWithdrawal>(),
         RecordType::of::<domain_access::DomainAccess>(),
         RecordType::of::<domain_access::DomainWithdrawal>(),
+        RecordType::of::<domain_access::MethodAuthor>(),
         // Behind the records that it counts: the removal of an organization follows this order.
         RecordType::of::<MemberCounts>(),
         RecordType::of::<Removal>(),

@@ -6,13 +6,13 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
-use super::{MEMBER_REACTIVATED, MEMBER_SUSPENDED, Member, Organization, event};
+use super::{MEMBER_REACTIVATED, MEMBER_SUSPENDED, Member, event};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::record::{Bound, Record};
 use crate::identity::impact::Impact;
-use crate::identity::users::{self, SuspendedBy, User};
+use crate::identity::users::{SuspendedBy, User};
 
 /// The suspension of a former member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -103,21 +103,6 @@ pub(crate) fn record_for_account(
         member.record_suspension(context, is_suspended);
     }
     Ok(())
-}
-
-/// Replaces a directory's suspension of an account by that of a guest. The caller saves the user.
-pub(crate) fn limit_to_membership(
-    context: &mut ApplyContext<'_, '_>,
-    user: &mut User,
-    organization: OrganizationId,
-) -> Result<(), ApplyError> {
-    let id = user.profile.id;
-    if let Some(member) = context.get::<Member>((organization, id))? {
-        member.set_suspended(context, true)?;
-    } else if context.contains::<Organization>(organization)? {
-        context.put::<RetainedSuspension>((id, organization), &RetainedSuspension(organization))?;
-    }
-    users::reactivate(context, user, SuspendedBy::ScimClient(organization))
 }
 
 /// Ends the suspensions of a user in all organizations.

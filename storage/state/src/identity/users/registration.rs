@@ -11,6 +11,7 @@ use super::{AccountSource, CREATED, EmailOwner, Profile, Status, User, search, u
 use crate::frame::command::{ApplyError, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
+use crate::identity::impact::Impact;
 use crate::identity::sessions::{Login, LoginKind, LoginOutcome, Method, NewSession};
 use crate::identity::{decisions, sessions};
 
@@ -115,6 +116,9 @@ impl NewUser {
         source: AccountSource,
     ) -> Result<User, ApplyError> {
         let status = source.admit(&context.view(), self.email.as_deref())?;
+        if self.email_verified {
+            context.require(Impact::DelegateAuthority)?;
+        }
         if let Some(email) = &self.email
             && context.contains::<EmailOwner>(email)?
         {

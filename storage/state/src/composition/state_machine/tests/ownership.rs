@@ -85,7 +85,10 @@ impl World {
                 self.redeem_link(hash, 60, OWNER).expect("a login")
             }
             AddressProof::Reset => {
-                self.issue(hash, &Reset { user: user(1), email: Some(email(1)), generation });
+                self.issue(
+                    hash,
+                    &Reset { user: user(1), email: Some(email(1)), generation, issuer: None },
+                );
                 let (password, notice) = ("new".into(), notice());
                 self.propose(Complete { token: hash, password, notice: Some(notice) })
                     .expect("a reset");
