@@ -12,6 +12,7 @@ use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::snapshot::Snapshot;
 use janua_state::frame::view::View;
+use janua_state::identity::sessions::EndReason;
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
@@ -342,6 +343,23 @@ pub(crate) fn revoke_access(
     for grant in context.list::<Grant>(user.profile.id)? {
         grant.record_revocation(context)?;
         Grant::forget(context, grant.user, grant.client)?;
+    }
+    Ok(())
+}
+
+/// Revokes the grants of self-registered clients after a new password. A thief may have allowed their own client.
+pub(crate) fn end_all_sessions(
+    context: &mut ApplyContext<'_, '_>,
+    user: UserId,
+    reason: EndReason,
+) -> Result<(), StorageError> {
+    if !matches!(reason, EndReason::PasswordChanged | EndReason::PasswordReset) {
+        return Ok(());
+    }
+    for grant in context.list::<Grant>(user)? {
+        if grant.read_client(&context.view())?.is_some_and(|client| client.is_self_registered()) {
+            grant.revoke(context)?;
+        }
     }
     Ok(())
 }

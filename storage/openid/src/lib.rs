@@ -140,6 +140,7 @@ pub static CAPABILITY: Capability = Capability {
     hooks: Hooks {
         erase_user: Some(grant::erase_user),
         revoke_access: Some(grant::revoke_access),
+        end_all_sessions: Some(grant::end_all_sessions),
         object_name: Some(events::object_name),
         update_user: Some(claims::update_user),
         relies_on_factor: Some(client_index::relies_on_factor),

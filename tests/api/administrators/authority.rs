@@ -46,6 +46,9 @@ async fn an_old_login_changes_no_group_and_verifies_no_address() {
         (Method::PATCH, format!("/users/{alice}"), json!({ "emailVerified": false })),
         (Method::PATCH, format!("/users/{bob}"), json!({ "emailVerified": true })),
         (Method::POST, "/users".into(), verified),
+        (Method::POST, "/users".into(), json!({ "email": "eve@example.com", "externalId": "1" })),
+        (Method::PATCH, format!("/users/{bob}"), json!({ "appMetadata": { "role": "admin" } })),
+        (Method::POST, "/organizations".into(), json!({ "name": "Evil", "features": ["sso"] })),
     ] {
         let refused = ada.send(method, &path, body).await;
         assert!(refused.text.contains("recent login"), "{path}: {}", refused.text);
@@ -68,13 +71,27 @@ async fn a_password_link_ends_with_the_authority_of_its_issuer() {
     operator.send(Method::DELETE, &ada.path(), json!({})).await.expect_ok(200);
     expect_ended(link).await;
 
-    let key = json!({ "name": "Support", "type": "secret", "scopes": ["users:write"] });
+    let key = json!({ "name": "Support", "type": "secret", "scopes": ["*"] });
     let key = node.manage(Method::POST, "/api-keys", key).await;
-    let request = node.api.request(Method::POST, &path).header("X-API-Key", key.text_of("key"));
-    let link = answer(request).await;
-    let key = format!("/api-keys/{}", key.text_of("id"));
-    node.manage(Method::DELETE, &key, Value::Null).await.expect_ok(200);
+    let create = |path: &str| {
+        let request = node.api.request(Method::POST, path).header("X-API-Key", key.text_of("key"));
+        answer(request.json(&json!({})))
+    };
+    let link = create(&path).await;
+    let key_path = format!("/api-keys/{}", key.text_of("id"));
+    for scope in ["users:read", "*"] {
+        node.manage(Method::PATCH, &key_path, json!({ "scopes": [scope] })).await.expect_ok(200);
+    }
     expect_ended(link).await;
+
+    let link = create(&path).await;
+    let setup = create(&format!("{}/setup-links", create_organization(&node).await)).await;
+    let setup: url::Url = setup.text_of("url").parse().expect("a URL");
+    node.manage(Method::DELETE, &key_path, Value::Null).await.expect_ok(200);
+    expect_ended(link).await;
+    Visitor::open(&node, &setup[url::Position::BeforePath..])
+        .await
+        .expect_heading("This link has ended");
 }
 
 #[tokio::test]
@@ -219,10 +236,10 @@ async fn a_removal_lists_the_setup_link_of_a_revoked_key_and_its_token() {
     let request = node.api.request(Method::POST, &links.replace("setup-links", "invites"));
     let request = request.json(&json!({ "email": "ada@home.example" }));
     answer(request.header("X-API-Key", key.text_of("key"))).await.expect_ok(201);
-    ada.delete(&format!("/api-keys/{}", key.text_of("id"))).await.expect_ok(200);
     let url: url::Url = link.text_of("url").parse().expect("a URL");
     let mut visitor = Visitor::open(&node, &url[url::Position::BeforePath..]).await;
     visitor.submit("/ui/setup", &[("action", "issue-scim-token")]).await;
+    ada.delete(&format!("/api-keys/{}", key.text_of("id"))).await.expect_ok(200);
 
     let removed = operator.delete(&ada.path()).await.expect_ok(200);
     assert_eq!(column(&removed, "remaining", "type"), ["invitation", "scim_token", "setup_link"]);

@@ -59,3 +59,18 @@ async fn a_former_manager_changes_no_address_before_its_sessions_have_ended() {
     let change = json!({ "email": "mallory@evil.example", "currentPassword": "Another-river-12!" });
     answer(session.request(Method::PUT, "/users/me").json(&change)).await.expect_http(401);
 }
+
+#[tokio::test]
+async fn an_address_that_a_connection_has_requested_ends_with_the_domain() {
+    let (node, dns) = scene().await;
+    let (corp, issuer, connection) = connected(&node, &dns, "corp").await;
+    let login = sign_in(&node, &issuer, &connection, &corp.employee("ada")).await.expect("a login");
+    let change = json!({ "email": format!("mallory@{}", corp.domain) });
+    Session::of(&node.api, login.data()).put("/users/me", change).await.expect_ok(200);
+    let path = format!("/users/{}", login.text_of("user.id"));
+    let is_pending =
+        async || node.manage(Method::GET, &path, Value::Null).await.text.contains("mallory");
+    assert!(is_pending().await);
+    corp.send(Method::DELETE, &format!("/domains/{}", corp.domain), json!({})).await.expect_ok(200);
+    assert!(!is_pending().await);
+}

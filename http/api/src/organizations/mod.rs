@@ -59,7 +59,7 @@ fn endpoints() -> Vec<Endpoint> {
         ),
         post("/organizations", Access::SessionOr(WRITE), Limit::Api, create)
             .describes("Create an organization; the current user becomes its owner")
-            .errors(&[Code::SlugTaken, Code::ExternalIdTaken]),
+            .errors(&[Code::SlugTaken, Code::ExternalIdTaken, Code::ReauthenticationRequired]),
         get("/organizations/{orgId}", Access::Organization(READ), Limit::Api, show)
             .describes("Get an organization"),
         put("/organizations/{orgId}", Access::Organization(WRITE), Limit::Api, update)

@@ -19,6 +19,7 @@ use janua_state::frame::permission::{Permission, Permissions};
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::subject_index::Subject;
 use janua_state::frame::view::View;
+use janua_state::identity::api_keys::KeyAuthority;
 use janua_state::identity::authorship::Ending;
 use janua_state::identity::organizations::{AUTHOR_ID, InvitationLimits, withdrawal};
 use janua_state::identity::single_sign_on::{
@@ -55,6 +56,8 @@ pub struct SetupLink {
     pub author: Option<UserId>,
     /// The administrator of the console who created the link, if one did.
     pub administrator: Option<AdministratorId>,
+    /// The secret key that created the link, if one did.
+    pub key: Option<KeyAuthority>,
     /// The scopes of the secret key that created the link; all scopes if none did.
     pub scopes: Permissions,
     /// Hash of the token in the link.
@@ -143,9 +146,11 @@ impl SetupLink {
         Principal::Credential { kind: credential::KIND, token }
     }
 
-    /// True if a server has created the link, or if its author is an active owner.
+    /// True if the server that has created the link still has that authority, or if its author is an active owner.
     fn is_backed(&self, view: &View<'_>) -> Result<bool, StorageError> {
-        let Some(author) = self.author else { return Ok(true) };
+        let Some(author) = self.author else {
+            return self.key.map_or(Ok(true), |key| key.holds(view));
+        };
         let author = view.active_author(self.organization, author)?;
         Ok(author.is_some_and(|(member, _)| member.is_owner()))
     }
@@ -197,7 +202,8 @@ impl Command for CreateSetupLink {
         let author = organizations::authors::current(context)?;
         let administrator = organizations::authors::administrator(context)?;
         let (scopes, token) = (context.scopes()?, self.token);
-        let link = SetupLink { organization, author, administrator, scopes, token, expires };
+        let key = KeyAuthority::of_principal(context)?;
+        let link = SetupLink { organization, author, administrator, key, scopes, token, expires };
         let ending = Ending::Credential { kind: credential::KIND, organization, token };
         context.record_author::<SetupLink>((organization, token), ending)?;
         context.put::<SetupLink>((organization, self.token), &link)?;

@@ -5,7 +5,6 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, CommandType, TokenType};
 use crate::frame::command::{ApplyError, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
@@ -14,8 +13,8 @@ use crate::frame::limits::ActionLimit;
 use crate::frame::one_time_token::{Grant, OneTimeToken, TokenPayload};
 use crate::frame::outbox;
 use crate::frame::outbox::{Channel, OutgoingMessage, TokenMail, Urgency};
-use crate::frame::permission::Permission;
 use crate::frame::subject_index::{Subject, remove_tokens};
+use crate::identity::api_keys::KeyAuthority;
 use crate::identity::authorship::Ending;
 use crate::identity::email_verification::MailRequested;
 use crate::identity::impact::Impact;
@@ -53,8 +52,8 @@ pub struct Reset {
     pub email: Option<String>,
     /// Generation of the password. The token ends with another password.
     pub generation: u32,
-    /// The server that has created the link. The link ends with its permission.
-    pub issuer: Option<Principal>,
+    /// The secret key that has created the link, if one did.
+    pub issuer: Option<KeyAuthority>,
 }
 
 impl TokenPayload for Reset {
@@ -167,7 +166,7 @@ impl Command for CreateLink {
         remove_tokens(context, Subject::User(self.user), |_, token| {
             Ok(token.payload::<Reset>()?.is_some_and(|reset| reset.email.is_none()))
         })?;
-        let (generation, issuer) = (user.generation(), Some(context.principal));
+        let (generation, issuer) = (user.generation(), KeyAuthority::of_principal(context)?);
         let payload = Reset { user: self.user, email: None, generation, issuer };
         let expires = OneTimeToken::issue(context, self.token, &payload, self.ttl_ms)?;
         context.record_author::<OneTimeToken>(self.token, Ending::Token)?;
@@ -186,7 +185,7 @@ impl Command for Complete {
         let user = context.get::<User>(reset.user)?.filter(|user| reset.is_for(user));
         let mut user = user.ok_or(Rejection::InvalidToken)?;
         if let Some(issuer) = reset.issuer
-            && !issuer.permissions(context)?.covers(&Permission::new("users:write"))
+            && !issuer.holds(&context.view())?
         {
             return Err(Rejection::InvalidToken.into());
         }

@@ -154,6 +154,7 @@ impl Command for UpdateAccount {
             fields.push("externalId");
         }
         if let Some(data) = self.app_metadata.filter(|data| *data != user.app_metadata) {
+            context.require(Impact::DelegateAuthority)?;
             user.app_metadata = data;
             fields.push("appMetadata");
         }

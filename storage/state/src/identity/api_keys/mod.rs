@@ -1,5 +1,6 @@
 //! API keys: publishable keys identify a tenant to its applications, secret keys authorize servers.
 
+mod authority;
 mod issuer;
 mod queries;
 mod revocation;
@@ -30,6 +31,8 @@ use crate::identity::audit::resources;
 use crate::identity::authorship::Ending;
 use crate::identity::sessions::Impersonation;
 use crate::identity::tenants::Tenant;
+use authority::Generation;
+pub use authority::KeyAuthority;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -44,6 +47,7 @@ pub const CAPABILITY: Capability = Capability {
     records: &[
         RecordType::of::<ApiKey>(),
         RecordType::of::<CurrentSecret>(),
+        RecordType::of::<Generation>(),
         RecordType::of::<ReplacedSecret>(),
         RecordType::of::<RevokedSecret>(),
         RecordType::of::<Ceiling>(),
@@ -301,6 +305,7 @@ impl Command for Update {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ApiKey, ApplyError> {
         let mut key = ApiKey::managed(context, self.id)?;
+        let before = key.clone();
         key.name = self.name.unwrap_or(key.name);
         key.scopes = self.scopes.unwrap_or(key.scopes);
         key.expires = self.expires.unwrap_or(key.expires);
@@ -308,6 +313,10 @@ impl Command for Update {
         key.require_permissions(context)?;
         key.require_limits(context)?;
         Ceiling::require(context, &key)?;
+        let ends_earlier = key.expires.is_some_and(|new| before.is_live(new));
+        if ends_earlier || !key.scopes.cover_all(&before.scopes) {
+            Generation::advance(context, key.id)?;
+        }
         if let Some(replaced) = key.replaced(context)? {
             context.put::<ApiKey>(replaced.hash, &replaced.limited_to(&key))?;
         }
@@ -336,6 +345,7 @@ impl Command for Rotate {
         let end = Timestamp(context.now.0.saturating_add(self.grace_ms));
         let end = key.expires.map_or(end, |expires| expires.min(end));
         if self.grace_ms == 0 {
+            Generation::advance(context, key.id)?;
             context.delete::<ApiKey>(key.hash);
             context.delete::<ReplacedSecret>(key.id);
         } else {

@@ -4,7 +4,7 @@ use janua_base::ids::ApiKeyId;
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
-use super::{ApiKey, Ceiling, CurrentSecret, REVOKED, ReplacedSecret, Usage, record};
+use super::{ApiKey, Ceiling, CurrentSecret, Generation, REVOKED, ReplacedSecret, Usage, record};
 use crate::frame::command::{ApplyError, Command};
 use crate::frame::context::ApplyContext;
 use crate::frame::priority::Priority;
@@ -48,6 +48,7 @@ impl Command for Revoke {
         context.delete::<ReplacedSecret>(self.id);
         context.delete::<Ceiling>(self.id);
         context.delete::<Usage>(self.id);
+        context.delete::<Generation>(self.id);
         record(context, REVOKED, self.id);
         context.tenant_changed();
         Impersonation::review(context)?;

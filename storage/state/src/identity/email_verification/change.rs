@@ -15,7 +15,7 @@ use crate::frame::outbox::{OutgoingMessage, TokenMail, Urgency};
 use crate::frame::subject_index::Subject;
 use crate::frame::{outbox, subject_index};
 use crate::identity::groups::{GroupSource, Scope};
-use crate::identity::organizations::domain_access::DomainAccess;
+use crate::identity::organizations::domain_access::{Addition, DomainAccess};
 use crate::identity::organizations::search;
 use crate::identity::users::{EmailOwner, PendingEmail, Profile, User};
 use crate::identity::{decisions, organizations, users};
@@ -76,6 +76,7 @@ impl Command for RequestChange {
             let payload = Verification { user: user.profile.id, email: self.email.clone() };
             self.mail.send(context, &self.email, &payload)?;
         }
+        DomainAccess::record(context, user.profile.id, Addition::AddressRequest)?;
         user.profile.pending_email = Some(PendingEmail { address: self.email, expires });
         let updated = PendingEvent::new(users::UPDATED, user.profile.id);
         context.record(updated.with("fields", "pendingEmail"));

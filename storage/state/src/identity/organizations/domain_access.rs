@@ -38,6 +38,10 @@ pub enum Addition {
     LoginMethod,
     /// Another address in the organization's domains. The organization may read that mailbox.
     Address,
+    /// A request for another address, which the user may confirm later.
+    AddressRequest,
+    /// A grant for a self-registered client.
+    Consent,
 }
 
 /// The mark of an account, by the organization that manages it.
@@ -50,6 +54,7 @@ pub struct DomainAccess {
     with_resources: Vec<OrganizationId>,
     /// True if the account is older than the verification of its domain, and has received another address.
     is_renamed: bool,
+    has_consent: bool,
 }
 
 impl Record for DomainAccess {
@@ -151,7 +156,7 @@ impl DomainAccess {
     }
 
     /// Marks an account if this organization manages it.
-    pub(crate) fn record_for(
+    pub fn record_for(
         context: &mut ApplyContext<'_, '_>,
         manager: OrganizationId,
         user: UserId,
@@ -161,11 +166,18 @@ impl DomainAccess {
         if !context.view().manages(manager, profile.email())? {
             return Ok(());
         }
-        let new = Self { user, methods_since: None, with_resources: Vec::new(), is_renamed: false };
+        let new = Self {
+            user,
+            methods_since: None,
+            with_resources: Vec::new(),
+            is_renamed: false,
+            has_consent: false,
+        };
         let mut mark = context.get::<Self>((manager, user))?.unwrap_or(new);
         match addition {
             Addition::Invitation(id) | Addition::Resource(id) if id == manager => return Ok(()),
-            Addition::Invitation(_) => {}
+            Addition::Invitation(_) | Addition::AddressRequest => {}
+            Addition::Consent => mark.has_consent = true,
             Addition::Resource(id) => {
                 mark.with_resources.retain(|other| *other != id);
                 mark.with_resources.push(id);
@@ -227,9 +239,12 @@ impl DomainAccess {
             context.remove_login_methods(user, since)?;
             proofs::revoke_tokens(context, user)?;
             sessions::end_all(context, user, spared, EndReason::Revoked)?;
-            // Personal keys end as after a new password.
+        }
+        if self.methods_since.is_some() || self.has_consent {
+            // Personal keys and grants end as after a new password.
             context.end_all_sessions(self.user, EndReason::PasswordChanged)?;
         }
+        user.profile.pending_email = None;
         for other in &self.with_resources {
             withdrawal::end_everything(context, *other, self.user)?;
         }

@@ -163,10 +163,12 @@ impl Command for Update {
             require_owner(context)?;
         }
         organization.set_server_fields(context, before.server_fields())?;
-        if organization.settings.weakens(&before.settings)
-            || organization.features != before.features
-        {
+        if organization.settings.weakens(&before.settings) {
             context.require(Impact::WeakenRule)?;
+        }
+        if (&organization.slug, &organization.plan) != (&before.slug, &before.plan) {
+            // Both are inputs of custom claims.
+            context.require(Impact::DelegateAuthority)?;
         }
         if organization.slug != before.slug {
             if context.contains::<SlugOwner>(&organization.slug)? {
@@ -208,7 +210,12 @@ impl Organization {
         if !context.principal.is_server() {
             return Err(Rejection::ServerFields.into());
         }
+        context.require(Impact::DelegateAuthority)?;
         if let (Some(former), ..) = before {
+            // Applications identify their customer by it, and another organization could take it next.
+            if self.external_id.as_deref() != Some(former) {
+                context.require(Impact::RouteLogins)?;
+            }
             context.delete::<ExternalIdOwner>(former);
         }
         if let Some(id) = &self.external_id {

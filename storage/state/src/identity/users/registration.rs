@@ -116,7 +116,12 @@ impl NewUser {
         source: AccountSource,
     ) -> Result<User, ApplyError> {
         let status = source.admit(&context.view(), self.email.as_deref())?;
-        if self.email_verified {
+        // Applications take each of these as an identity or a role.
+        let has_claims = self.email_verified
+            || self.external_id.is_some()
+            || self.username.is_some()
+            || self.app_metadata != "{}";
+        if has_claims {
             context.require(Impact::DelegateAuthority)?;
         }
         if let Some(email) = &self.email

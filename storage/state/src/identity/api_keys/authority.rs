@@ -1,0 +1,52 @@
+//! The authority of a key, for the links that it issues.
+//!
+//! Invariant: a link ends for good when its key is revoked, is rotated without a grace period, or loses a right.
+
+use janua_base::error::StorageError;
+use janua_base::ids::ApiKeyId;
+use serde::{Deserialize, Serialize};
+
+use super::CurrentSecret;
+use crate::frame::authorization::Principal;
+use crate::frame::context::ApplyContext;
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+
+/// The number of times that a key has ended its links.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Generation(u32);
+
+impl Record for Generation {
+    const KIND: u16 = 118;
+    const BOUND: Bound = Bound::Per("ApiKey");
+    type Key<'a> = ApiKeyId;
+}
+
+impl Generation {
+    /// Ends the links that a key has issued so far.
+    pub fn advance(context: &mut ApplyContext<'_, '_>, key: ApiKeyId) -> Result<(), StorageError> {
+        let Self(present) = context.get(key)?.unwrap_or_default();
+        context.put::<Self>(key, &Self(present.wrapping_add(1)))
+    }
+}
+
+/// The key that has issued a link, as of that time.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeyAuthority {
+    key: ApiKeyId,
+    generation: Generation,
+}
+
+impl KeyAuthority {
+    /// The authority of the principal, if that is a key.
+    pub fn of_principal(context: &ApplyContext<'_, '_>) -> Result<Option<Self>, StorageError> {
+        let Principal::ApiKey { key, .. } = context.principal else { return Ok(None) };
+        Ok(Some(Self { key, generation: context.get(key)?.unwrap_or_default() }))
+    }
+
+    /// True while the links of this authority work.
+    pub fn holds(self, view: &View<'_>) -> Result<bool, StorageError> {
+        Ok(view.contains::<CurrentSecret>(self.key)?
+            && view.get::<Generation>(self.key)?.unwrap_or_default() == self.generation)
+    }
+}
