@@ -146,6 +146,8 @@ async fn an_old_login_adds_no_login_method_by_an_import() {
         answer(request.header("Content-Type", "application/x-ndjson"))
     };
     let mut line = json!({ "email": "alice@example.com", "externalId": "1" });
+    import(&line).await.expect_error(403, "reauthentication_required");
+    node.manage(Method::POST, "/users", line.clone()).await.expect_ok(201);
     import(&line).await.expect_ok(200);
     line["identities"] = json!([{ "provider": "github", "subject": "2" }]);
     import(&line).await.expect_error(403, "reauthentication_required");
