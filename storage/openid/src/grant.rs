@@ -358,7 +358,9 @@ pub(crate) fn end_all_sessions(
     }
     for grant in context.list::<Grant>(user)? {
         if grant.read_client(&context.view())?.is_some_and(|client| client.is_self_registered()) {
-            grant.revoke(context)?;
+            // Its families may not fit into the entry.
+            grant.record_revocation(context)?;
+            Grant::forget(context, user, grant.client)?;
         }
     }
     Ok(())

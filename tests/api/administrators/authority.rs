@@ -46,6 +46,12 @@ async fn an_old_login_changes_no_group_and_verifies_no_address() {
         (Method::PATCH, format!("/users/{alice}"), json!({ "emailVerified": false })),
         (Method::PATCH, format!("/users/{bob}"), json!({ "emailVerified": true })),
         (Method::POST, "/users".into(), verified),
+        (
+            Method::POST,
+            "/scim/v2/Users".into(),
+            json!({ "userName": "a@example.com", "externalId": "2" }),
+        ),
+        (Method::POST, "/organizations".into(), json!({ "name": "Rich", "plan": "enterprise" })),
         (Method::POST, "/users".into(), json!({ "email": "eve@example.com", "externalId": "1" })),
         (Method::PATCH, format!("/users/{bob}"), json!({ "appMetadata": { "role": "admin" } })),
         (Method::POST, "/organizations".into(), json!({ "name": "Evil", "features": ["sso"] })),
@@ -147,7 +153,8 @@ async fn an_old_login_adds_no_login_method_by_an_import() {
     };
     let mut line = json!({ "email": "alice@example.com", "externalId": "1" });
     import(&line).await.expect_error(403, "reauthentication_required");
-    node.manage(Method::POST, "/users", line.clone()).await.expect_ok(201);
+    let request = node.server(Method::POST, "/users/import").body(line.to_string());
+    answer(request.header("Content-Type", "application/x-ndjson")).await.expect_ok(200);
     import(&line).await.expect_ok(200);
     line["identities"] = json!([{ "provider": "github", "subject": "2" }]);
     import(&line).await.expect_error(403, "reauthentication_required");

@@ -16,9 +16,6 @@ use unicode_normalization::UnicodeNormalization;
 
 use super::{MembershipInfo, OrganizationInfo, Organizations};
 
-/// Plan of an organization until a server changes it.
-const PLAN: &str = "free";
-
 /// Status of its subscription until a server changes it.
 const SUBSCRIPTION_STATUS: &str = "active";
 
@@ -73,7 +70,10 @@ impl Organizations<'_> {
             name: new.name,
             domain: new.domain,
             logo: new.logo,
-            plan: new.plan.filter(|_| is_server).unwrap_or_else(|| PLAN.into()),
+            plan: new
+                .plan
+                .filter(|_| is_server)
+                .unwrap_or_else(|| Organization::DEFAULT_PLAN.into()),
             subscription_status: new
                 .subscription_status
                 .filter(|_| is_server)

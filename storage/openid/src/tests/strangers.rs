@@ -1,7 +1,7 @@
 //! Limits of the harm that a client can do to a user's sessions and to other clients.
 
 use janua_state::frame::authorization::Principal;
-use janua_state::identity::sessions::LogOut;
+use janua_state::identity::sessions::{EndReason, LogOut};
 use janua_state::testing::{HOUR, org};
 
 use super::*;
@@ -159,4 +159,17 @@ fn the_pushed_requests_of_a_trusted_client_have_a_share_of_the_reserve() {
     let spent = SpentId { expires: START.after(HOUR), operation: None };
     let revocation = Spend { client: APP, digest: token(1), spent, is_revocation: true };
     assert_eq!(scene.propose_as(Principal::Anonymous, revocation), Ok(true));
+}
+
+/// A thief could otherwise start more families than fit into the entry of a password reset.
+#[test]
+fn a_new_password_ends_the_grant_of_a_self_registered_client_without_a_change_for_each_family() {
+    let mut scene = Scene::new();
+    let stranger = scene.propose(create_client(OTHER, Some(2))).unwrap();
+    scene.authorize(2, approval(1, "openid"));
+    scene.authorize_client(&stranger, 3, "openid", 3);
+    scene.change(|context| Ok(context.end_all_sessions(user(1), EndReason::PasswordReset)?));
+    let family = scene.get::<Family>((user(1), (OTHER, session(3)))).expect("it expires later");
+    assert!(family.live(&scene.view(), scene.now).is_err());
+    assert!(scene.is_alive(2));
 }

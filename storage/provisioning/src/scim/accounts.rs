@@ -181,6 +181,7 @@ pub(super) fn keep_directory_id(
     };
     let is_change = has_priority && id != account.directory_id;
     if is_change {
+        context.require(Impact::DelegateAuthority)?;
         account.set_directory_id(context, id)?;
         account.save(context)?;
     }

@@ -114,6 +114,9 @@ impl Command for Create {
         if organization.storage_quota.is_some() && !context.principal.is_server() {
             return Err(Rejection::ServerFields.into());
         }
+        if organization.plan.as_str() != Organization::DEFAULT_PLAN {
+            context.require(Impact::DelegateAuthority)?;
+        }
         quota::start(context, id)?;
         organization.created = context.now;
         organization.set_server_fields(context, (None, "{}", Features::default(), None))?;
@@ -194,6 +197,9 @@ impl Command for Update {
 type ServerFields<'a> = (Option<&'a str>, &'a str, Features, Option<u32>);
 
 impl Organization {
+    /// The plan of an organization that was created without one.
+    pub const DEFAULT_PLAN: &str = "free";
+
     fn server_fields(&self) -> ServerFields<'_> {
         (self.external_id.as_deref(), &self.metadata, self.features, self.max_members)
     }
