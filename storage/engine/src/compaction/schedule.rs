@@ -23,7 +23,7 @@ use crate::{SpaceLevel, blocking};
 /// Name of the file with the marks of all shards.
 const FILE: &str = "compaction";
 /// Interval between two checks.
-const INTERVAL: Duration = Duration::from_secs(2);
+const INTERVAL: Duration = Duration::from_secs(1);
 /// Pause after a failure.
 const RETRY: Duration = Duration::from_secs(30);
 /// Size of the database, in percent of its records, above which it is rewritten.
@@ -35,8 +35,9 @@ const MIN_SCARCE_BYTES: u64 = 4 * 1024 * 1024;
 /// Time after the start of a shortage in which space is reclaimed only if the reserve runs out. Otherwise a disk that
 /// is filling would accept and reject writes in quick turns.
 const SHORTAGE_PAUSE: Duration = Duration::from_secs(60);
-/// Ratio of the pause before a rewrite for space to the duration of the previous one.
-const PAUSE_RATIO: u32 = 10;
+/// Ratio of the pause before a rewrite for space to the duration of the previous one. The database grows unchecked
+/// during the pause.
+const PAUSE_RATIO: u32 = 5;
 
 /// Position of a shard at the last compaction, and its oldest change since.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
