@@ -1,6 +1,8 @@
 //! Resident memory of a node with many open event streams.
 
 use janua_tests::wait;
+use reqwest::Method;
+use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -10,15 +12,21 @@ use crate::machine::memory_of;
 use crate::table::Table;
 
 const STREAMS: usize = 10_000;
+/// Number of secret keys. One key receives only a share of the streams.
+const KEYS: usize = 10;
 
 /// Measures the row.
 pub async fn measure(_: Effort, table: &mut Table) {
     let node = shipped().with("http.max_connections", 100_000).start().await;
     node.register("alice").await;
-    let (before, _) = memory_of(node.process_id());
-    let (address, key) = (node.api.address(), node.keys().secret);
+    let mut keys = Vec::new();
+    for _ in 0..KEYS {
+        let key = json!({ "name": "Reader", "type": "secret", "scopes": ["*"] });
+        keys.push(node.manage(Method::POST, "/api-keys", key).await.text_of("key"));
+    }
+    let ((before, _), address) = (memory_of(node.process_id()), node.api.address());
     let mut streams = Vec::with_capacity(STREAMS);
-    for _ in 0..STREAMS {
+    for key in keys.iter().cycle().take(STREAMS) {
         let mut stream = open(&address, "/events/stream", &format!("X-API-Key: {key}")).await;
         read_until(&mut stream, "retry: 1000").await;
         streams.push(stream);
