@@ -112,7 +112,6 @@ impl<'a> PasswordReset<'a> {
     async fn owner_of(self, token: &Secret) -> Result<User, RequestError> {
         let reset: Reset = self.tenant.unused_token(&token.hash()).await?;
         let records = self.tenant.shard().read().await?;
-        let user = self.tenant.view(&records).get::<User>(reset.user)?;
-        Ok(user.filter(|user| reset.is_for(user)).ok_or(Rejection::InvalidToken)?)
+        Ok(reset.owner(&self.tenant.view(&records))?.ok_or(Rejection::InvalidToken)?)
     }
 }

@@ -252,15 +252,15 @@ impl Grant {
 
     fn revoke(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         Family::end_all(context, self.user, self.client)?;
-        self.record_revocation(context)?;
-        Self::forget(context, self.user, self.client)
+        self.remove_consent(context)
     }
 
-    fn record_revocation(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+    /// Revokes the grant without reading its families, which may not fit into the entry.
+    fn remove_consent(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         if let Some(client) = self.read_client(&context.view())? {
             context.record(self.event(GRANT_REVOKED, &client));
         }
-        Ok(())
+        Self::forget(context, self.user, self.client)
     }
 
     /// Removes a grant. Its remaining families are no longer alive, and expire.
@@ -341,8 +341,7 @@ pub(crate) fn revoke_access(
     user: &mut User,
 ) -> Result<(), ApplyError> {
     for grant in context.list::<Grant>(user.profile.id)? {
-        grant.record_revocation(context)?;
-        Grant::forget(context, grant.user, grant.client)?;
+        grant.remove_consent(context)?;
     }
     Ok(())
 }
@@ -358,9 +357,7 @@ pub(crate) fn end_all_sessions(
     }
     for grant in context.list::<Grant>(user)? {
         if grant.read_client(&context.view())?.is_some_and(|client| client.is_self_registered()) {
-            // Its families may not fit into the entry.
-            grant.record_revocation(context)?;
-            Grant::forget(context, user, grant.client)?;
+            grant.remove_consent(context)?;
         }
     }
     Ok(())

@@ -72,6 +72,9 @@ async fn a_password_link_ends_with_the_authority_of_its_issuer() {
         let token = url.split_once("token=").expect("a token").1;
         let reset = json!({ "token": token, "newPassword": "tulip-Gravel-91-orbit" });
         node.api.post("/auth/password/reset", reset).await.expect_error(401, "invalid_token");
+        let url: url::Url = url.parse().expect("a URL");
+        let page = Visitor::open(&node, &url[url::Position::BeforePath..]).await.page;
+        assert!(!page.text.contains(r#"type="password""#), "{}", page.text);
     };
     let link = ada.send(Method::POST, &path, json!({})).await;
     operator.send(Method::DELETE, &ada.path(), json!({})).await.expect_ok(200);
@@ -91,13 +94,15 @@ async fn a_password_link_ends_with_the_authority_of_its_issuer() {
     expect_ended(link).await;
 
     let link = create(&path).await;
-    let setup = create(&format!("{}/setup-links", create_organization(&node).await)).await;
-    let setup: url::Url = setup.text_of("url").parse().expect("a URL");
+    let links = format!("{}/setup-links", create_organization(&node).await);
+    let setup: url::Url = create(&links).await.text_of("url").parse().expect("a URL");
+    while create(&links).await.status == 201 {}
     node.manage(Method::DELETE, &key_path, Value::Null).await.expect_ok(200);
     expect_ended(link).await;
     Visitor::open(&node, &setup[url::Position::BeforePath..])
         .await
         .expect_heading("This link has ended");
+    node.manage(Method::POST, &links, json!({})).await.expect_ok(201);
 }
 
 #[tokio::test]

@@ -45,14 +45,18 @@ fn verify(
     if is_live { Ok(()) } else { Err(Rejection::InvalidToken.into()) }
 }
 
+/// Decision: a token outlasts its key, but the key's further scopes do not. The directory then continues to provision
+/// members, and the thief of a key keeps no way into their accounts.
 fn author(
     context: &ApplyContext<'_, '_>,
     hash: SecretHash,
 ) -> Result<Option<Author>, StorageError> {
-    Ok(context.get::<ScimToken>(hash)?.map(|token| Author {
+    let Some(token) = context.get::<ScimToken>(hash)? else { return Ok(None) };
+    let has_key = token.key.map_or(Ok(true), |key| key.holds(&context.view()))?;
+    Ok(Some(Author {
         member: token.author,
         administrator: None,
-        scopes: token.scopes,
+        scopes: if has_key { token.scopes } else { PERMISSIONS.iter().cloned().collect() },
         record_key: record::key::<ScimToken>(context.tenant, hash),
     }))
 }

@@ -11,11 +11,13 @@ use janua_state::frame::feature_set::Feature;
 use janua_state::frame::permission::{Permission, Permissions};
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
+use janua_state::identity::api_keys::KeyAuthority;
 use janua_state::identity::authorship::Ending;
 use janua_state::identity::{api_keys, organizations};
 use serde::{Deserialize, Serialize};
 
 use super::credential;
+use crate::setup_links::SetupLink;
 
 /// A token of a directory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,7 +27,9 @@ pub struct ScimToken {
     /// The member who issued the token, or who created the setup link that issued it. `None` if a server did; the
     /// token then counts as an owner's.
     pub author: Option<UserId>,
-    /// The scopes of the secret key that issued the token or its setup link; all scopes if none did.
+    /// The secret key that issued the token or its setup link, if one did.
+    pub key: Option<KeyAuthority>,
+    /// The scopes of that key; all scopes if there is none.
     pub scopes: Permissions,
     /// Expiry of a token that was replaced.
     pub expires: Option<Timestamp>,
@@ -161,7 +165,13 @@ impl Command for IssueToken {
         }
         let scopes = context.scopes()?;
         let author = organizations::authors::current(context)?;
-        let token = ScimToken { organization, author, scopes, expires: None };
+        let key = match context.principal {
+            Principal::Credential { token, .. } => {
+                context.get::<SetupLink>((organization, token))?.and_then(|link| link.key)
+            }
+            _ => KeyAuthority::of_principal(context)?,
+        };
+        let token = ScimToken { organization, author, key, scopes, expires: None };
         context.put::<ScimToken>(self.token, &token)?;
         let ending = if context.principal.is_server() {
             Ending::listed(credential::CREDENTIAL.name, organization)

@@ -191,6 +191,11 @@ impl Command for CreateSetupLink {
         // The holder of the link can issue a SCIM token.
         let granted: Permissions = [Permission::new("scim:write")].into_iter().collect();
         roles::require_grantable(context, organization, [], &granted)?;
+        for link in context.list::<SetupLink>(organization)? {
+            if link.key.is_some() && !link.is_backed(&context.view())? {
+                link.withdraw(context);
+            }
+        }
         if context.list::<SetupLink>(organization)?.len() >= MAX_LINKS {
             return Err(Rejection::TooMany.into());
         }

@@ -1,5 +1,6 @@
 //! Reset of a forgotten password by a mailed token, or by a link that a server passes on.
 
+use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
@@ -14,6 +15,7 @@ use crate::frame::one_time_token::{Grant, OneTimeToken, TokenPayload};
 use crate::frame::outbox;
 use crate::frame::outbox::{Channel, OutgoingMessage, TokenMail, Urgency};
 use crate::frame::subject_index::{Subject, remove_tokens};
+use crate::frame::view::View;
 use crate::identity::api_keys::KeyAuthority;
 use crate::identity::authorship::Ending;
 use crate::identity::email_verification::MailRequested;
@@ -70,11 +72,14 @@ impl TokenPayload for Reset {
 }
 
 impl Reset {
-    /// True while the user has the same address and password.
-    pub fn is_for(&self, user: &User) -> bool {
-        user.profile.id == self.user
-            && self.email.as_ref().is_none_or(|email| user.profile.has_email(email))
-            && user.generation() == self.generation
+    /// The user, while address and password are the same, and the issuer has its authority.
+    pub fn owner(&self, view: &View<'_>) -> Result<Option<User>, StorageError> {
+        let is_backed = self.issuer.map_or(Ok(true), |issuer| issuer.holds(view))?;
+        Ok(view.get::<User>(self.user)?.filter(|user| {
+            is_backed
+                && self.email.as_ref().is_none_or(|email| user.profile.has_email(email))
+                && user.generation() == self.generation
+        }))
     }
 }
 
@@ -182,13 +187,7 @@ impl Command for Complete {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
         context.view().require_method(LoginMethod::Password)?;
         let (token, reset) = OneTimeToken::find::<Reset>(context, self.token)?;
-        let user = context.get::<User>(reset.user)?.filter(|user| reset.is_for(user));
-        let mut user = user.ok_or(Rejection::InvalidToken)?;
-        if let Some(issuer) = reset.issuer
-            && !issuer.holds(&context.view())?
-        {
-            return Err(Rejection::InvalidToken.into());
-        }
+        let mut user = reset.owner(&context.view())?.ok_or(Rejection::InvalidToken)?;
         if user.status == Status::Suspended {
             return Err(Rejection::AccountSuspended.into());
         }

@@ -1,6 +1,6 @@
-//! The authority of a key, for the links that it issues.
+//! The authority of a key, for the links and SCIM tokens that it issues.
 //!
-//! Invariant: a link ends for good when its key is revoked, is rotated without a grace period, or loses a right.
+//! Invariant: the authority ends for good when its key is revoked, is rotated without a grace period, or loses a right.
 
 use janua_base::error::StorageError;
 use janua_base::ids::ApiKeyId;
@@ -12,7 +12,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 
-/// The number of times that a key has ended its links.
+/// The number of times that a key has ended its authority.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Generation(u32);
 
@@ -23,14 +23,14 @@ impl Record for Generation {
 }
 
 impl Generation {
-    /// Ends the links that a key has issued so far.
+    /// Ends the authority behind everything that a key has issued so far.
     pub fn advance(context: &mut ApplyContext<'_, '_>, key: ApiKeyId) -> Result<(), StorageError> {
         let Self(present) = context.get(key)?.unwrap_or_default();
         context.put::<Self>(key, &Self(present.wrapping_add(1)))
     }
 }
 
-/// The key that has issued a link, as of that time.
+/// The key that has issued a link or a token, as of that time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyAuthority {
     key: ApiKeyId,
@@ -44,7 +44,7 @@ impl KeyAuthority {
         Ok(Some(Self { key, generation: context.get(key)?.unwrap_or_default() }))
     }
 
-    /// True while the links of this authority work.
+    /// True until the authority ends.
     pub fn holds(self, view: &View<'_>) -> Result<bool, StorageError> {
         Ok(view.contains::<CurrentSecret>(self.key)?
             && view.get::<Generation>(self.key)?.unwrap_or_default() == self.generation)
