@@ -4,7 +4,7 @@ use janua_tests::Node;
 use janua_tests::node::answer;
 use janua_tests::users::PASSWORD;
 use reqwest::Method;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{Acme, ScimClient, new_user};
 
@@ -49,6 +49,8 @@ async fn the_stored_address_of_a_guest_does_not_reach_the_account_through_a_serv
     let title = json!({ "Operations": [{ "op": "replace", "path": "title", "value": "Dr" }] });
     let path = format!("/scim/v2{path}");
     node.server_within(&acme.id, Method::PATCH, &path, title).await.expect_status(200);
+    let read = node.server_within(&acme.id, Method::GET, &path, Value::Null).await.body;
+    node.server_within(&acme.id, Method::PUT, &path, read).await.expect_status(200);
     assert_eq!(bob.session.me().await.expect_ok(200).text_of("email"), bob.email);
     node.api.login(&bob.email, PASSWORD).await.expect_ok(200);
 }

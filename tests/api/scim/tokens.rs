@@ -56,6 +56,7 @@ async fn the_token_of_a_revoked_key_provisions_but_takes_no_account() {
         };
         let directory = ScimClient { token, ..acme.directory.clone() };
         let user = directory.create_user(name).await;
+        let admins = directory.create_group("admin", &[&user]).await;
         let set = |path: &str, value: Value| {
             directory.patch(&user, json!([{ "op": "replace", "path": path, "value": value }]))
         };
@@ -64,9 +65,44 @@ async fn the_token_of_a_revoked_key_provisions_but_takes_no_account() {
         let key = format!("/api-keys/{}", key.text_of("id"));
         node.manage(Method::DELETE, &key, Value::Null).await.expect_ok(200);
         set("password", json!("another-River-12-moon")).await.expect_scim_error(403, "");
-        directory.delete(&user).await.expect_scim_error(403, "");
+        set("emails", json!([{ "value": "eve@example.com" }])).await.expect_scim_error(403, "");
+        directory.delete(&admins).await.expect_status(204);
         set("active", json!(false)).await.expect_status(200);
+        directory.delete(&user).await.expect_status(204);
         directory.create_user(&format!("{name}2")).await;
+    }
+}
+
+#[tokio::test]
+async fn an_address_that_a_weaker_token_has_stored_never_reaches_the_account() {
+    let node = Node::start().await;
+    let acme = Acme::new(&node, "alice").await;
+    let key = json!({ "name": "Weak", "type": "secret", "scopes": ["scim:read", "scim:write"] });
+    let key = node.manage(Method::POST, "/api-keys", key).await.text_of("key");
+    let request = node.api.request(Method::POST, &format!("/organizations/{}/scim/token", acme.id));
+    let token = answer(request.json(&json!({})).header("X-API-Key", key)).await.text_of("token");
+    let (weak, owner) = (ScimClient { token, ..acme.directory.clone() }, &acme.directory);
+    let user = owner.create_user("bob").await;
+    let (own, planted) = ("bob@example.com", "eve@example.com");
+    let alias = json!([{ "op": "add", "path": "emails", "value": [{ "value": "b@example.com" }] }]);
+    let removal = json!([{ "op": "remove", "path": format!(r#"emails[value eq "{own}"]"#) }]);
+    for resource in [
+        json!({ "userName": planted }),
+        json!({ "userName": own, "emails": [{ "value": planted, "primary": true }] }),
+        json!({ "userName": planted, "emails": [{ "value": own }] }),
+        json!({ "userName": own, "emails": [{ "value": own }, { "value": planted }] }),
+    ] {
+        for operations in [None, Some(&alias), Some(&removal)] {
+            let mut resource = resource.clone();
+            resource["active"] = false.into();
+            weak.put(&user, resource).await.expect_status(200);
+            if let Some(operations) = operations {
+                owner.patch(&user, operations.clone()).await.expect_status(200);
+            }
+            owner.put(&user, owner.get(&user).await.body).await.expect_status(200);
+            let account = node.manage(Method::GET, &user.to_lowercase(), Value::Null).await;
+            assert_eq!(account.text_of("email"), own, "{operations:?}");
+        }
     }
 }
 

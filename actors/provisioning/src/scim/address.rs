@@ -4,7 +4,8 @@ use janua_actors::error::RequestError;
 use janua_base::email::EmailAddress;
 use janua_scim::normalize::{invalid, is_primary};
 use janua_scim::path::Attributes;
-use serde_json::Value;
+use janua_state::identity::users::Profile;
+use serde_json::{Value, json};
 
 use super::error::request_error;
 use super::resource::required;
@@ -40,6 +41,37 @@ pub fn of(resource: &Attributes) -> Result<String, RequestError> {
         }
         Err(_) => {
             Err(request_error(invalid("emails", "is required if userName is not an email address")))
+        }
+    }
+}
+
+/// True if a resource has a valid address that is not the account's, with or without the prefix of a deletion.
+pub fn differs(resource: &Attributes, account: &Profile) -> bool {
+    let (_, text) = source(resource);
+    let is_own = |text: &str| text.eq_ignore_ascii_case(account.login_name());
+    !is_own(text)
+        && !without_deletion_prefix(text).is_some_and(is_own)
+        && text.parse::<EmailAddress>().is_ok_and(|address| !account.has_email(address.as_str()))
+}
+
+/// Replaces the address of a resource by that of its account.
+pub fn restore(resource: &mut Attributes, account: &Profile) {
+    let Some(email) = account.email() else {
+        resource.remove("emails");
+        resource.insert("userName".into(), account.login_name().into());
+        return;
+    };
+    let (attribute, stored) = source(resource);
+    let stored = stored.to_owned();
+    match resource.get_mut(attribute).and_then(Value::as_array_mut) {
+        Some(items) => {
+            items.retain(|item| item["value"] != email);
+            for item in items.iter_mut().filter(|item| item["value"] == stored) {
+                item["value"] = email.into();
+            }
+        }
+        None => {
+            drop(resource.insert("emails".into(), json!([{ "value": email, "primary": true }])))
         }
     }
 }

@@ -15,11 +15,11 @@ pub mod write;
 
 use janua_actors::error::RequestError;
 use janua_actors::tenant::TenantRef;
-use janua_base::ids::OrganizationId;
 use janua_base::records::Records;
 use janua_scim::budget::Budget;
 use janua_scim::projection::Projection;
 use janua_services::fair::Party;
+use janua_state::frame::authorization::Authorization;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::view::View;
 use janua_state::identity::groups::Scope;
@@ -33,6 +33,7 @@ pub use self::tokens::{GRACE, SERVICE_PATH, ScimCaller, ScimTokens};
 pub struct ScimService {
     tenant: TenantRef,
     scope: Scope,
+    is_server: bool,
     base_url: String,
 }
 
@@ -48,9 +49,10 @@ pub struct ShownResource {
 }
 
 impl ScimService {
-    /// Creates the service for an organization or, without one, for all users of the tenant.
-    pub fn new(tenant: &TenantRef, organization: Option<OrganizationId>, base_url: String) -> Self {
-        Self { tenant: tenant.clone(), scope: organization.into(), base_url }
+    /// Creates the service for the organization of a caller or, without one, for all users of the tenant.
+    pub fn new(tenant: &TenantRef, caller: &Authorization, base_url: String) -> Self {
+        let (scope, is_server) = (caller.organization.into(), caller.principal.is_server());
+        Self { tenant: tenant.clone(), scope, is_server, base_url }
     }
 
     /// The party whose share of the pools the directory uses.
@@ -122,6 +124,12 @@ impl ScimService {
 
     fn reader<'a>(&'a self, records: &'a dyn Records, budget: &'a Budget) -> Reader<'a> {
         let view = View::new(records, self.tenant.number());
-        Reader { view, scope: self.scope, base_url: &self.base_url, budget }
+        Reader {
+            view,
+            scope: self.scope,
+            is_server: self.is_server,
+            base_url: &self.base_url,
+            budget,
+        }
     }
 }

@@ -20,7 +20,7 @@ use janua_state::identity::groups::{
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-use super::address::emails;
+use super::address::{self, emails};
 use super::error::request_error;
 
 /// Maximum length of the name of a group in bytes. The resource of each member contains it.
@@ -98,6 +98,8 @@ pub struct Reader<'a> {
     pub view: View<'a>,
     /// The users and groups that the directory can access.
     pub scope: Scope,
+    /// True if the caller is a server, for which every member counts as managed.
+    pub is_server: bool,
     /// URL of the service.
     pub base_url: &'a str,
     /// The work of the request.
@@ -131,7 +133,7 @@ impl Reader<'_> {
             None => (profile.created, profile.created),
         };
         let id = ResourceId::User(profile.id);
-        let attributes = user_attributes(user)?;
+        let attributes = self.user_attributes(user)?;
         self.budget.count(budget::weight(&attributes)).map_err(request_error)?;
         let version = user_version(&attributes);
         let mut resource = self.complete(id, attributes, times, &version);
@@ -139,6 +141,20 @@ impl Reader<'_> {
             resource.insert("groups".into(), Value::Array(self.groups_of(profile.id)?));
         }
         Ok(resource)
+    }
+
+    /// The attributes of a user. A caller who can change the account sees its true address.
+    ///
+    /// Invariant: an address that was only stored, by a party with less authority, never returns in this caller's requests.
+    pub fn user_attributes(&self, user: &ScimAccount) -> Result<Attributes, RequestError> {
+        let (mut attributes, profile) = (stored_attributes(user)?, &user.account.profile);
+        let manages = |id| self.view.manages(id, profile.email());
+        if address::differs(&attributes, profile)
+            && (self.is_server || self.scope.organization().map_or(Ok(true), manages)?)
+        {
+            address::restore(&mut attributes, profile);
+        }
+        Ok(attributes)
     }
 
     fn groups_of(&self, user: UserId) -> Result<Vec<Value>, RequestError> {
@@ -267,7 +283,7 @@ pub fn user_version(attributes: &Attributes) -> String {
 }
 
 /// The attributes that a client has sent for a user. A user whom no client has changed has those of the account.
-pub fn user_attributes(user: &ScimAccount) -> Result<Attributes, RequestError> {
+fn stored_attributes(user: &ScimAccount) -> Result<Attributes, RequestError> {
     let profile = &user.account.profile;
     let mut attributes = match &user.record {
         Some(record) => parse(&record.attributes)?,

@@ -108,6 +108,16 @@ impl Action {
         }
     }
 
+    /// True if the request contains an address, or selects the primary one. A removal chooses none of those that remain.
+    pub(super) fn chooses(&self, address: &str) -> bool {
+        let Self::Patch(operations) = self else { return true };
+        let quoted = Value::from(address).to_string();
+        operations.iter().filter(|one| one.operator != Operator::Remove).any(|one| {
+            one.value.as_ref().is_some_and(|value| value.to_string().contains(&quoted))
+                || one.path.as_ref().is_some_and(|path| path.to_lowercase().ends_with(".primary"))
+        })
+    }
+
     /// True if the last value of `active` in the request is false.
     pub(super) fn deactivates(&self) -> bool {
         let core = ResourceType::User.schema().id;
@@ -326,7 +336,7 @@ impl ScimService {
         for (index, operation) in operations.iter().enumerate() {
             let operation = bulk::resolve(operation, &references);
             let (view, scope) = (dry_run.view(), dry_run.scope());
-            let reader = Reader { view, scope, base_url: &self.base_url, budget };
+            let reader = Reader { view, scope, ..self.reader(records, budget) };
             let (new_id, password) = (new_ids[index], hashes[index].clone());
             let change = change::compute(reader, &operation, new_id, password, *may_register);
             let applied = change.and_then(|change| Ok((dry_run.apply(change.clone())?, change)));

@@ -172,7 +172,7 @@ fn base_url(call: &Call) -> String {
 }
 
 fn service(call: &Call) -> Result<ScimService, Error> {
-    Ok(ScimService::new(call.tenant()?, call.authorization.organization, base_url(call)))
+    Ok(ScimService::new(call.tenant()?, &call.authorization, base_url(call)))
 }
 
 async fn list(

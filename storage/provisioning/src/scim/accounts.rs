@@ -39,7 +39,7 @@ pub(super) fn create(
     data: &UserData,
 ) -> Result<Profile, ApplyError> {
     if data.password.is_some() {
-        context.require(Impact::SetCredentials)?;
+        authority::require_credentials_scope(context)?;
     }
     let user = NewUser {
         email_verified: authority::owns_domain(context, scope, Some(email))?,
@@ -106,7 +106,7 @@ pub(super) fn update(
         password.clone_from(&data.password);
     }
     if (email.is_some() || password.is_some())
-        && data.drops(context.require(Impact::SetCredentials))?
+        && data.drops(authority::require_credentials_scope(context))?
     {
         (email, password) = (None, None);
     }

@@ -71,6 +71,19 @@ pub(super) fn acts_as_owner(
     }
 }
 
+/// Rejects a new password or address from a principal without the scope, and from a token whose key has lost its authority.
+///
+/// Decision: such a token keeps its other rights. Its directory must still be able to remove and demote members.
+pub(super) fn require_credentials_scope(context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+    if let Principal::Credential { kind: credential::KIND, token } = context.principal
+        && let Some(key) = find_token(context, token)?.key
+        && !key.holds(&context.view())?
+    {
+        return Err(Rejection::MissingPermission(Permission::new("users:write")).into());
+    }
+    context.require(Impact::SetCredentials)
+}
+
 /// Rejects a change of a member whom the author could not remove.
 pub(super) fn require_removable(
     context: &ApplyContext<'_, '_>,

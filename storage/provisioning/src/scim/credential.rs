@@ -45,18 +45,14 @@ fn verify(
     if is_live { Ok(()) } else { Err(Rejection::InvalidToken.into()) }
 }
 
-/// Decision: a token outlasts its key, but the key's further scopes do not. The directory then continues to provision
-/// members, and the thief of a key keeps no way into their accounts.
 fn author(
     context: &ApplyContext<'_, '_>,
     hash: SecretHash,
 ) -> Result<Option<Author>, StorageError> {
-    let Some(token) = context.get::<ScimToken>(hash)? else { return Ok(None) };
-    let has_key = token.key.map_or(Ok(true), |key| key.holds(&context.view()))?;
-    Ok(Some(Author {
+    Ok(context.get::<ScimToken>(hash)?.map(|token| Author {
         member: token.author,
         administrator: None,
-        scopes: if has_key { token.scopes } else { PERMISSIONS.iter().cloned().collect() },
+        scopes: token.scopes,
         record_key: record::key::<ScimToken>(context.tenant, hash),
     }))
 }
