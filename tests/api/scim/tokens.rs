@@ -69,7 +69,10 @@ async fn the_token_of_a_revoked_key_provisions_but_takes_no_account() {
         directory.delete(&admins).await.expect_status(204);
         set("active", json!(false)).await.expect_status(200);
         directory.delete(&user).await.expect_status(204);
-        directory.create_user(&format!("{name}2")).await;
+        let (email, password) = (format!("{name}2@example.com"), "tulip-Gravel-91-orbit");
+        let new = json!({ "userName": email, "password": password });
+        directory.post("/Users", new).await.expect_status(201);
+        node.api.login(&email, password).await.expect_http(401);
     }
 }
 
@@ -84,15 +87,17 @@ async fn an_address_that_a_weaker_token_has_stored_never_reaches_the_account() {
     let (weak, owner) = (ScimClient { token, ..acme.directory.clone() }, &acme.directory);
     let user = owner.create_user("bob").await;
     let (own, planted) = ("bob@example.com", "eve@example.com");
-    let alias = json!([{ "op": "add", "path": "emails", "value": [{ "value": "b@example.com" }] }]);
+    let alias = json!([{ "op": "add", "path": "emails", "value": [{ "value": own }] }]);
     let removal = json!([{ "op": "remove", "path": format!(r#"emails[value eq "{own}"]"#) }]);
+    let choice =
+        json!([{ "op": "replace", "path": r#"emails[type eq "home"].primary"#, "value": true }]);
     for resource in [
         json!({ "userName": planted }),
         json!({ "userName": own, "emails": [{ "value": planted, "primary": true }] }),
         json!({ "userName": planted, "emails": [{ "value": own }] }),
-        json!({ "userName": own, "emails": [{ "value": own }, { "value": planted }] }),
+        json!({ "userName": own, "emails": [{ "value": own }, { "value": planted, "type": "home" }] }),
     ] {
-        for operations in [None, Some(&alias), Some(&removal)] {
+        for operations in [None, Some(&alias), Some(&removal), Some(&choice)] {
             let mut resource = resource.clone();
             resource["active"] = false.into();
             weak.put(&user, resource).await.expect_status(200);
@@ -104,6 +109,45 @@ async fn an_address_that_a_weaker_token_has_stored_never_reaches_the_account() {
             assert_eq!(account.text_of("email"), own, "{operations:?}");
         }
     }
+    let path = r#"emails[type eq "home"].value"#;
+    let change = json!([{ "op": "replace", "path": path, "value": "robert@example.com" }]);
+    owner.patch(&user, json!([{ "op": "remove", "path": "emails" }])).await.expect_status(200);
+    owner.patch(&user, change).await.expect_status(200);
+    let account = node.manage(Method::GET, &user.to_lowercase(), Value::Null).await;
+    assert_eq!(account.text_of("email"), "robert@example.com");
+}
+
+#[tokio::test]
+async fn a_server_applies_no_address_that_only_a_directory_has_stored() {
+    let node = Node::start().await;
+    let acme = Acme::new(&node, "alice").await;
+    let user = acme.directory.create_user("bob").await;
+    let home = json!([{ "value": "eve@evil.example", "type": "home" }]);
+    let add = json!([{ "op": "add", "path": "emails", "value": home }]);
+    acme.directory.patch(&user, add).await.expect_status(200);
+    let choice =
+        json!({ "op": "replace", "path": r#"emails[type eq "home"].primary"#, "value": true });
+    let (path, choice) = (format!("/scim/v2{user}"), json!({ "Operations": [choice] }));
+    node.server_within(&acme.id, Method::PATCH, &path, choice).await.expect_status(200);
+    let account = node.manage(Method::GET, &user.to_lowercase(), Value::Null).await;
+    assert_eq!(account.text_of("email"), "bob@example.com");
+}
+
+#[tokio::test]
+async fn a_resource_of_the_largest_size_is_deactivated_with_the_address_that_it_shows() {
+    let node = Node::start().await;
+    let acme = Acme::without_domain(&node, "alice").await;
+    let bob = node.register("bob").await;
+    node.adds_member(&acme.id, &bob, "member").await;
+    let (user, mut resource) =
+        (format!("/Users/{}", bob.id), json!({ "userName": "a@b.co", "active": true }));
+    resource["title"] = "x".repeat(65_520 - resource.to_string().len()).into();
+    acme.directory.put(&user, resource).await.expect_status(200);
+    let path = format!("/scim/v2{user}");
+    let mut shown = node.server_within(&acme.id, Method::GET, &path, Value::Null).await.body;
+    shown["active"] = false.into();
+    let changed = node.server_within(&acme.id, Method::PUT, &path, shown).await.expect_status(200);
+    assert_eq!(changed.body["active"], false);
 }
 
 #[tokio::test]

@@ -54,26 +54,22 @@ pub fn differs(resource: &Attributes, account: &Profile) -> bool {
         && text.parse::<EmailAddress>().is_ok_and(|address| !account.has_email(address.as_str()))
 }
 
-/// Replaces the address of a resource by that of its account.
-pub fn restore(resource: &mut Attributes, account: &Profile) {
+/// Makes the address of the account the primary one of a resource.
+pub fn show_own(resource: &mut Attributes, account: &Profile) {
+    let stored = resource.remove("emails");
     let Some(email) = account.email() else {
-        resource.remove("emails");
         resource.insert("userName".into(), account.login_name().into());
         return;
     };
-    let (attribute, stored) = source(resource);
-    let stored = stored.to_owned();
-    match resource.get_mut(attribute).and_then(Value::as_array_mut) {
-        Some(items) => {
-            items.retain(|item| item["value"] != email);
-            for item in items.iter_mut().filter(|item| item["value"] == stored) {
-                item["value"] = email.into();
-            }
-        }
-        None => {
-            drop(resource.insert("emails".into(), json!([{ "value": email, "primary": true }])))
-        }
+    let mut items = if let Some(Value::Array(items)) = stored { items } else { Vec::new() };
+    for item in items.iter_mut().filter_map(Value::as_object_mut) {
+        item.remove("primary");
     }
+    match items.iter_mut().find(|item| item["value"] == email) {
+        Some(own) => own["primary"] = true.into(),
+        None => items.push(json!({ "value": email, "primary": true })),
+    }
+    resource.insert("emails".into(), items.into());
 }
 
 /// The former name of a user whom Microsoft Entra ID has deleted softly; `None` for any other name.

@@ -17,7 +17,7 @@ use serde_json::json;
 use super::address;
 use super::error::{is_bound, request_error};
 use super::members::{WantedMembers, is_members};
-use super::resource::{self, Reader, ResourceId};
+use super::resource::{self, Reader, ResourceId, user_attributes};
 use super::write::{Action, Operation};
 
 /// The number of passes over a stored resource that each change of it costs.
@@ -59,7 +59,7 @@ fn change_user(
         return Ok(Change::CreateUser { id, data, may_register });
     }
     let present = ScimAccount::shown(&reader.view, reader.scope, id)?.ok_or(Rejection::NotFound)?;
-    let stored = reader.user_attributes(&present)?;
+    let stored = user_attributes(&present)?;
     reader.budget.spend_on_operations(PASSES * budget::weight(&stored)).map_err(request_error)?;
     require_version(operation, || resource::user_version(&stored))?;
     let expected = present.version();
@@ -69,7 +69,7 @@ fn change_user(
     let data = match update_user(reader, action, &present, stored) {
         // Invariant: a deactivation applies, also if the other values of its request are invalid.
         Err(error @ RequestError::Rejected(..)) if action.deactivates() && !is_bound(&error) => {
-            let mut data = resource::user_data(reader.user_attributes(&present)?)?;
+            let mut data = resource::user_data(user_attributes(&present)?)?;
             keep_name(reader, id, &mut data)?;
             UserData { is_active: Some(false), ..data }
         }
@@ -113,7 +113,8 @@ fn update_user(
     let is_deleted = address::without_deletion_prefix(text).is_some_and(|rest| {
         is_inactive || rest.eq_ignore_ascii_case(present.account.profile.login_name())
     });
-    let names_address = (action.names(source) || action.names("emails")) && action.chooses(text);
+    let names_address = (action.names(source) || action.names("emails"))
+        && (action.contains(text) || !reader.has_weaker_writer(present)?);
     let email = match address::of(&attributes) {
         _ if is_deleted || !names_address => None,
         Err(_) if action.deactivates() => None,

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use janua_actors::error::{Detail, Problem, RequestError};
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
-use janua_provisioning_state::scim::{GroupData, ScimAccount, UserData};
+use janua_provisioning_state::scim::{AddressAuthority, GroupData, ScimAccount, UserData};
 use janua_scim::budget::{self, Budget, MAX_RESOURCE_BYTES};
 use janua_scim::error::UNIQUENESS;
 use janua_scim::normalize::invalid;
@@ -133,9 +133,12 @@ impl Reader<'_> {
             None => (profile.created, profile.created),
         };
         let id = ResourceId::User(profile.id);
-        let attributes = self.user_attributes(user)?;
+        let mut attributes = user_attributes(user)?;
         self.budget.count(budget::weight(&attributes)).map_err(request_error)?;
         let version = user_version(&attributes);
+        if address::differs(&attributes, profile) && self.has_weaker_writer(user)? {
+            address::show_own(&mut attributes, profile);
+        }
         let mut resource = self.complete(id, attributes, times, &version);
         if with_groups {
             resource.insert("groups".into(), Value::Array(self.groups_of(profile.id)?));
@@ -143,18 +146,19 @@ impl Reader<'_> {
         Ok(resource)
     }
 
-    /// The attributes of a user. A caller who can change the account sees its true address.
+    /// True if a caller with less authority has written the resource of a user.
     ///
-    /// Invariant: an address that was only stored, by a party with less authority, never returns in this caller's requests.
-    pub fn user_attributes(&self, user: &ScimAccount) -> Result<Attributes, RequestError> {
-        let (mut attributes, profile) = (stored_attributes(user)?, &user.account.profile);
-        let manages = |id| self.view.manages(id, profile.email());
-        if address::differs(&attributes, profile)
-            && (self.is_server || self.scope.organization().map_or(Ok(true), manages)?)
-        {
-            address::restore(&mut attributes, profile);
-        }
-        Ok(attributes)
+    /// Invariant: the addresses in such a resource reach the account only if a request contains them. The resource shows
+    /// the account's address as the primary one, so that a client does not send another one back.
+    pub fn has_weaker_writer(&self, user: &ScimAccount) -> Result<bool, RequestError> {
+        let manages = |id| self.view.manages(id, user.account.profile.email());
+        Ok(match user.record.as_ref().map(|record| record.authority) {
+            None | Some(AddressAuthority::All) => false,
+            Some(AddressAuthority::Domains) => self.is_server,
+            Some(AddressAuthority::None) => {
+                self.is_server || self.scope.organization().map_or(Ok(true), manages)?
+            }
+        })
     }
 
     fn groups_of(&self, user: UserId) -> Result<Vec<Value>, RequestError> {
@@ -283,7 +287,7 @@ pub fn user_version(attributes: &Attributes) -> String {
 }
 
 /// The attributes that a client has sent for a user. A user whom no client has changed has those of the account.
-fn stored_attributes(user: &ScimAccount) -> Result<Attributes, RequestError> {
+pub fn user_attributes(user: &ScimAccount) -> Result<Attributes, RequestError> {
     let profile = &user.account.profile;
     let mut attributes = match &user.record {
         Some(record) => parse(&record.attributes)?,

@@ -108,13 +108,13 @@ impl Action {
         }
     }
 
-    /// True if the request contains an address, or selects the primary one. A removal chooses none of those that remain.
-    pub(super) fn chooses(&self, address: &str) -> bool {
+    /// True if the request sets an address of the new resource itself, as a value or by a filter.
+    pub(super) fn contains(&self, address: &str) -> bool {
         let Self::Patch(operations) = self else { return true };
-        let quoted = Value::from(address).to_string();
+        let is_in = |text: &str| text.split(['"', '\\']).any(|part| part == address);
         operations.iter().filter(|one| one.operator != Operator::Remove).any(|one| {
-            one.value.as_ref().is_some_and(|value| value.to_string().contains(&quoted))
-                || one.path.as_ref().is_some_and(|path| path.to_lowercase().ends_with(".primary"))
+            one.path.as_deref().is_some_and(is_in)
+                || one.value.as_ref().is_some_and(|value| is_in(&value.to_string()))
         })
     }
 

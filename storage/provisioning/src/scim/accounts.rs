@@ -38,14 +38,16 @@ pub(super) fn create(
     email: &str,
     data: &UserData,
 ) -> Result<Profile, ApplyError> {
-    if data.password.is_some() {
-        authority::require_credentials_scope(context)?;
+    // Okta sends a password with each new user.
+    let password = if authority::has_lost_key(context)? { None } else { data.password.clone() };
+    if password.is_some() {
+        context.require(Impact::SetCredentials)?;
     }
     let user = NewUser {
         email_verified: authority::owns_domain(context, scope, Some(email))?,
         first_name: data.first_name.clone(),
         last_name: data.last_name.clone(),
-        password: data.password.clone(),
+        password,
         ..NewUser::with_email(id, email.into())
     };
     let mut user = user.create(context, AccountSource::Server("scim"))?;

@@ -17,6 +17,7 @@ use janua_state::identity::impact::Impact;
 use janua_state::identity::organizations::Member;
 use janua_state::identity::roles;
 use janua_state::identity::users::{SuspendedBy, User};
+use serde::{Deserialize, Serialize};
 
 use super::{ScimToken, credential};
 
@@ -71,17 +72,51 @@ pub(super) fn acts_as_owner(
     }
 }
 
-/// Rejects a new password or address from a principal without the scope, and from a token whose key has lost its authority.
+/// True if the principal is a token whose key has lost its authority.
 ///
-/// Decision: such a token keeps its other rights. Its directory must still be able to remove and demote members.
+/// Decision: such a token sets no password or address, and keeps its other rights. Its directory must still be able to
+/// add, demote and remove members.
+pub(super) fn has_lost_key(context: &ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
+    let Principal::Credential { kind: credential::KIND, token } = context.principal else {
+        return Ok(false);
+    };
+    let Some(key) = find_token(context, token)?.key else { return Ok(false) };
+    Ok(!key.holds(&context.view())?)
+}
+
+/// Rejects a new password or address from a principal without the scope for it.
 pub(super) fn require_credentials_scope(context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-    if let Principal::Credential { kind: credential::KIND, token } = context.principal
-        && let Some(key) = find_token(context, token)?.key
-        && !key.holds(&context.view())?
-    {
+    if has_lost_key(context)? {
         return Err(Rejection::MissingPermission(Permission::new("users:write")).into());
     }
     context.require(Impact::SetCredentials)
+}
+
+/// The addresses that a caller may give to an account, in ascending order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum AddressAuthority {
+    None,
+    /// Those in the verified domains of an organization.
+    Domains,
+    All,
+}
+
+impl AddressAuthority {
+    /// The authority of the principal over the account with this address.
+    pub(super) fn of(
+        context: &ApplyContext<'_, '_>,
+        scope: Scope,
+        email: Option<&str>,
+    ) -> Result<Self, ApplyError> {
+        match require_credentials_scope(context) {
+            Ok(()) if context.principal.is_server() => Ok(Self::All),
+            Ok(()) if owns_domain(context, scope, email)? && acts_as_owner(context, scope)? => {
+                Ok(Self::Domains)
+            }
+            Ok(()) | Err(ApplyError::Rejected(_)) => Ok(Self::None),
+            Err(error) => Err(error),
+        }
+    }
 }
 
 /// Rejects a change of a member whom the author could not remove.

@@ -20,6 +20,7 @@ mod user_names;
 mod users;
 mod write;
 
+pub use authority::AddressAuthority;
 pub use directory::DirectoryState;
 pub use dry_run::DryRun;
 pub use group_members::{ContinueGroup, GroupUpdate, PendingMembers, is_group_changing};

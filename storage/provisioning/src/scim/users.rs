@@ -17,7 +17,7 @@ use janua_state::identity::users::{Status, UPDATED, User};
 use serde::{Deserialize, Serialize};
 
 use super::status::set_active;
-use super::{DirectoryState, accounts, authority, roles, user_names};
+use super::{AddressAuthority, DirectoryState, accounts, authority, roles, user_names};
 
 /// The resource of a user, as the directory has sent it. Members whom no directory has changed have none.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,6 +27,8 @@ pub struct ScimUser {
     pub attributes: String,
     /// The values by which the directory searches.
     pub indexed: IndexedValues,
+    /// The least authority of all callers who have written the resource.
+    pub authority: AddressAuthority,
     /// The number of changes.
     pub version: u32,
     /// Time of creation.
@@ -174,6 +176,7 @@ pub(super) fn create(
     }
     let mut record = ScimUser::new(profile.id, context.now);
     (record.attributes, record.version) = (data.attributes, 1);
+    record.authority = AddressAuthority::of(context, scope, profile.email())?;
     record.save(context, scope, data.indexed)?;
     // An adoption ends only a suspension by a directory, and only if the request comes from it.
     if data.is_active == Some(false) || !context.principal.is_server() {
@@ -204,6 +207,8 @@ pub(super) fn update(
     if data.drops(is_unique)? && record.version > 0 {
         (data.attributes, data.indexed) = (record.attributes.clone(), record.indexed.clone());
     }
+    let writer = AddressAuthority::of(context, scope, account.profile.email())?;
+    record.authority = record.authority.min(writer);
     let mut is_change = record.attributes != data.attributes;
     if authority::reaches_account(context, scope, account.profile.email())? {
         is_change |= accounts::update(context, scope, &account, &data)?;
@@ -320,7 +325,8 @@ impl ScimUser {
     /// Creates a resource without attributes.
     fn new(user: UserId, created: Timestamp) -> Self {
         let (attributes, indexed) = Default::default();
-        Self { user, attributes, indexed, version: 0, created, modified: created }
+        let authority = AddressAuthority::All;
+        Self { user, attributes, indexed, authority, version: 0, created, modified: created }
     }
 
     fn save(
