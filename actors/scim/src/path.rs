@@ -5,6 +5,9 @@ use serde_json::{Map, Value};
 
 use crate::schema::{self, Attribute, ResourceType};
 
+/// Start of the URNs of the core schemas.
+const CORE_SCHEMAS: &str = "urn:ietf:params:scim:schemas:core:";
+
 /// A JSON object with the attributes of a resource.
 pub type Attributes = Map<String, Value>;
 
@@ -31,6 +34,18 @@ pub fn parse(text: &str) -> AttrPath {
         None => (rest, None),
     };
     AttrPath { uri, name: name.to_owned(), sub_attr }
+}
+
+/// True for the name of an attribute (RFC 7643 §2.1), and for the URN of an extension.
+///
+/// Invariant: a resource stores no other names. In a request, they would be paths to other attributes.
+pub fn is_name(text: &str) -> bool {
+    let is_urn = text.contains(':');
+    let is_allowed = |one: u8| {
+        let is_of_urn = is_urn && one.is_ascii_graphic() && !matches!(one, b'[' | b']');
+        one.is_ascii_alphanumeric() || matches!(one, b'-' | b'_' | b'$') || is_of_urn
+    };
+    text.bytes().all(is_allowed) && !text.to_ascii_lowercase().contains(CORE_SCHEMAS)
 }
 
 /// The key of an object that equals a name, ignoring case.

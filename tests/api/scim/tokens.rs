@@ -118,6 +118,21 @@ async fn an_address_that_a_weaker_token_has_stored_never_reaches_the_account() {
 }
 
 #[tokio::test]
+async fn a_resource_stores_no_name_that_is_a_path_to_another_attribute() {
+    const CORE: &str = "urn:ietf:params:scim:schemas:core:2.0:User";
+    let node = Node::start().await;
+    let acme = Acme::new(&node, "alice").await;
+    let user = acme.directory.create_user("bob").await;
+    let mut resource = json!({ "userName": "bob@example.com", "urn:acme:1.0:User": { "a": "b" } });
+    let names = ["emails.value", "emails ", r#"emails[type eq "work"].value"#, CORE];
+    let names = names.map(String::from).into_iter().chain([CORE.to_uppercase() + ":active"]);
+    names.for_each(|name| resource[name] = "planted".into());
+    let stored = acme.directory.put(&user, resource).await.expect_status(200);
+    assert!(!stored.text.contains("planted"), "{}", stored.text);
+    assert_eq!(stored.body["urn:acme:1.0:User"]["a"], "b");
+}
+
+#[tokio::test]
 async fn a_server_applies_no_address_that_only_a_directory_has_stored() {
     let node = Node::start().await;
     let acme = Acme::new(&node, "alice").await;

@@ -45,16 +45,16 @@ pub fn of(resource: &Attributes) -> Result<String, RequestError> {
     }
 }
 
-/// True if a resource has a valid address that is not the account's, with or without the prefix of a deletion.
+/// True if a resource has an address that is not the account's, with or without the prefix of a deletion.
 pub fn differs(resource: &Attributes, account: &Profile) -> bool {
     let (_, text) = source(resource);
     let is_own = |text: &str| text.eq_ignore_ascii_case(account.login_name());
     !is_own(text)
         && !without_deletion_prefix(text).is_some_and(is_own)
-        && text.parse::<EmailAddress>().is_ok_and(|address| !account.has_email(address.as_str()))
+        && !text.parse::<EmailAddress>().is_ok_and(|address| account.has_email(address.as_str()))
 }
 
-/// Makes the address of the account the primary one of a resource.
+/// Makes the address of the account the first and primary one of a resource.
 pub fn show_own(resource: &mut Attributes, account: &Profile) {
     let stored = resource.remove("emails");
     let Some(email) = account.email() else {
@@ -65,10 +65,10 @@ pub fn show_own(resource: &mut Attributes, account: &Profile) {
     for item in items.iter_mut().filter_map(Value::as_object_mut) {
         item.remove("primary");
     }
-    match items.iter_mut().find(|item| item["value"] == email) {
-        Some(own) => own["primary"] = true.into(),
-        None => items.push(json!({ "value": email, "primary": true })),
-    }
+    let position = items.iter().position(|item| item["value"] == email);
+    let mut own = position.map_or_else(|| json!({ "value": email }), |index| items.remove(index));
+    own["primary"] = true.into();
+    items.insert(0, own);
     resource.insert("emails".into(), items.into());
 }
 

@@ -9,7 +9,7 @@ use janua_provisioning_state::scim::{AddressAuthority, GroupData, ScimAccount, U
 use janua_scim::budget::{self, Budget, MAX_RESOURCE_BYTES};
 use janua_scim::error::UNIQUENESS;
 use janua_scim::normalize::invalid;
-use janua_scim::path::Attributes;
+use janua_scim::path::{self, Attributes};
 use janua_scim::schema::ResourceType;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::view::View;
@@ -382,7 +382,8 @@ pub(super) fn required<'a>(resource: &'a Attributes, name: &str) -> Result<&'a s
     text.ok_or_else(|| request_error(invalid(name, "is required")))
 }
 
-fn serialize(resource: Attributes) -> Result<String, RequestError> {
+fn serialize(mut resource: Attributes) -> Result<String, RequestError> {
+    resource.retain(|name, _| path::is_name(name));
     let text = Value::Object(resource).to_string();
     if text.len() > MAX_RESOURCE_BYTES {
         return Err(request_error(budget::too_large()));
