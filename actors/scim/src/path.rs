@@ -48,6 +48,13 @@ pub fn is_name(text: &str) -> bool {
     text.bytes().all(is_allowed) && !text.to_ascii_lowercase().contains(CORE_SCHEMAS)
 }
 
+/// True if a path leads to an attribute of the core schema of users, or to a part of it.
+pub fn is_user_attribute(text: &str, name: &str) -> bool {
+    let path = parse(text.split('[').next().unwrap_or_default());
+    path.name.eq_ignore_ascii_case(name)
+        && path.uri.is_none_or(|uri| uri.eq_ignore_ascii_case(ResourceType::User.schema().id))
+}
+
 /// The key of an object that equals a name, ignoring case.
 pub fn key<'a>(object: &'a Attributes, name: &str) -> Option<&'a str> {
     if let Some((key, _)) = object.get_key_value(name) {

@@ -91,18 +91,27 @@ async fn an_address_that_a_weaker_token_has_stored_never_reaches_the_account() {
     let removal = json!([{ "op": "remove", "path": format!(r#"emails[value eq "{own}"]"#) }]);
     let choice =
         json!([{ "op": "replace", "path": r#"emails[type eq "home"].primary"#, "value": true }]);
+    let replace =
+        |path: &str, value: Value| json!([{ "op": "replace", "path": path, "value": value }]);
+    let others = [
+        replace("name", json!({ "givenName": "Bob", "emails": planted })),
+        replace("userName", planted.into()),
+        replace(&format!(r#"emails[value eq "{planted}"].primary"#), false.into()),
+    ];
+    let requests = [&alias, &removal, &choice].into_iter().chain(&others).map(Some).chain([None]);
     for resource in [
         json!({ "userName": planted }),
         json!({ "userName": own, "emails": [{ "value": planted, "primary": true }] }),
         json!({ "userName": planted, "emails": [{ "value": own }] }),
         json!({ "userName": own, "emails": [{ "value": own }, { "value": planted, "type": "home" }] }),
     ] {
-        for operations in [None, Some(&alias), Some(&removal), Some(&choice)] {
+        for operations in requests.clone() {
             let mut resource = resource.clone();
             resource["active"] = false.into();
             weak.put(&user, resource).await.expect_status(200);
             if let Some(operations) = operations {
-                owner.patch(&user, operations.clone()).await.expect_status(200);
+                let patched = owner.patch(&user, operations.clone()).await;
+                assert!(patched.status == 200 || patched.body["scimType"] == "noTarget");
             }
             owner.put(&user, owner.get(&user).await.body).await.expect_status(200);
             let account = node.manage(Method::GET, &user.to_lowercase(), Value::Null).await;
@@ -130,6 +139,10 @@ async fn a_resource_stores_no_name_that_is_a_path_to_another_attribute() {
     let stored = acme.directory.put(&user, resource).await.expect_status(200);
     assert!(!stored.text.contains("planted"), "{}", stored.text);
     assert_eq!(stored.body["urn:acme:1.0:User"]["a"], "b");
+    let password = "tulip-Gravel-91-orbit";
+    let other = json!([{ "op": "add", "path": "urn:acme:1.0:User:password", "value": password }]);
+    acme.directory.patch(&user, other).await.expect_status(200);
+    node.api.login("bob@example.com", password).await.expect_http(401);
 }
 
 #[tokio::test]

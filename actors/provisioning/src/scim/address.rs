@@ -54,22 +54,21 @@ pub fn differs(resource: &Attributes, account: &Profile) -> bool {
         && !text.parse::<EmailAddress>().is_ok_and(|address| account.has_email(address.as_str()))
 }
 
-/// Makes the address of the account the first and primary one of a resource.
-pub fn show_own(resource: &mut Attributes, account: &Profile) {
-    let stored = resource.remove("emails");
-    let Some(email) = account.email() else {
-        resource.insert("userName".into(), account.login_name().into());
+/// Replaces the values of `emails` by the address of the account, which keeps the type of the resource's address.
+pub fn keep_own(resource: &mut Attributes, account: &Profile) {
+    let (attribute, text) = source(resource);
+    if attribute == "userName" && !differs(resource, account) {
         return;
-    };
-    let mut items = if let Some(Value::Array(items)) = stored { items } else { Vec::new() };
-    for item in items.iter_mut().filter_map(Value::as_object_mut) {
-        item.remove("primary");
     }
-    let position = items.iter().position(|item| item["value"] == email);
-    let mut own = position.map_or_else(|| json!({ "value": email }), |index| items.remove(index));
-    own["primary"] = true.into();
-    items.insert(0, own);
-    resource.insert("emails".into(), items.into());
+    let items = resource.get("emails").and_then(Value::as_array);
+    let item = items.into_iter().flatten().find(|item| item["value"] == text);
+    let kind = item.and_then(|item| item["type"].as_str()).unwrap_or("work").to_owned();
+    resource.remove("emails");
+    let (name, value) = match account.email() {
+        Some(email) => ("emails", json!([{ "value": email, "type": kind, "primary": true }])),
+        None => ("userName", account.login_name().into()),
+    };
+    resource.insert(name.into(), value);
 }
 
 /// The former name of a user whom Microsoft Entra ID has deleted softly; `None` for any other name.

@@ -2,6 +2,7 @@
 
 use janua_actors::entity_tag::is_same_version;
 use janua_actors::error::RequestError;
+use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
 use janua_provisioning_state::scim::{Change, ScimAccount, UserData};
 use janua_scim::budget::{self, MAX_RESOURCE_BYTES, Size};
@@ -69,7 +70,10 @@ fn change_user(
     let data = match update_user(reader, action, &present, stored) {
         // Invariant: a deactivation applies, also if the other values of its request are invalid.
         Err(error @ RequestError::Rejected(..)) if action.deactivates() && !is_bound(&error) => {
-            let mut data = resource::user_data(user_attributes(&present)?)?;
+            // The stored text has a permitted size, which the present status could exceed.
+            let stored = present.record.as_ref().map(|record| resource::parse(&record.attributes));
+            let mut data =
+                resource::user_data(stored.unwrap_or_else(|| user_attributes(&present))?)?;
             keep_name(reader, id, &mut data)?;
             UserData { is_active: Some(false), ..data }
         }
@@ -113,14 +117,17 @@ fn update_user(
     let is_deleted = address::without_deletion_prefix(text).is_some_and(|rest| {
         is_inactive || rest.eq_ignore_ascii_case(present.account.profile.login_name())
     });
-    let names_address = (action.names(source) || action.names("emails"))
-        && (action.contains(text) || !reader.has_weaker_writer(present)?);
+    let names_address = action.names(source) || action.names("emails");
     let email = match address::of(&attributes) {
         _ if is_deleted || !names_address => None,
         Err(_) if action.deactivates() => None,
         // An account without an address shows its username.
         Err(_) if text == present.account.profile.login_name() => None,
         address => Some(address?),
+    };
+    let email = match email {
+        Some(email) if depends_on_weaker_writer(reader, action, present, &email)? => None,
+        email => email,
     };
     let mut data = resource::user_data(attributes)?;
     if let Some(record) = &present.record {
@@ -131,6 +138,29 @@ fn update_user(
     }
     let is_active = data.is_active.filter(|_| action.names("active"));
     Ok(UserData { is_active, email, ..data })
+}
+
+/// True if the request would not lead to this address without those that a caller with less authority may have stored.
+fn depends_on_weaker_writer(
+    reader: Reader<'_>,
+    action: &Action,
+    present: &ScimAccount,
+    email: &str,
+) -> Result<bool, RequestError> {
+    let profile = &present.account.profile;
+    if profile.has_email(email) || !reader.has_weaker_writer(present)? {
+        return Ok(false);
+    }
+    let mut stored = user_attributes(present)?;
+    // A client may return the stored name, which the responses show.
+    let name = stored.get("userName").and_then(|name| name.as_str()?.parse::<EmailAddress>().ok());
+    let is_stored_name = name.is_some_and(|name| name.as_str() == email);
+    address::keep_own(&mut stored, profile);
+    let Ok(attributes) = new_attributes(reader, action, stored, present.is_active()) else {
+        return Ok(true);
+    };
+    let is_returned = is_stored_name && address::source(&attributes).0 == "userName";
+    Ok(is_returned || !address::of(&attributes).is_ok_and(|address| address == email))
 }
 
 fn keep_name(reader: Reader<'_>, id: UserId, data: &mut UserData) -> Result<(), RequestError> {

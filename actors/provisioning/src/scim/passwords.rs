@@ -80,7 +80,7 @@ fn take(operation: &mut Operation) -> Option<String> {
         Action::Patch(operations) => {
             let mut password = None;
             operations.retain_mut(|one| match (&one.path, &mut one.value) {
-                (Some(path), value) if is_password(path) => {
+                (Some(path), value) if path::is_user_attribute(path, "password") => {
                     password = value.take().and_then(text).or(password.take());
                     false
                 }
@@ -94,10 +94,6 @@ fn take(operation: &mut Operation) -> Option<String> {
         }
         Action::Delete => None,
     }
-}
-
-fn is_password(path: &str) -> bool {
-    path::parse(path).name.eq_ignore_ascii_case("password")
 }
 
 fn take_from(attributes: &mut Attributes) -> Option<String> {

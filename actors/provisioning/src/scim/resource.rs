@@ -137,7 +137,7 @@ impl Reader<'_> {
         self.budget.count(budget::weight(&attributes)).map_err(request_error)?;
         let version = user_version(&attributes);
         if address::differs(&attributes, profile) && self.has_weaker_writer(user)? {
-            address::show_own(&mut attributes, profile);
+            address::keep_own(&mut attributes, profile);
         }
         let mut resource = self.complete(id, attributes, times, &version);
         if with_groups {
@@ -148,8 +148,8 @@ impl Reader<'_> {
 
     /// True if a caller with less authority has written the resource of a user.
     ///
-    /// Invariant: the addresses in such a resource reach the account only if a request contains them. The resource shows
-    /// the account's address as the primary one, so that a client does not send another one back.
+    /// Invariant: the addresses in such a resource never reach the account. The resource shows
+    /// the account's address instead, so that a client does not send another one back.
     pub fn has_weaker_writer(&self, user: &ScimAccount) -> Result<bool, RequestError> {
         let manages = |id| self.view.manages(id, user.account.profile.email());
         Ok(match user.record.as_ref().map(|record| record.authority) {

@@ -89,43 +89,26 @@ impl Action {
 
     /// True if the request has a value for an attribute, or for a part of it.
     pub(super) fn names(&self, attribute: &str) -> bool {
-        let is_named = |path: &String| {
-            let before_filter = path.split('[').next().unwrap_or_default();
-            path::parse(before_filter).name.eq_ignore_ascii_case(attribute)
-        };
+        let core = ResourceType::User.schema().id;
+        let is_named = |path: &String| path::is_user_attribute(path, attribute);
         let names_in = |attributes: &Attributes| {
-            let core = path::get(attributes, ResourceType::User.schema().id);
-            let core = core.and_then(Value::as_object).into_iter().flat_map(Attributes::keys);
-            attributes.keys().chain(core).any(is_named)
+            let nested = path::get(attributes, core).and_then(Value::as_object);
+            attributes.keys().chain(nested.into_iter().flat_map(Attributes::keys)).any(is_named)
         };
         match self {
             Self::Put(attributes) => names_in(attributes),
-            Self::Patch(operations) => operations.iter().any(|one| {
-                one.path.as_ref().is_some_and(is_named)
-                    || one.value.as_ref().and_then(Value::as_object).is_some_and(names_in)
+            Self::Patch(operations) => operations.iter().any(|one| match &one.path {
+                Some(path) if !path.eq_ignore_ascii_case(core) => is_named(path),
+                _ => one.value.as_ref().and_then(Value::as_object).is_some_and(names_in),
             }),
             Self::Delete => false,
         }
     }
 
-    /// True if the request sets an address of the new resource itself, as a value or by a filter.
-    pub(super) fn contains(&self, address: &str) -> bool {
-        let Self::Patch(operations) = self else { return true };
-        let is_in = |text: &str| text.split(['"', '\\']).any(|part| part == address);
-        operations.iter().filter(|one| one.operator != Operator::Remove).any(|one| {
-            one.path.as_deref().is_some_and(is_in)
-                || one.value.as_ref().is_some_and(|value| is_in(&value.to_string()))
-        })
-    }
-
     /// True if the last value of `active` in the request is false.
     pub(super) fn deactivates(&self) -> bool {
         let core = ResourceType::User.schema().id;
-        let is_status = |path: &str| {
-            let path = path::parse(path);
-            path.name.eq_ignore_ascii_case("active")
-                && path.uri.is_none_or(|uri| uri.eq_ignore_ascii_case(core))
-        };
+        let is_status = |path: &str| path::is_user_attribute(path, "active");
         let value_in = |attributes: &Attributes| {
             let nested = path::get(attributes, core).and_then(Value::as_object);
             let mut all = attributes.iter().chain(nested.into_iter().flatten());
