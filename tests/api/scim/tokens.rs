@@ -118,6 +118,13 @@ async fn an_address_that_a_weaker_token_has_stored_never_reaches_the_account() {
             assert_eq!(account.text_of("email"), own, "{operations:?}");
         }
     }
+    weak.put(&user, json!({ "userName": planted, "active": false })).await.expect_status(200);
+    let confused = json!({ "userName": planted, "emails": [{ "value": planted }] });
+    owner.put(&user, confused).await.expect_status(200);
+    let account = node.manage(Method::GET, &user.to_lowercase(), Value::Null).await;
+    assert_eq!(account.text_of("email"), own);
+
+    owner.patch(&user, replace("userName", own.into())).await.expect_status(200);
     let path = r#"emails[type eq "home"].value"#;
     let change = json!([{ "op": "replace", "path": path, "value": "robert@example.com" }]);
     owner.patch(&user, json!([{ "op": "remove", "path": "emails" }])).await.expect_status(200);

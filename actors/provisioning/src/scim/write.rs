@@ -119,8 +119,10 @@ impl Action {
             Self::Patch(operations) => operations.iter().rev().find_map(|one| {
                 let value = one.value.as_ref().filter(|_| one.operator != Operator::Remove)?;
                 match &one.path {
-                    Some(path) => is_status(path).then(|| value.clone()),
-                    None => value_in(value.as_object()?),
+                    Some(path) if !path.eq_ignore_ascii_case(core) => {
+                        is_status(path).then(|| value.clone())
+                    }
+                    _ => value_in(value.as_object()?),
                 }
             }),
             Self::Delete => None,
