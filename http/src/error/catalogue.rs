@@ -59,7 +59,7 @@ catalogue! {
         .rejects_token();
     /// The caller lacks a permission, or the tenant does not allow the action.
     InsufficientPermissions(InsufficientPermissions, SecretReplaced, ExceedsOwnKey, ExceedsIssuer, WeaklyIssuedKeys, UnprovenName,
-        MissingPermission, PredefinedPermission, InvitedAddressDiffers, RegistrationClosed, OwnerRequired, ServerRequired, ServerFields,
+        MissingPermission, PredefinedPermission, InvitedAddressDiffers, RegistrationClosed, OwnerRequired, UnprovenIdentifier, ServerRequired, ServerFields,
         RestrictedSession, MembershipRequired) = row(S::FORBIDDEN, "insufficient_permissions",
         "The caller lacks the required permission");
     /// The request is not open to an impersonated session, or the tenant has not enabled impersonation.
@@ -333,6 +333,9 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         }
         Rejection::AccountPrecedesDomain => {
             "The account is older than the organization's verification of its domain; change its address with a secret key"
+        }
+        Rejection::UnprovenIdentifier => {
+            "A caller with less authority has chosen the userName, the externalId or a value of emails; replace that value, or change the account with a secret key at /users"
         }
         Rejection::RegistrationClosed => {
             "The tenant accepts no new accounts; see its setting registration"

@@ -8,6 +8,7 @@ mod peers;
 mod protocol;
 mod tokens;
 mod users;
+mod writers;
 
 use janua_tests::node::{Api, answer};
 use janua_tests::{Node, Response, User};

@@ -148,11 +148,10 @@ impl Reader<'_> {
 
     /// True if a caller with less authority has written the resource of a user.
     ///
-    /// Invariant: the addresses in such a resource never reach the account. The resource shows
-    /// the account's address instead, so that a client does not send another one back.
+    /// Invariant: its addresses never reach the account. It shows the account's address, so that a client returns that one.
     pub fn has_weaker_writer(&self, user: &ScimAccount) -> Result<bool, RequestError> {
         let manages = |id| self.view.manages(id, user.account.profile.email());
-        Ok(match user.record.as_ref().map(|record| record.authority) {
+        Ok(match user.record.as_ref().map(|record| record.writers.weakest) {
             None | Some(AddressAuthority::All) => false,
             Some(AddressAuthority::Domains) => self.is_server,
             Some(AddressAuthority::None) => {

@@ -19,6 +19,7 @@ mod tokens;
 mod user_names;
 mod users;
 mod write;
+mod writers;
 
 pub use authority::AddressAuthority;
 pub use directory::DirectoryState;
@@ -40,6 +41,7 @@ pub use tenant_groups::{DeleteGroup, SaveGroup, SetGroupMember, TenantGroup};
 pub use tokens::{CurrentScimToken, IssueToken, IssuedToken, RevokeToken, ScimToken};
 pub use users::{ScimAccount, ScimUser, UserData};
 pub use write::{Change, ResourceIds, Write};
+pub use writers::Writers;
 
 /// A token has ended with the authority of its author.
 pub const TOKEN_REVOKED: EventType = EventType::new(

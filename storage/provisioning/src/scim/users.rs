@@ -9,15 +9,15 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::feature_set::Feature;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
-use janua_state::identity::groups::{IndexedAttribute, IndexedValues, Scope, index};
+use janua_state::identity::groups::{IndexedValues, Scope, index};
 use janua_state::identity::impact::Impact;
 use janua_state::identity::organizations::Member;
 use janua_state::identity::sessions::EndReason;
-use janua_state::identity::users::{Profile, Status, UPDATED, User};
+use janua_state::identity::users::{Status, UPDATED, User};
 use serde::{Deserialize, Serialize};
 
 use super::status::set_active;
-use super::{AddressAuthority, DirectoryState, accounts, authority, roles, user_names};
+use super::{AddressAuthority, DirectoryState, Writers, accounts, authority, roles, user_names};
 
 /// The resource of a user, as the directory has sent it. Members whom no directory has changed have none.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,11 +27,8 @@ pub struct ScimUser {
     pub attributes: String,
     /// The values by which the directory searches.
     pub indexed: IndexedValues,
-    /// The least authority of all callers who have written the resource.
-    pub authority: AddressAuthority,
-    /// The identifiers that a caller without authority over the account has chosen. A directory may find the resource
-    /// by one of them, and take it for another person's. No request then sets the address or the password.
-    pub unproven_identifiers: Vec<IndexedAttribute>,
+    /// The callers who have written the resource.
+    pub writers: Writers,
     /// The number of changes.
     pub version: u32,
     /// Time of creation.
@@ -151,7 +148,7 @@ pub(super) fn create(
         }
         None => None,
     };
-    let (is_new, joins) = (account.is_none(), account.is_some() && member.is_none());
+    let joins = account.is_some() && member.is_none();
     let profile = match account {
         Some(account) if member.is_some() => account.profile,
         Some(account) => accounts::adopt(context, scope, account)?,
@@ -178,12 +175,8 @@ pub(super) fn create(
         context.record(scope.event(UPDATED, Some(profile.id)).with("fields", "scimAttributes"));
     }
     let mut record = ScimUser::new(profile.id, context.now);
-    record.add_writer(AddressAuthority::of(context, scope, profile.email())?, &profile, &data);
-    if is_new {
-        // Every directory sends an `externalId`, and a stronger one must be able to continue its work.
-        let is_server = context.principal.is_server();
-        record.unproven_identifiers.retain(|one| *one == IndexedAttribute::UserName && !is_server);
-    }
+    let writer = AddressAuthority::of(context, scope, profile.email())?;
+    record.writers.add(writer, &profile, &record.indexed, &data.indexed);
     (record.attributes, record.version) = (data.attributes, 1);
     record.save(context, scope, data.indexed)?;
     // An adoption ends only a suspension by a directory, and only if the request comes from it.
@@ -216,8 +209,10 @@ pub(super) fn update(
         (data.attributes, data.indexed) = (record.attributes.clone(), record.indexed.clone());
     }
     let writer = AddressAuthority::of(context, scope, account.profile.email())?;
-    record.add_writer(writer, &account.profile, &data);
-    if writer > AddressAuthority::None && !record.unproven_identifiers.is_empty() {
+    record.writers.add(writer, &account.profile, &record.indexed, &data.indexed);
+    if writer > AddressAuthority::None
+        && data.drops(record.writers.require_proven(&account.profile, &data))?
+    {
         (data.email, data.password) = (None, None);
     }
     let mut is_change = record.attributes != data.attributes;
@@ -335,34 +330,8 @@ pub(super) fn remove_user(
 impl ScimUser {
     /// Creates a resource without attributes.
     fn new(user: UserId, created: Timestamp) -> Self {
-        let (attributes, indexed, unproven_identifiers) = Default::default();
-        let authority = AddressAuthority::All;
-        Self {
-            user,
-            attributes,
-            indexed,
-            authority,
-            unproven_identifiers,
-            version: 0,
-            created,
-            modified: created,
-        }
-    }
-
-    /// Records the authority of the caller who writes new content.
-    fn add_writer(&mut self, writer: AddressAuthority, account: &Profile, data: &UserData) {
-        self.authority = self.authority.min(writer);
-        for identifier in [IndexedAttribute::UserName, IndexedAttribute::UserExternalId] {
-            let new = data.indexed.first(identifier);
-            if new != self.indexed.first(identifier) {
-                self.unproven_identifiers.retain(|other| *other != identifier);
-                if writer == AddressAuthority::None
-                    && new.is_some_and(|text| !text.eq_ignore_ascii_case(account.login_name()))
-                {
-                    self.unproven_identifiers.push(identifier);
-                }
-            }
-        }
+        let (attributes, indexed, writers) = Default::default();
+        Self { user, attributes, indexed, writers, version: 0, created, modified: created }
     }
 
     fn save(

@@ -1,0 +1,143 @@
+//! Resources that callers with different authority write in turn.
+
+use janua_tests::Node;
+use janua_tests::node::answer;
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use super::{Acme, ScimClient};
+
+/// Issues a second token, which may set no password or address.
+async fn weak_directory(node: &Node, acme: &Acme) -> ScimClient {
+    let key = json!({ "name": "Weak", "type": "secret", "scopes": ["scim:read", "scim:write"] });
+    let key = node.manage(Method::POST, "/api-keys", key).await.text_of("key");
+    let request = node.api.request(Method::POST, &format!("/organizations/{}/scim/token", acme.id));
+    let token = answer(request.json(&json!({})).header("X-API-Key", key)).await.text_of("token");
+    ScimClient { token, ..acme.directory.clone() }
+}
+
+#[tokio::test]
+async fn an_address_that_a_weaker_token_has_stored_never_reaches_the_account() {
+    let node = Node::start().await;
+    let acme = Acme::new(&node, "alice").await;
+    let (weak, owner) = (weak_directory(&node, &acme).await, &acme.directory);
+    let user = owner.create_user("bob").await;
+    let (own, planted) = ("bob@example.com", "eve@example.com");
+    let alias = json!([{ "op": "add", "path": "emails", "value": [{ "value": own }] }]);
+    let removal = json!([{ "op": "remove", "path": format!(r#"emails[value eq "{own}"]"#) }]);
+    let choice =
+        json!([{ "op": "replace", "path": r#"emails[type eq "home"].primary"#, "value": true }]);
+    let replace =
+        |path: &str, value: Value| json!([{ "op": "replace", "path": path, "value": value }]);
+    let others = [
+        replace("name", json!({ "givenName": "Bob", "emails": planted })),
+        replace("userName", planted.into()),
+        replace(&format!(r#"emails[value eq "{planted}"].primary"#), false.into()),
+    ];
+    let requests = [&alias, &removal, &choice].into_iter().chain(&others).map(Some).chain([None]);
+    for resource in [
+        json!({ "userName": planted }),
+        json!({ "userName": own, "emails": [{ "value": planted, "primary": true }] }),
+        json!({ "userName": planted, "emails": [{ "value": own }] }),
+        json!({ "userName": own, "emails": [{ "value": own }, { "value": planted, "type": "home" }] }),
+    ] {
+        for operations in requests.clone() {
+            let mut resource = resource.clone();
+            resource["active"] = false.into();
+            weak.put(&user, resource).await.expect_status(200);
+            if let Some(operations) = operations {
+                let patched = owner.patch(&user, operations.clone()).await;
+                assert!(matches!(patched.status, 200 | 400 | 403), "{}", patched.text);
+            }
+            owner.put(&user, owner.get(&user).await.body).await.expect_status(200);
+            let account = node.manage(Method::GET, &user.to_lowercase(), Value::Null).await;
+            assert_eq!(account.text_of("email"), own, "{operations:?}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn no_account_is_changed_through_an_identifier_that_a_weaker_token_has_chosen() {
+    let node = Node::start().await;
+    let acme = Acme::new(&node, "alice").await;
+    let (weak, owner) = (weak_directory(&node, &acme).await, &acme.directory);
+    let (own, other) = ("bob@example.com", "eve@example.com");
+    let person = json!({ "userName": other, "externalId": "7", "emails": [{ "value": other }] });
+    let user = weak.post("/Users", json!({ "userName": own, "externalId": "7" })).await;
+    let user = format!("/Users/{}", user.expect_status(201).body["id"].as_str().expect("an id"));
+    owner.put(&user, person.clone()).await.expect_scim_error(403, "");
+    let mut with_alias = person.clone();
+    with_alias["emails"] = json!([{ "value": other }, { "value": own }]);
+    for (planted, sent) in [
+        (json!({ "userName": other }), &person),
+        (json!({ "userName": own, "emails": [{ "value": own }, { "value": other }] }), &with_alias),
+        (json!({ "userName": own, "emails": [{ "value": own }, { "value": other }] }), &person),
+    ] {
+        owner.put(&user, json!({ "userName": own })).await.expect_status(200);
+        let mut planted = planted;
+        planted["active"] = false.into();
+        weak.put(&user, planted).await.expect_status(200);
+        owner.put(&user, sent.clone()).await.expect_scim_error(403, "");
+    }
+
+    let mut single = json!({ "userName": own, "emails": [{ "value": other }], "active": false });
+    owner.put(&user, json!({ "userName": own })).await.expect_status(200);
+    weak.put(&user, single.clone()).await.expect_status(200);
+    assert!(owner.find("/Users", &format!(r#"emails.value eq "{other}""#)).await.is_empty());
+    single["active"] = true.into();
+    owner.put(&user, single).await.expect_status(200);
+    let account = node.manage(Method::GET, &user.to_lowercase(), Value::Null).await;
+    assert_eq!(account.text_of("email"), other);
+}
+
+#[tokio::test]
+async fn a_resource_stores_no_name_that_is_a_path_to_another_attribute() {
+    const CORE: &str = "urn:ietf:params:scim:schemas:core:2.0:User";
+    let node = Node::start().await;
+    let acme = Acme::new(&node, "alice").await;
+    let user = acme.directory.create_user("bob").await;
+    let mut resource = json!({ "userName": "bob@example.com", "urn:acme:1.0:User": { "a": "b" } });
+    let names = ["emails.value", "emails ", r#"emails[type eq "work"].value"#, CORE];
+    let names = names.map(String::from).into_iter().chain([CORE.to_uppercase() + ":active"]);
+    names.for_each(|name| resource[name] = "planted".into());
+    let stored = acme.directory.put(&user, resource).await.expect_status(200);
+    assert!(!stored.text.contains("planted"), "{}", stored.text);
+    assert_eq!(stored.body["urn:acme:1.0:User"]["a"], "b");
+    let password = "tulip-Gravel-91-orbit";
+    let other = json!([{ "op": "add", "path": "urn:acme:1.0:User:password", "value": password }]);
+    acme.directory.patch(&user, other).await.expect_status(200);
+    node.api.login("bob@example.com", password).await.expect_http(401);
+}
+
+#[tokio::test]
+async fn a_server_applies_no_address_that_only_a_directory_has_stored() {
+    let node = Node::start().await;
+    let acme = Acme::new(&node, "alice").await;
+    let user = acme.directory.create_user("bob").await;
+    let home = json!([{ "value": "eve@evil.example", "type": "home" }]);
+    let add = json!([{ "op": "add", "path": "emails", "value": home }]);
+    acme.directory.patch(&user, add).await.expect_status(200);
+    let choice =
+        json!({ "op": "replace", "path": r#"emails[type eq "home"].primary"#, "value": true });
+    let (path, choice) = (format!("/scim/v2{user}"), json!({ "Operations": [choice] }));
+    node.server_within(&acme.id, Method::PATCH, &path, choice).await.expect_status(200);
+    let account = node.manage(Method::GET, &user.to_lowercase(), Value::Null).await;
+    assert_eq!(account.text_of("email"), "bob@example.com");
+}
+
+#[tokio::test]
+async fn a_resource_of_the_largest_size_is_deactivated_with_the_address_that_it_shows() {
+    let node = Node::start().await;
+    let acme = Acme::without_domain(&node, "alice").await;
+    let bob = node.register("bob").await;
+    node.adds_member(&acme.id, &bob, "member").await;
+    let (user, mut resource) =
+        (format!("/Users/{}", bob.id), json!({ "userName": "a@b.co", "active": true }));
+    resource["title"] = "x".repeat(65_520 - resource.to_string().len()).into();
+    acme.directory.put(&user, resource).await.expect_status(200);
+    let path = format!("/scim/v2{user}");
+    let mut shown = node.server_within(&acme.id, Method::GET, &path, Value::Null).await.body;
+    shown["active"] = false.into();
+    let changed = node.server_within(&acme.id, Method::PUT, &path, shown).await.expect_status(200);
+    assert_eq!(changed.body["active"], false);
+}
