@@ -59,7 +59,7 @@ catalogue! {
         .rejects_token();
     /// The caller lacks a permission, or the tenant does not allow the action.
     InsufficientPermissions(InsufficientPermissions, SecretReplaced, ExceedsOwnKey, ExceedsIssuer, WeaklyIssuedKeys, UnprovenName,
-        MissingPermission, PredefinedPermission, InvitedAddressDiffers, RegistrationClosed, OwnerRequired, UnprovenIdentifier, ServerRequired, ServerFields,
+        MissingPermission, PredefinedPermission, InvitedAddressDiffers, RegistrationClosed, OwnerRequired, UnconfirmedResource, ServerRequired, ServerFields,
         RestrictedSession, MembershipRequired) = row(S::FORBIDDEN, "insufficient_permissions",
         "The caller lacks the required permission");
     /// The request is not open to an impersonated session, or the tenant has not enabled impersonation.
@@ -334,8 +334,8 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         Rejection::AccountPrecedesDomain => {
             "The account is older than the organization's verification of its domain; change its address with a secret key"
         }
-        Rejection::UnprovenIdentifier => {
-            "A caller with less authority has chosen the userName, the externalId or a value of emails; replace that value, or change the account with a secret key at /users"
+        Rejection::UnconfirmedResource => {
+            "A caller with less authority has changed this user; check that it is the right person, and first send it by PUT with the present email address"
         }
         Rejection::RegistrationClosed => {
             "The tenant accepts no new accounts; see its setting registration"

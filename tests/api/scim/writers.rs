@@ -66,18 +66,17 @@ async fn no_account_is_changed_through_an_identifier_that_a_weaker_token_has_cho
     let user = weak.post("/Users", json!({ "userName": own, "externalId": "7" })).await;
     let user = format!("/Users/{}", user.expect_status(201).body["id"].as_str().expect("an id"));
     owner.put(&user, person.clone()).await.expect_scim_error(403, "");
-    let mut with_alias = person.clone();
-    with_alias["emails"] = json!([{ "value": other }, { "value": own }]);
-    for (planted, sent) in [
-        (json!({ "userName": other }), &person),
-        (json!({ "userName": own, "emails": [{ "value": own }, { "value": other }] }), &with_alias),
-        (json!({ "userName": own, "emails": [{ "value": own }, { "value": other }] }), &person),
+    let enterprise = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User";
+    for planted in [
+        json!({ "userName": other, "active": false }),
+        json!({ "userName": own, "emails": [{ "value": own }, { "value": other }] }),
+        json!({ "userName": own, enterprise: { "employeeNumber": "7" } }),
     ] {
         owner.put(&user, json!({ "userName": own })).await.expect_status(200);
-        let mut planted = planted;
-        planted["active"] = false.into();
         weak.put(&user, planted).await.expect_status(200);
-        owner.put(&user, sent.clone()).await.expect_scim_error(403, "");
+        // The directory remembers the user that it has found.
+        weak.put(&user, json!({ "userName": own })).await.expect_status(200);
+        owner.put(&user, person.clone()).await.expect_scim_error(403, "");
     }
 
     let mut single = json!({ "userName": own, "emails": [{ "value": other }], "active": false });
@@ -88,6 +87,25 @@ async fn no_account_is_changed_through_an_identifier_that_a_weaker_token_has_cho
     owner.put(&user, single).await.expect_status(200);
     let account = node.manage(Method::GET, &user.to_lowercase(), Value::Null).await;
     assert_eq!(account.text_of("email"), other);
+}
+
+#[tokio::test]
+async fn a_directory_changes_its_former_guest_and_a_server_does_not_before() {
+    let node = Node::start().await;
+    let acme = Acme::without_domain(&node, "alice").await;
+    let bob = node.register_verified("bob").await;
+    node.adds_member(&acme.id, &bob, "member").await;
+    let user = format!("/Users/{}", bob.id);
+    acme.directory
+        .put(&user, json!({ "userName": bob.email, "externalId": "7" }))
+        .await
+        .expect_status(200);
+    let change = json!([{ "op": "replace", "path": "password", "value": "tulip-Gravel-91-orbit" }]);
+    let (path, body) = (format!("/scim/v2{user}"), json!({ "Operations": change }));
+    node.server_within(&acme.id, Method::PATCH, &path, body).await.expect_scim_error(403, "");
+    node.verifies_domain(&acme.id, "example.com").await;
+    acme.directory.patch(&user, change).await.expect_status(200);
+    node.api.login(&bob.email, "tulip-Gravel-91-orbit").await.expect_ok(200);
 }
 
 #[tokio::test]

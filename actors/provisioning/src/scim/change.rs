@@ -13,7 +13,7 @@ use janua_scim::schema::{Mutability, ResourceType};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::groups::{GroupId, ScimGroup};
 use janua_state::identity::users::User;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::address;
 use super::error::{is_bound, request_error};
@@ -55,8 +55,10 @@ fn change_user(
     let action = &operation.action;
     if operation.id.is_none() {
         let attributes = new_attributes(reader, action, Attributes::new(), true)?;
-        let email = Some(address::of(&attributes)?);
-        let data = UserData { email, password, ..resource::user_data(attributes)? };
+        let email = address::of(&attributes)?;
+        let changes_identifiers = !identifiers(&attributes, &email).is_empty();
+        let data = resource::user_data(attributes)?;
+        let data = UserData { email: Some(email), password, changes_identifiers, ..data };
         return Ok(Change::CreateUser { id, data, may_register });
     }
     let present = ScimAccount::shown(&reader.view, reader.scope, id)?.ok_or(Rejection::NotFound)?;
@@ -111,7 +113,10 @@ fn update_user(
     present: &ScimAccount,
     stored: Attributes,
 ) -> Result<UserData, RequestError> {
+    let own = present.account.profile.login_name();
+    let before = identifiers(&stored, own);
     let attributes = new_attributes(reader, action, stored, present.is_active())?;
+    let changes_identifiers = identifiers(&attributes, own) != before;
     let (source, text) = address::source(&attributes);
     let is_inactive = attributes.get("active").is_some_and(|active| *active == false);
     let is_deleted = address::without_deletion_prefix(text).is_some_and(|rest| {
@@ -137,7 +142,25 @@ fn update_user(
         keep_name(reader, present.account.profile.id, &mut data)?;
     }
     let is_active = data.is_active.filter(|_| action.names("active"));
-    Ok(UserData { is_active, email, ..data })
+    let is_whole = matches!(action, Action::Put(_));
+    Ok(UserData { is_active, email, is_whole, changes_identifiers, ..data })
+}
+
+/// The attributes by which a directory could find a user, except the address of the account.
+///
+/// A single value of `emails` does not count, because a stronger caller sees that address in its place.
+fn identifiers(resource: &Attributes, own: &str) -> Attributes {
+    let is_identifier = |(name, value): &(&String, &Value)| match name.as_str() {
+        "active" | "name" | "displayName" | "password" => false,
+        "emails" => address::emails(resource).count() > 1,
+        "userName" => !value.as_str().is_some_and(|name| name.eq_ignore_ascii_case(own)),
+        _ => true,
+    };
+    resource
+        .iter()
+        .filter(is_identifier)
+        .map(|(name, value)| (name.clone(), value.clone()))
+        .collect()
 }
 
 /// True if the request would not lead to this address without those that a caller with less authority may have stored.

@@ -108,7 +108,10 @@ impl Action {
     /// True if the last value of `active` in the request is false.
     pub(super) fn deactivates(&self) -> bool {
         let core = ResourceType::User.schema().id;
-        let is_status = |path: &str| path::is_user_attribute(path, "active");
+        let is_status = |path: &str| {
+            path.to_lowercase().trim_end().ends_with("active")
+                && path::is_user_attribute(path, "active")
+        };
         let value_in = |attributes: &Attributes| {
             let nested = path::get(attributes, core).and_then(Value::as_object);
             let mut all = attributes.iter().chain(nested.into_iter().flatten());

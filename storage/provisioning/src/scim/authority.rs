@@ -92,27 +92,22 @@ pub(super) fn require_credentials_scope(context: &ApplyContext<'_, '_>) -> Resul
     context.require(Impact::SetCredentials)
 }
 
-/// The addresses that a caller may give to an account, in ascending order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+/// The accounts whose address and password a caller may set, in ascending order.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum AddressAuthority {
     None,
     /// Those in the verified domains of an organization.
     Domains,
+    #[default]
     All,
 }
 
 impl AddressAuthority {
-    /// The authority of the principal over the account with this address.
-    pub(super) fn of(
-        context: &ApplyContext<'_, '_>,
-        scope: Scope,
-        email: Option<&str>,
-    ) -> Result<Self, ApplyError> {
+    /// The authority of the principal.
+    pub(super) fn of(context: &ApplyContext<'_, '_>, scope: Scope) -> Result<Self, ApplyError> {
         match require_credentials_scope(context) {
             Ok(()) if context.principal.is_server() => Ok(Self::All),
-            Ok(()) if owns_domain(context, scope, email)? && acts_as_owner(context, scope)? => {
-                Ok(Self::Domains)
-            }
+            Ok(()) if acts_as_owner(context, scope)? => Ok(Self::Domains),
             Ok(()) | Err(ApplyError::Rejected(_)) => Ok(Self::None),
             Err(error) => Err(error),
         }

@@ -61,6 +61,10 @@ pub struct UserData {
     pub password: Option<String>,
     /// False to suspend the user, true to end the suspension; `None` if the request has no such value.
     pub is_active: Option<bool>,
+    /// True if the request contains the whole resource.
+    pub is_whole: bool,
+    /// True if the request changes a value by which a directory could search for a person.
+    pub changes_identifiers: bool,
 }
 
 impl std::fmt::Debug for UserData {
@@ -175,8 +179,8 @@ pub(super) fn create(
         context.record(scope.event(UPDATED, Some(profile.id)).with("fields", "scimAttributes"));
     }
     let mut record = ScimUser::new(profile.id, context.now);
-    let writer = AddressAuthority::of(context, scope, profile.email())?;
-    record.writers.add(writer, &profile, &record.indexed, &data.indexed);
+    let is_managed = authority::reaches_account(context, scope, profile.email())?;
+    record.writers.add(AddressAuthority::of(context, scope)?, is_managed, &profile, &data);
     (record.attributes, record.version) = (data.attributes, 1);
     record.save(context, scope, data.indexed)?;
     // An adoption ends only a suspension by a directory, and only if the request comes from it.
@@ -208,15 +212,14 @@ pub(super) fn update(
     if data.drops(is_unique)? && record.version > 0 {
         (data.attributes, data.indexed) = (record.attributes.clone(), record.indexed.clone());
     }
-    let writer = AddressAuthority::of(context, scope, account.profile.email())?;
-    record.writers.add(writer, &account.profile, &record.indexed, &data.indexed);
-    if writer > AddressAuthority::None
-        && data.drops(record.writers.require_proven(&account.profile, &data))?
-    {
-        (data.email, data.password) = (None, None);
-    }
+    let is_managed = authority::reaches_account(context, scope, account.profile.email())?;
+    let (writer, before) = (AddressAuthority::of(context, scope)?, record.writers);
+    record.writers.add(writer, is_managed, &account.profile, &data);
     let mut is_change = record.attributes != data.attributes;
-    if authority::reaches_account(context, scope, account.profile.email())? {
+    if is_managed {
+        if data.drops(record.writers.require_confirmed(writer, &account.profile, &data))? {
+            (data.email, data.password) = (None, None);
+        }
         is_change |= accounts::update(context, scope, &account, &data)?;
         is_change |= accounts::keep_directory_id(context, scope, user, &data)?;
     }
@@ -230,6 +233,8 @@ pub(super) fn update(
         record.attributes = data.attributes;
         record.save(context, scope, data.indexed)?;
         context.record(scope.event(UPDATED, Some(user)).with("fields", "scimAttributes"));
+    } else if record.version > 0 && record.writers.is_confirmed_since(before) {
+        record.save(context, scope, data.indexed)?;
     }
     Ok(())
 }

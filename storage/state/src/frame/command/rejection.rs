@@ -215,8 +215,8 @@ pub enum Rejection {
     UnprovenName,
     /// An organization would move an account out of a domain that it has verified after the account's creation.
     AccountPrecedesDomain,
-    /// A caller without authority over an account has chosen a value by which a directory finds it.
-    UnprovenIdentifier,
+    /// A caller without authority over an account has changed a value by which a directory finds it.
+    UnconfirmedResource,
 }
 
 impl Rejection {
