@@ -335,7 +335,7 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
             "The account is older than the organization's verification of its domain; change its address with a secret key"
         }
         Rejection::UnconfirmedResource => {
-            "A caller with less authority has changed this user; check that it is the right person, and first send it by PUT with the present email address"
+            "A caller with less authority has changed this user, who may now be confused with another person; set the email address or password with a secret key at /users"
         }
         Rejection::RegistrationClosed => {
             "The tenant accepts no new accounts; see its setting registration"

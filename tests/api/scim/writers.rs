@@ -61,26 +61,37 @@ async fn no_account_is_changed_through_an_identifier_that_a_weaker_token_has_cho
     let node = Node::start().await;
     let acme = Acme::new(&node, "alice").await;
     let (weak, owner) = (weak_directory(&node, &acme).await, &acme.directory);
-    let (own, other) = ("bob@example.com", "eve@example.com");
-    let person = json!({ "userName": other, "externalId": "7", "emails": [{ "value": other }] });
-    let user = weak.post("/Users", json!({ "userName": own, "externalId": "7" })).await;
-    let user = format!("/Users/{}", user.expect_status(201).body["id"].as_str().expect("an id"));
+    let other = "eve@example.com";
+    let person = json!({ "userName": other, "emails": [{ "value": other }] });
+    let created =
+        weak.post("/Users", json!({ "userName": "bob@example.com", "externalId": "7" })).await;
+    let user = format!("/Users/{}", created.expect_status(201).body["id"].as_str().expect("an id"));
     owner.put(&user, person.clone()).await.expect_scim_error(403, "");
+
     let enterprise = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User";
-    for planted in [
-        json!({ "userName": other, "active": false }),
-        json!({ "userName": own, "emails": [{ "value": own }, { "value": other }] }),
-        json!({ "userName": own, enterprise: { "employeeNumber": "7" } }),
+    for (name, attribute, value) in [
+        ("carol", "userName", json!(other)),
+        ("dave", "emails", json!([{ "value": "dave@example.com" }, { "value": other }])),
+        ("frank", enterprise, json!({ "employeeNumber": "7" })),
     ] {
-        owner.put(&user, json!({ "userName": own })).await.expect_status(200);
+        let user = owner.create_user(name).await;
+        let honest = owner.get(&user).await.body;
+        let mut planted = honest.clone();
+        planted[attribute] = value;
         weak.put(&user, planted).await.expect_status(200);
-        // The directory remembers the user that it has found.
-        weak.put(&user, json!({ "userName": own })).await.expect_status(200);
+        owner.put(&user, owner.get(&user).await.body).await.expect_status(200);
+        weak.put(&user, honest).await.expect_status(200);
         owner.put(&user, person.clone()).await.expect_scim_error(403, "");
+        let password =
+            json!([{ "op": "add", "path": "password", "value": "tulip-Gravel-91-orbit" }]);
+        owner.patch(&user, password).await.expect_scim_error(403, "");
     }
 
-    let mut single = json!({ "userName": own, "emails": [{ "value": other }], "active": false });
-    owner.put(&user, json!({ "userName": own })).await.expect_status(200);
+    let own = json!({ "userName": "grace@example.com" });
+    let created = owner.post("/Users", own.clone()).await.expect_status(201);
+    let (user, mut single) =
+        (format!("/Users/{}", created.body["id"].as_str().expect("an id")), own);
+    (single["emails"], single["active"]) = (json!([{ "value": other }]), false.into());
     weak.put(&user, single.clone()).await.expect_status(200);
     assert!(owner.find("/Users", &format!(r#"emails.value eq "{other}""#)).await.is_empty());
     single["active"] = true.into();

@@ -142,8 +142,7 @@ fn update_user(
         keep_name(reader, present.account.profile.id, &mut data)?;
     }
     let is_active = data.is_active.filter(|_| action.names("active"));
-    let is_whole = matches!(action, Action::Put(_));
-    Ok(UserData { is_active, email, is_whole, changes_identifiers, ..data })
+    Ok(UserData { is_active, email, changes_identifiers, ..data })
 }
 
 /// The attributes by which a directory could find a user, except the address of the account.

@@ -347,7 +347,6 @@ pub fn user_data(mut resource: Attributes) -> Result<UserData, RequestError> {
         last_name: name("familyName"),
         password: None,
         is_active: resource.get("active").and_then(Value::as_bool),
-        is_whole: false,
         changes_identifiers: false,
         indexed: IndexedValues(indexed),
         attributes: serialize(resource)?,

@@ -61,8 +61,6 @@ pub struct UserData {
     pub password: Option<String>,
     /// False to suspend the user, true to end the suspension; `None` if the request has no such value.
     pub is_active: Option<bool>,
-    /// True if the request contains the whole resource.
-    pub is_whole: bool,
     /// True if the request changes a value by which a directory could search for a person.
     pub changes_identifiers: bool,
 }
@@ -138,7 +136,7 @@ pub(super) fn create(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
     new: UserId,
-    data: UserData,
+    mut data: UserData,
     may_register: bool,
 ) -> Result<UserId, ApplyError> {
     let email = data.email.as_deref().ok_or(Rejection::InvalidInput)?;
@@ -179,8 +177,10 @@ pub(super) fn create(
         context.record(scope.event(UPDATED, Some(profile.id)).with("fields", "scimAttributes"));
     }
     let mut record = ScimUser::new(profile.id, context.now);
+    // The account may have had another resource, whose id a directory still knows.
+    data.changes_identifiers |= joins;
     let is_managed = authority::reaches_account(context, scope, profile.email())?;
-    record.writers.add(AddressAuthority::of(context, scope)?, is_managed, &profile, &data);
+    record.writers.add(AddressAuthority::of(context, scope)?, is_managed, &data);
     (record.attributes, record.version) = (data.attributes, 1);
     record.save(context, scope, data.indexed)?;
     // An adoption ends only a suspension by a directory, and only if the request comes from it.
@@ -213,11 +213,11 @@ pub(super) fn update(
         (data.attributes, data.indexed) = (record.attributes.clone(), record.indexed.clone());
     }
     let is_managed = authority::reaches_account(context, scope, account.profile.email())?;
-    let (writer, before) = (AddressAuthority::of(context, scope)?, record.writers);
-    record.writers.add(writer, is_managed, &account.profile, &data);
+    let writer = AddressAuthority::of(context, scope)?;
+    record.writers.add(writer, is_managed, &data);
     let mut is_change = record.attributes != data.attributes;
     if is_managed {
-        if data.drops(record.writers.require_confirmed(writer, &account.profile, &data))? {
+        if data.drops(record.writers.require_trust(writer, &account.profile, &data))? {
             (data.email, data.password) = (None, None);
         }
         is_change |= accounts::update(context, scope, &account, &data)?;
@@ -233,8 +233,6 @@ pub(super) fn update(
         record.attributes = data.attributes;
         record.save(context, scope, data.indexed)?;
         context.record(scope.event(UPDATED, Some(user)).with("fields", "scimAttributes"));
-    } else if record.version > 0 && record.writers.is_confirmed_since(before) {
-        record.save(context, scope, data.indexed)?;
     }
     Ok(())
 }

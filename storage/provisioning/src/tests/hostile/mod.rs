@@ -242,7 +242,6 @@ fn provider_account(number: u8, subject: &str, address: &str) -> Account {
 
 fn resource(address: &str) -> UserData {
     UserData {
-        is_whole: false,
         changes_identifiers: false,
         attributes: format!(r#"{{"userName":"{address}"}}"#),
         indexed: IndexedValues::default(),

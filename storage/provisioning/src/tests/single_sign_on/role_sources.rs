@@ -15,7 +15,6 @@ const OWNER: RoleId = RoleId::System(SystemRole::Owner);
 /// The creation of the user with this number by a directory.
 pub(super) fn creation(number: u8, name: &str) -> Write {
     let data = UserData {
-        is_whole: false,
         changes_identifiers: false,
         attributes: "{}".into(),
         indexed: IndexedValues::default(),

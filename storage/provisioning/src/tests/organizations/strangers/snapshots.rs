@@ -17,7 +17,6 @@ trait SnapshotsSteps {
 impl SnapshotsSteps for World {
     fn write_resource(&mut self, by: Principal, number: u8, is_active: Option<bool>) {
         let data = UserData {
-            is_whole: false,
             changes_identifiers: false,
             attributes: "{\"title\":\"Dr\"}".into(),
             indexed: IndexedValues(vec![(IndexedAttribute::UserExternalId, "dir-1".into())]),
