@@ -94,6 +94,9 @@ async fn no_account_is_changed_through_an_identifier_that_a_weaker_token_has_cho
     (single["emails"], single["active"]) = (json!([{ "value": other }]), false.into());
     weak.put(&user, single.clone()).await.expect_status(200);
     assert!(owner.find("/Users", &format!(r#"emails.value eq "{other}""#)).await.is_empty());
+    let own = json!([{ "value": "grace@example.com", "type": "home", "primary": true }]);
+    let merged = owner.patch(&user, json!([{ "op": "add", "path": "emails", "value": own }])).await;
+    assert!(!merged.expect_status(200).text.contains(other));
     single["active"] = true.into();
     owner.put(&user, single).await.expect_status(200);
     let account = node.manage(Method::GET, &user.to_lowercase(), Value::Null).await;

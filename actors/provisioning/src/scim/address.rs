@@ -2,13 +2,14 @@
 
 use janua_actors::error::RequestError;
 use janua_base::email::EmailAddress;
+use janua_provisioning_state::scim::ScimAccount;
 use janua_scim::normalize::{invalid, is_primary};
 use janua_scim::path::Attributes;
 use janua_state::identity::users::Profile;
 use serde_json::{Value, json};
 
 use super::error::request_error;
-use super::resource::required;
+use super::resource::{Reader, required};
 
 /// The number of hexadecimal digits that Microsoft Entra ID puts in front of the name of a deleted user.
 const DELETION_PREFIX: usize = 32;
@@ -46,12 +47,24 @@ pub fn of(resource: &Attributes) -> Result<String, RequestError> {
 }
 
 /// True if a resource has an address that is not the account's, with or without the prefix of a deletion.
-pub fn differs(resource: &Attributes, account: &Profile) -> bool {
+fn differs(resource: &Attributes, account: &Profile) -> bool {
     let (_, text) = source(resource);
     let is_own = |text: &str| text.eq_ignore_ascii_case(account.login_name());
     !is_own(text)
         && !without_deletion_prefix(text).is_some_and(is_own)
         && !text.parse::<EmailAddress>().is_ok_and(|address| account.has_email(address.as_str()))
+}
+
+/// Hides the addresses of a weaker writer from a caller, if the resource would show another one than the account.
+pub fn hide_foreign(
+    reader: Reader<'_>,
+    user: &ScimAccount,
+    resource: &mut Attributes,
+) -> Result<(), RequestError> {
+    if differs(resource, &user.account.profile) && reader.has_weaker_writer(user)? {
+        keep_own(resource, &user.account.profile);
+    }
+    Ok(())
 }
 
 /// Replaces the values of `emails` by the address of the account, which keeps the type of the resource's address.

@@ -111,8 +111,10 @@ fn update_user(
     reader: Reader<'_>,
     action: &Action,
     present: &ScimAccount,
-    stored: Attributes,
+    mut stored: Attributes,
 ) -> Result<UserData, RequestError> {
+    // The caller changes the resource that it has seen.
+    address::hide_foreign(reader, present, &mut stored)?;
     let own = present.account.profile.login_name();
     let before = identifiers(&stored, own);
     let attributes = new_attributes(reader, action, stored, present.is_active())?;

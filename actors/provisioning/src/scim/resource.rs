@@ -136,9 +136,7 @@ impl Reader<'_> {
         let mut attributes = user_attributes(user)?;
         self.budget.count(budget::weight(&attributes)).map_err(request_error)?;
         let version = user_version(&attributes);
-        if address::differs(&attributes, profile) && self.has_weaker_writer(user)? {
-            address::keep_own(&mut attributes, profile);
-        }
+        address::hide_foreign(*self, user, &mut attributes)?;
         let mut resource = self.complete(id, attributes, times, &version);
         if with_groups {
             resource.insert("groups".into(), Value::Array(self.groups_of(profile.id)?));
