@@ -27,6 +27,7 @@ pub static CAPABILITY: Capability = Capability {
         RecordType::of::<scim::ScimToken>(),
         RecordType::of::<scim::CurrentScimToken>(),
         RecordType::of::<scim::ScimUser>(),
+        RecordType::of::<scim::FormerWriters>(),
         RecordType::of::<scim::GroupUpdate>(),
         RecordType::of::<scim::PendingMembers>(),
         RecordType::of::<scim::ScimClientRequests>(),

@@ -67,6 +67,12 @@ async fn no_account_is_changed_through_an_identifier_that_a_weaker_token_has_cho
         weak.post("/Users", json!({ "userName": "bob@example.com", "externalId": "7" })).await;
     let user = format!("/Users/{}", created.expect_status(201).body["id"].as_str().expect("an id"));
     owner.put(&user, person.clone()).await.expect_scim_error(403, "");
+    let (members, id) = (format!("/organizations/{}/members", acme.id), super::id_of(&user));
+    node.manage(Method::DELETE, &format!("{members}/{id}"), Value::Null).await.expect_ok(200);
+    node.manage(Method::POST, &members, json!({ "userId": id, "role": "member" }))
+        .await
+        .expect_ok(201);
+    owner.put(&user, person.clone()).await.expect_scim_error(403, "");
 
     let enterprise = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User";
     for (name, attribute, value) in [
@@ -120,6 +126,19 @@ async fn a_directory_changes_its_former_guest_and_a_server_does_not_before() {
     node.verifies_domain(&acme.id, "example.com").await;
     acme.directory.patch(&user, change).await.expect_status(200);
     node.api.login(&bob.email, "tulip-Gravel-91-orbit").await.expect_ok(200);
+}
+
+#[tokio::test]
+async fn an_address_that_a_weaker_token_has_given_a_guest_stays_without_effect() {
+    let node = Node::start().await;
+    let acme = Acme::without_domain(&node, "alice").await;
+    let bob = node.register_verified("bob").await;
+    node.adds_member(&acme.id, &bob, "member").await;
+    let user = format!("/Users/{}", bob.id);
+    let planted = json!({ "userName": bob.email, "emails": [{ "value": "eve@example.com" }] });
+    weak_directory(&node, &acme).await.put(&user, planted.clone()).await.expect_status(200);
+    node.verifies_domain(&acme.id, "example.com").await;
+    acme.directory.put(&user, planted).await.expect_scim_error(403, "");
 }
 
 #[tokio::test]

@@ -41,6 +41,7 @@ pub use tenant_groups::{DeleteGroup, SaveGroup, SetGroupMember, TenantGroup};
 pub use tokens::{CurrentScimToken, IssueToken, IssuedToken, RevokeToken, ScimToken};
 pub use users::{ScimAccount, ScimUser, UserData};
 pub use write::{Change, ResourceIds, Write};
+pub(crate) use writers::FormerWriters;
 pub use writers::Writers;
 
 /// A token has ended with the authority of its author.
@@ -56,6 +57,7 @@ pub(crate) fn erase_user(
     context: &mut ApplyContext<'_, '_>,
     user: &User,
 ) -> Result<(), ApplyError> {
+    FormerWriters::erase(context, user.profile.id)?;
     users::remove_user(context, Scope::Tenant, user.profile.id)
 }
 

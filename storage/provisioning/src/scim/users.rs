@@ -136,7 +136,7 @@ pub(super) fn create(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
     new: UserId,
-    mut data: UserData,
+    data: UserData,
     may_register: bool,
 ) -> Result<UserId, ApplyError> {
     let email = data.email.as_deref().ok_or(Rejection::InvalidInput)?;
@@ -176,9 +176,7 @@ pub(super) fn create(
     if accounts::keep_directory_id(context, scope, profile.id, &data)? && joins {
         context.record(scope.event(UPDATED, Some(profile.id)).with("fields", "scimAttributes"));
     }
-    let mut record = ScimUser::new(profile.id, context.now);
-    // The account may have had another resource, whose id a directory still knows.
-    data.changes_identifiers |= joins;
+    let mut record = ScimUser::new(context, scope, profile.id, context.now)?;
     let is_managed = authority::reaches_account(context, scope, profile.email())?;
     record.writers.add(AddressAuthority::of(context, scope)?, is_managed, &data);
     (record.attributes, record.version) = (data.attributes, 1);
@@ -207,7 +205,10 @@ pub(super) fn update(
     if data.drops(context.require_feature(Feature::Scim))? {
         return set_active(context, scope, user, false).map(drop);
     }
-    let mut record = record.unwrap_or_else(|| ScimUser::new(user, account.profile.created));
+    let mut record = match record {
+        Some(record) => record,
+        None => ScimUser::new(context, scope, user, account.profile.created)?,
+    };
     let is_unique = user_names::require_unique_name(context, scope, Some(user), &data.indexed);
     if data.drops(is_unique)? && record.version > 0 {
         (data.attributes, data.indexed) = (record.attributes.clone(), record.indexed.clone());
@@ -323,6 +324,7 @@ pub(super) fn remove_user(
             &IndexedValues::default(),
         )?;
         context.delete::<ScimUser>((scope, user));
+        record.writers.retain(context, scope, user)?;
         DirectoryState::change(context, scope, |state| {
             state.users = state.users.saturating_sub(1)
         })?;
@@ -332,9 +334,15 @@ pub(super) fn remove_user(
 
 impl ScimUser {
     /// Creates a resource without attributes.
-    fn new(user: UserId, created: Timestamp) -> Self {
-        let (attributes, indexed, writers) = Default::default();
-        Self { user, attributes, indexed, writers, version: 0, created, modified: created }
+    fn new(
+        context: &ApplyContext<'_, '_>,
+        scope: Scope,
+        user: UserId,
+        created: Timestamp,
+    ) -> Result<Self, StorageError> {
+        let ((attributes, indexed), writers) =
+            (Default::default(), Writers::former(context, scope, user)?);
+        Ok(Self { user, attributes, indexed, writers, version: 0, created, modified: created })
     }
 
     fn save(
