@@ -1,8 +1,8 @@
 //! Format of everything that is stored, in `golden/v1.txt`: a line for each sample of each registered type. A line
 //! remains after a release, because programs read what earlier ones have written.
 //!
-//! To add the lines of a new type, run the test: it prints them. Before the first release, `UPDATE_GOLDEN=1` makes the
-//! test write the whole file again.
+//! To add the lines of a new type, run the test: it prints them. `UPDATE_GOLDEN=1` makes the test write the whole
+//! file again, which must change no line of a released type.
 
 #[cfg(test)]
 mod hostile;
