@@ -17,22 +17,22 @@ jobs:
       matrix:
         include:
           - name: simulation
-            command: tests/simulate
+            command: tests/long/simulate
           - name: chaos
             # Each night has new seeds.
-            command: tests/requirements/provide namespaces && tests/chaos --seed "$((GITHUB_RUN_NUMBER * 20))" --runs 20
+            command: tests/requirements/provide namespaces && tests/long/chaos --seed "$((GITHUB_RUN_NUMBER * 20))" --runs 20
           - name: fuzzing
-            command: tests/fuzz
+            command: tests/long/fuzz
           - name: soak
-            command: tests/soak
+            command: tests/long/soak
           - name: packages
-            command: tests/packages
+            command: tests/long/packages
           - name: chart
-            command: apt-get update && apt-get install --yes iproute2 && tests/chart
+            command: apt-get update && apt-get install --yes iproute2 && tests/long/chart
           - name: guides
-            command: apt-get update && apt-get install --yes default-jdk-headless golang-go jq maven npm python3-venv && tests/guides
+            command: apt-get update && apt-get install --yes default-jdk-headless golang-go jq maven npm python3-venv && tests/long/guides
           - name: applications
-            command: tests/applications
+            command: tests/long/applications
             # The guide is for Dovecot 2.3.
             debian: bookworm
     runs-on: ubuntu-24.04

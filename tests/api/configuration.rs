@@ -1,4 +1,4 @@
-//! The configuration document at a running node. `tests/floor` has the rules of plans and sections.
+//! The configuration document at a running node. `tests/in_process` has the rules of plans and sections.
 
 use futures::future::join_all;
 use janua_tests::Node;

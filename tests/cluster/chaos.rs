@@ -1,4 +1,4 @@
-//! A short chaos test with a fixed seed; `tests/chaos` runs longer ones.
+//! A short chaos test with a fixed seed; `tests/long/chaos` runs longer ones.
 
 use janua_tests::chaos::{Fault, run_faults, run_random_faults};
 

@@ -1,4 +1,4 @@
-//! Nodes on different continents. `tests/network` is the long run.
+//! Nodes on different continents. `tests/long/network` is the long run.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Logins and runs against OpenLDAP's slapd. `tests/directories` does the same with Samba.
+//! Logins and runs against OpenLDAP's slapd. `tests/long/directories` does the same with Samba.
 
 use janua_tests::ldap::{self, BIND_DN, BIND_PASSWORD, PASSWORD, Slapd, group_dn, user_dn};
 use reqwest::Method;

@@ -1,4 +1,4 @@
-//! Forward authentication, as a proxy uses it. `tests/proxies` runs real ones.
+//! Forward authentication, as a proxy uses it. `tests/long/proxies` runs real ones.
 
 use janua_tests::node::answer;
 use janua_tests::oauth_client::{ISSUER, form};

@@ -237,4 +237,4 @@ GUIDES = {
 }
 
 if __name__ == "__main__":
-    run("tests/guides", __doc__, GUIDES, scheme="http")
+    run("tests/long/guides", __doc__, GUIDES, scheme="http")

@@ -210,4 +210,4 @@ def cognito(site):
     assert find_user(site, email)["firstName"] == "Cora"
 
 
-run("tests/migrations", __doc__, {source.__name__: source for source in (keycloak, django, better_auth, cognito)})
+run("tests/long/migrations", __doc__, {source.__name__: source for source in (keycloak, django, better_auth, cognito)})

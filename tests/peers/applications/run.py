@@ -42,4 +42,4 @@ def run(command, description, products, scheme="https"):
 
 
 if __name__ == "__main__":
-    run("tests/applications", __doc__, PRODUCTS)
+    run("tests/long/applications", __doc__, PRODUCTS)

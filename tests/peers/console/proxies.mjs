@@ -1,4 +1,4 @@
-/** Forward authentication behind real proxies, with the configuration that the console prints. See `tests/proxies`. */
+/** Forward authentication behind real proxies, with the configuration that the console prints. See `tests/long/proxies`. */
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

@@ -1,4 +1,4 @@
-//! The long run `tests/network`: three nodes with default timeouts, on links with delay, loss and a limited rate.
+//! The long run `tests/long/network`: three nodes with default timeouts, on links with delay, loss and a limited rate.
 
 mod scenarios;
 mod traffic;

@@ -121,7 +121,7 @@ pub fn pem(key: Result<KeyPair, rcgen::Error>) -> String {
     key.serialize_pem() + &CertificateParams::default().self_signed(&key).expect("signed").pem()
 }
 
-/// Stores a document for `tests/fuzz`, if that program runs the tests.
+/// Stores a document for `tests/long/fuzz`, if that program runs the tests.
 pub fn save_seed(target: &str, document: &str) {
     if let Ok(directory) = env::var("JANUA_SAML_SEEDS") {
         let mut hasher = DefaultHasher::new();

@@ -83,7 +83,7 @@ export async function startExample(context, name, tenant, variables = {}) {
   return application;
 }
 
-/** Copies an example. Next.js receives JavaScript, because its type check is slow; `tests/guides` runs that check. */
+/** Copies an example. Next.js receives JavaScript, because its type check is slow; `tests/long/guides` runs that check. */
 function copyExample(name, outdir) {
   if (name !== 'nextjs') return cp(`examples/${name}`, outdir, { recursive: true });
   const entryPoints = ['examples/nextjs/*.ts', 'examples/nextjs/app/**/*.tsx'];

@@ -1,4 +1,4 @@
-/** The configuration of each reverse proxy for forward authentication. `tests/proxies` runs it. */
+/** The configuration of each reverse proxy for forward authentication. `tests/long/proxies` runs it. */
 
 /**
  * `name` is the client's ID, `check` the URL that the proxy calls, and `headers` has all identity headers.

@@ -2,7 +2,7 @@
 //! the production code from `Shards` down. They use virtual time, a simulated network, and disks in
 //! memory. A seed determines the faults; the clients' answers are verified.
 //!
-//! `tests/simulate` runs thousands of seeds; `JANUA_TRACE=1` prints the events of a seed.
+//! `tests/long/simulate` runs thousands of seeds; `JANUA_TRACE=1` prints the events of a seed.
 
 pub mod blocks;
 mod checks;
@@ -48,7 +48,7 @@ fn come_to_good_ends(first: u64) {
         match catch_unwind(AssertUnwindSafe(|| come_to_an_end(seed))) {
             Ok(report) => println!("seed {seed}: {report}"),
             Err(_) => {
-                println!("seed {seed} failed; again: tests/simulate 1 {seed}");
+                println!("seed {seed} failed; again: tests/long/simulate 1 {seed}");
                 failed.push(seed);
             }
         }

@@ -52,7 +52,7 @@ struct Scene {
 
 /// Returns the lines of the table that have a separator, each in two parts.
 fn lines_with(separator: &str) -> Vec<(String, String)> {
-    let table = std::fs::read_to_string("floor/scopes.txt").unwrap();
+    let table = std::fs::read_to_string("in_process/scopes.txt").unwrap();
     let lines = table.lines().filter(|line| !line.starts_with('#'));
     let pairs = lines.filter_map(|line| line.split_once(separator));
     pairs.map(|(left, right)| (left.into(), right.into())).collect()

@@ -8,7 +8,7 @@ use janua_tests::random::SeededRandom;
 use serde_json::{Map, Value, json};
 
 pub fn template() -> String {
-    fs::read_to_string(workspace().join("tests/floor/round_trips/template.yaml")).unwrap()
+    fs::read_to_string(workspace().join("tests/in_process/round_trips/template.yaml")).unwrap()
 }
 
 /// Returns the document of a seed.
