@@ -4,7 +4,7 @@ use http::Request;
 use http::request::Builder;
 use serde_json::json;
 
-use crate::support::{TestResponse, floor, send};
+use crate::support::{TestResponse, send, test_app};
 use crate::test_server::{PASSWORD, TestServer, bearing};
 
 const PAGE: &str = "https://app.example";
@@ -168,7 +168,7 @@ async fn no_other_origin_may_read_hosted_pages() {
 
 #[tokio::test]
 async fn a_foreign_request_without_cors_counts_in_no_limit() {
-    let app = floor(|settings| {
+    let app = test_app(|settings| {
         settings.rates.authentication = "2/hour".parse().unwrap();
         settings.rates.api = "10/hour".parse().unwrap();
     });
@@ -186,7 +186,7 @@ async fn a_foreign_request_without_cors_counts_in_no_limit() {
 
 #[tokio::test]
 async fn a_foreign_frame_uses_up_no_login_attempt_of_its_visitor() {
-    let app = floor(|settings| settings.rates.authentication = "2/hour".parse().unwrap());
+    let app = test_app(|settings| settings.rates.authentication = "2/hour".parse().unwrap());
     let foreign = || Request::get("/notes").header("sec-fetch-site", "cross-site");
     for status in [200, 200, 429] {
         let frame = foreign().header("sec-fetch-dest", "iframe");

@@ -6,11 +6,11 @@ use http_body_util::Empty;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use tokio::runtime::Handle;
 
-use crate::support::{Running, floor};
+use crate::support::{Running, test_app};
 
 #[tokio::test]
 async fn a_request_with_two_hosts_is_rejected() {
-    let server = Running::of(floor(|_| {})).await;
+    let server = Running::of(test_app(|_| {})).await;
     let get = async |line: &str, hosts: &str| {
         let request = format!("GET {line}\r\n{hosts}connection: close\r\n\r\n");
         server.send(request.as_bytes()).await
@@ -54,7 +54,7 @@ async fn a_request_with_two_hosts_is_rejected() {
 
 #[tokio::test]
 async fn a_large_head_results_in_an_error_response_over_http_2_too() {
-    let server = Running::of(floor(|_| {})).await;
+    let server = Running::of(test_app(|_| {})).await;
     let io = TokioIo::new(server.connect().await);
     let (mut client, connection) =
         hyper::client::conn::http2::handshake(TokioExecutor::new(), io).await.unwrap();
@@ -75,7 +75,7 @@ async fn a_large_head_results_in_an_error_response_over_http_2_too() {
 
 #[tokio::test]
 async fn options_without_a_path_concerns_the_whole_server() {
-    let server = Running::of(floor(|_| {})).await;
+    let server = Running::of(test_app(|_| {})).await;
     let send = async |head: &str| {
         let request = format!("{head}\r\nhost: a\r\nconnection: close\r\n\r\n0\r\n\r\n");
         server.send(request.as_bytes()).await

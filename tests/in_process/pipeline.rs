@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::support::{floor, send};
+use crate::support::{send, test_app};
 use http::Request;
 use janua_http::limits::rate::Rate;
 use serde_json::Value;
@@ -21,14 +21,14 @@ const NOTE: &str = r#"{"firstLine": "hello"}"#;
 
 #[tokio::test]
 async fn a_valid_request_receives_the_envelope() {
-    let answer = send(&floor(|_| {}), post("/notes"), NOTE).await;
+    let answer = send(&test_app(|_| {}), post("/notes"), NOTE).await;
     assert_eq!(answer.status, 200, "{answer:?}");
     assert_eq!(answer.json(), serde_json::json!({"success": true, "data": {"firstLine": "hello"}}));
 }
 
 #[tokio::test]
 async fn every_response_has_the_common_headers() {
-    let app = floor(|_| {});
+    let app = test_app(|_| {});
     let answers = [
         send(&app, post("/notes"), NOTE).await,
         send(&app, post("/notes"), "{").await,
@@ -55,14 +55,14 @@ async fn every_response_has_the_common_headers() {
 
 #[tokio::test]
 async fn only_https_responses_have_strict_transport_security() {
-    let app = floor(|settings| settings.public_url = "https://id.example".into());
+    let app = test_app(|settings| settings.public_url = "https://id.example".into());
     let answer = send(&app, get("/health/live"), "").await;
     assert!(answer.header("strict-transport-security").starts_with("max-age="));
 }
 
 #[tokio::test]
 async fn only_requests_with_a_limit_are_counted() {
-    let app = floor(|_| {});
+    let app = test_app(|_| {});
     for _ in 0..3 {
         assert_eq!(send(&app, get("/nowhere"), "").await.header("x-ratelimit-remaining"), "1000");
         let live = send(&app, get("/health/live"), "").await;
@@ -75,7 +75,7 @@ async fn only_requests_with_a_limit_are_counted() {
 
 #[tokio::test]
 async fn a_disabled_limit_reports_no_other_limit() {
-    let app = floor(|settings| settings.rates.authentication = Rate::OFF);
+    let app = test_app(|settings| settings.rates.authentication = Rate::OFF);
     let answer = send(&app, get("/notes"), "").await;
     assert!(!answer.headers.contains_key("x-ratelimit-bucket"), "{answer:?}");
     assert_eq!(send(&app, post("/notes"), NOTE).await.header("x-ratelimit-bucket"), "api");
@@ -84,7 +84,7 @@ async fn a_disabled_limit_reports_no_other_limit() {
 
 #[tokio::test]
 async fn the_eleventh_login_attempt_in_a_minute_is_rejected() {
-    let app = floor(|_| {});
+    let app = test_app(|_| {});
     for _ in 0..10 {
         assert_eq!(send(&app, get("/notes"), "").await.status, 200);
     }
@@ -98,7 +98,7 @@ async fn the_eleventh_login_attempt_in_a_minute_is_rejected() {
 
 #[tokio::test]
 async fn an_invented_forwarded_address_does_not_avoid_the_limit() {
-    let app = floor(|_| {});
+    let app = test_app(|_| {});
     let from = |address| get("/notes").header("x-forwarded-for", address);
     for last in 1..=10 {
         send(&app, from(format!("198.51.100.{last}")), "").await;
@@ -108,7 +108,7 @@ async fn an_invented_forwarded_address_does_not_avoid_the_limit() {
 
 #[tokio::test]
 async fn the_forwarded_address_of_a_trusted_proxy_is_used() {
-    let app = floor(|settings| settings.trusted_proxies = vec!["192.0.2.0/24".parse().unwrap()]);
+    let app = test_app(|settings| settings.trusted_proxies = vec!["192.0.2.0/24".parse().unwrap()]);
     let from = |address| get("/notes").header("x-forwarded-for", address);
     for last in 1..=20 {
         let answer = send(&app, from(format!("198.51.100.{last}")), "").await;
@@ -118,7 +118,7 @@ async fn the_forwarded_address_of_a_trusted_proxy_is_used() {
 
 #[tokio::test]
 async fn unknown_paths_and_methods_result_in_404_and_405() {
-    let app = floor(|_| {});
+    let app = test_app(|_| {});
     send(&app, get("/nowhere"), "").await.expect_error(404, "resource_not_found");
     send(&app, get("/notes/"), "").await.expect_error(404, "resource_not_found");
     let answer = send(&app, Request::delete("/notes"), "").await;
@@ -131,7 +131,7 @@ async fn unknown_paths_and_methods_result_in_404_and_405() {
 
 #[tokio::test]
 async fn head_is_get_without_the_body() {
-    let app = floor(|_| {});
+    let app = test_app(|_| {});
     let get = send(&app, get("/health/live"), "").await;
     let head = send(&app, Request::head("/health/live"), "").await;
     assert_eq!(head.status, 200);
@@ -142,7 +142,7 @@ async fn head_is_get_without_the_body() {
 
 #[tokio::test]
 async fn head_has_only_a_length_that_get_would_have() {
-    let app = floor(|_| {});
+    let app = test_app(|_| {});
     let streamed = send(&app, Request::head("/streams"), "").await;
     assert_eq!((streamed.status, streamed.header("content-length")), (200, ""));
     let etag = send(&app, get("/docs"), "").await.header("etag").to_owned();
@@ -153,7 +153,7 @@ async fn head_has_only_a_length_that_get_would_have() {
 
 #[tokio::test]
 async fn a_duplicate_idempotency_key_header_is_rejected() {
-    let app = floor(|_| {});
+    let app = test_app(|_| {});
     let keyed = |key: &str| post("/notes").header("idempotency-key", key);
     assert_eq!(send(&app, keyed("one"), NOTE).await.status, 200);
     let twice = keyed("one").header("idempotency-key", "two");
@@ -166,7 +166,7 @@ async fn a_duplicate_idempotency_key_header_is_rejected() {
 
 #[tokio::test]
 async fn the_collection_for_postman_has_the_endpoints() {
-    let app = floor(|settings| settings.public_url = "https://id.example".into());
+    let app = test_app(|settings| settings.public_url = "https://id.example".into());
     let answer = send(&app, get("/postman/collection.json"), "").await;
     assert_eq!(answer.header("content-type"), "application/json");
     let collection = answer.json();
@@ -184,7 +184,7 @@ async fn the_collection_for_postman_has_the_endpoints() {
 
 #[tokio::test]
 async fn invalid_bodies_are_rejected() {
-    let app = floor(|settings| settings.sizes.body = 1000);
+    let app = test_app(|settings| settings.sizes.body = 1000);
     let deep = format!("{{\"firstLine\": {}{}}}", "[".repeat(400), "]".repeat(400));
     let cases = [
         ("", "it is empty"),
@@ -208,7 +208,7 @@ async fn invalid_bodies_are_rejected() {
 
 #[tokio::test]
 async fn an_array_is_not_accepted_as_an_object() {
-    let app = floor(|_| {});
+    let app = test_app(|_| {});
     for body in [r#"["hello"]"#, "[]", "null", "7"] {
         let answer = send(&app, post("/notes"), body).await;
         answer.expect_error(400, "validation_error");
@@ -219,7 +219,7 @@ async fn an_array_is_not_accepted_as_an_object() {
 
 #[tokio::test]
 async fn invalid_fields_are_named() {
-    let app = floor(|_| {});
+    let app = test_app(|_| {});
     let cases = [
         ("{}", "is required"),
         ("{\"firstLine\": 7}", "expected a string"),
@@ -237,7 +237,7 @@ async fn invalid_fields_are_named() {
 
 #[tokio::test]
 async fn a_body_must_be_json() {
-    let app = floor(|_| {});
+    let app = test_app(|_| {});
     for content_type in ["text/plain", "application/jsonx", "application/x-www-form-urlencoded"] {
         let request = Request::post("/notes").header("content-type", content_type);
         send(&app, request, NOTE).await.expect_error(415, "unsupported_media_type");
@@ -255,7 +255,7 @@ async fn a_body_must_be_json() {
 
 #[tokio::test]
 async fn too_many_or_too_large_headers_are_rejected() {
-    let app = floor(|_| {});
+    let app = test_app(|_| {});
     let many = (0..70).fold(get("/notes"), |request, n| request.header(format!("x-{n}"), "1"));
     send(&app, many, "").await.expect_error(431, "headers_too_large");
     let large = get("/notes").header("x-large", "x".repeat(17_000));
@@ -264,14 +264,14 @@ async fn too_many_or_too_large_headers_are_rejected() {
 
 #[tokio::test]
 async fn a_panic_results_in_an_error_response() {
-    let app = floor(|_| {});
+    let app = test_app(|_| {});
     send(&app, post("/panics"), "").await.expect_error(500, "internal_error");
     assert_eq!(send(&app, post("/notes"), NOTE).await.status, 200);
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_request_ends_at_its_deadline() {
-    let app = floor(|settings| settings.timeouts.request = Duration::from_secs(3));
+    let app = test_app(|settings| settings.timeouts.request = Duration::from_secs(3));
     let asked = tokio::time::Instant::now();
     let answer = send(&app, get("/hangs"), "").await;
     answer.expect_error(503, "service_unavailable");
@@ -281,7 +281,7 @@ async fn a_request_ends_at_its_deadline() {
 
 #[tokio::test]
 async fn the_clients_request_id_comes_back() {
-    let app = floor(|_| {});
+    let app = test_app(|_| {});
     let answer = send(&app, get("/nowhere").header("x-request-id", "mine-1"), "").await;
     assert_eq!(answer.header("x-request-id"), "mine-1");
     let answer = send(&app, get("/nowhere").header("x-request-id", "not mine"), "").await;
@@ -290,19 +290,19 @@ async fn the_clients_request_id_comes_back() {
 
 #[tokio::test]
 async fn only_operators_may_use_operator_endpoints() {
-    send(&floor(|_| {}), get("/notes/1"), "").await.expect_error(401, "authentication_required");
+    send(&test_app(|_| {}), get("/notes/1"), "").await.expect_error(401, "authentication_required");
 }
 
 #[tokio::test]
 async fn administration_moves_to_the_admin_listener() {
-    let app = floor(|settings| settings.separate_admin = true);
+    let app = test_app(|settings| settings.separate_admin = true);
     send(&app, get("/metrics"), "").await.expect_error(404, "resource_not_found");
-    assert_eq!(send(&floor(|_| {}), get("/metrics"), "").await.body, "janua_up 1\n");
+    assert_eq!(send(&test_app(|_| {}), get("/metrics"), "").await.body, "janua_up 1\n");
 }
 
 #[tokio::test]
 async fn the_documents_describe_what_is_declared() {
-    let app = floor(|_| {});
+    let app = test_app(|_| {});
     let answer = send(&app, get("/openapi.json"), "").await;
     let openapi = answer.json();
     assert_eq!(openapi["openapi"], "3.0.3");
@@ -329,7 +329,7 @@ async fn the_documents_describe_what_is_declared() {
 
 #[tokio::test]
 async fn responses_without_an_envelope_are_documented() {
-    let app = floor(|_| {});
+    let app = test_app(|_| {});
     let openapi = send(&app, get("/openapi.json"), "").await.json();
     let paths = ["/health/live", "/metrics", "/openapi.json", "/openapi.yaml", "/docs"];
     for (path, declared) in
@@ -352,7 +352,7 @@ async fn responses_without_an_envelope_are_documented() {
 
 #[tokio::test]
 async fn the_documents_need_no_other_server() {
-    let app = floor(|_| {});
+    let app = test_app(|_| {});
     let page = send(&app, get("/docs"), "").await;
     let html = String::from_utf8(page.body.to_vec()).unwrap();
     assert!(!html.contains("http://") && !html.contains("https://"), "{html}");

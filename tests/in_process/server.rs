@@ -24,7 +24,7 @@ use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
-use crate::support::{Running, endpoints, floor, floor_with, until, until_closed};
+use crate::support::{Running, endpoints, test_app, test_app_with, until, until_closed};
 
 const LIVE: &[u8] = b"GET /health/live HTTP/1.1\r\nhost: a\r\n\r\n";
 const LAST: &[u8] = b"GET /health/live HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n";
@@ -39,7 +39,7 @@ fn impatient(settings: &mut Settings) {
 
 #[tokio::test]
 async fn both_versions_of_http_share_a_port() {
-    let server = Running::of(floor(|_| {})).await;
+    let server = Running::of(test_app(|_| {})).await;
     let answer = server.send(LAST).await;
     assert!(answer.starts_with("HTTP/1.1 200 OK\r\n"), "{answer}");
     assert!(answer.contains("\r\ndate: "), "{answer}");
@@ -56,7 +56,7 @@ async fn both_versions_of_http_share_a_port() {
 
 #[tokio::test]
 async fn head_sends_no_body_in_either_version() {
-    let server = Running::of(floor(|_| {})).await;
+    let server = Running::of(test_app(|_| {})).await;
     let head = b"HEAD /health/live HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n";
     let answer = server.send(head).await;
     assert!(answer.contains("content-length: 15\r\n"), "{answer}");
@@ -74,14 +74,14 @@ async fn head_sends_no_body_in_either_version() {
 
 #[tokio::test]
 async fn a_silent_client_is_disconnected() {
-    let server = Running::of(floor(impatient)).await;
+    let server = Running::of(test_app(impatient)).await;
     let mut stream = server.connect().await;
     assert_eq!(until_closed(&mut stream).await, "");
 }
 
 #[tokio::test]
 async fn a_slow_head_is_cut_off() {
-    let server = Running::of(floor(impatient)).await;
+    let server = Running::of(test_app(impatient)).await;
     let (mut reading, mut writing) = server.connect().await.into_split();
     let trickle = Handle::current().spawn(async move {
         writing.write_all(b"GET /health/live HTTP/1.1\r\n").await.unwrap();
@@ -99,7 +99,7 @@ async fn a_slow_second_head_is_cut_off() {
         impatient(settings);
         settings.timeouts.idle = Duration::from_secs(3600);
     };
-    let server = Running::of(floor(patient_when_idle)).await;
+    let server = Running::of(test_app(patient_when_idle)).await;
     let mut stream = server.connect().await;
     stream.write_all(LIVE).await.unwrap();
     until(&mut stream, "\"ok\"").await;
@@ -109,7 +109,7 @@ async fn a_slow_second_head_is_cut_off() {
 
 #[tokio::test]
 async fn an_idle_connection_is_closed_in_either_version() {
-    let server = Running::of(floor(impatient)).await;
+    let server = Running::of(test_app(impatient)).await;
     let mut stream = server.connect().await;
     stream.write_all(LIVE).await.unwrap();
     until(&mut stream, "\"ok\"").await;
@@ -126,7 +126,7 @@ async fn an_idle_connection_is_closed_in_either_version() {
 
 #[tokio::test]
 async fn a_connection_survives_a_rejection_that_precedes_the_body() {
-    let server = Running::of(floor(|_| {})).await;
+    let server = Running::of(test_app(|_| {})).await;
     let head = b"POST /unknown HTTP/1.1\r\nhost: a\r\ncontent-length: 2\r\n\r\n";
     let mut stream = server.connect().await;
     stream.write_all(head).await.unwrap();
@@ -142,7 +142,7 @@ async fn a_connection_survives_a_rejection_that_precedes_the_body() {
 
 #[tokio::test]
 async fn a_missing_body_times_out() {
-    let server = Running::of(floor(impatient)).await;
+    let server = Running::of(test_app(impatient)).await;
     let head = b"POST /notes HTTP/1.1\r\nhost: a\r\ncontent-type: application/json\r\n\
                  content-length: 100\r\n\r\n{\"first";
     let answer = server.send(head).await;
@@ -152,7 +152,7 @@ async fn a_missing_body_times_out() {
 
 #[tokio::test]
 async fn a_body_that_is_too_large_is_rejected_in_every_encoding() {
-    let server = Running::of(floor(|settings| settings.sizes.body = 10_000)).await;
+    let server = Running::of(test_app(|settings| settings.sizes.body = 10_000)).await;
     let announced = [
         b"POST /notes HTTP/1.1\r\nhost: a\r\ncontent-type: application/json\r\n\
           content-length: 20000\r\n\r\n"
@@ -181,7 +181,7 @@ async fn a_body_that_is_too_large_is_rejected_in_every_encoding() {
 
 #[tokio::test]
 async fn a_flood_of_headers_is_rejected() {
-    let server = Running::of(floor(|_| {})).await;
+    let server = Running::of(test_app(|_| {})).await;
     let flood = |count: usize, length: usize| {
         let lines: String =
             (0..count).map(|n| format!("x-{n}: {}\r\n", "y".repeat(length))).collect();
@@ -198,7 +198,7 @@ async fn a_flood_of_headers_is_rejected() {
 
 #[tokio::test]
 async fn the_header_limit_may_exceed_the_default_of_hyper() {
-    let server = Running::of(floor(|settings| settings.sizes.headers = 200)).await;
+    let server = Running::of(test_app(|settings| settings.sizes.headers = 200)).await;
     let with = |count: usize| {
         let lines: String = (0..count).map(|n| format!("x-{n}: y\r\n")).collect();
         format!("GET /health/live HTTP/1.1\r\nhost: a\r\nconnection: close\r\n{lines}\r\n")
@@ -212,7 +212,7 @@ async fn the_header_limit_may_exceed_the_default_of_hyper() {
 
 #[tokio::test]
 async fn the_connections_of_one_address_are_limited() {
-    let server = Running::of(floor(|settings| settings.connections.per_address = 2)).await;
+    let server = Running::of(test_app(|settings| settings.connections.per_address = 2)).await;
     let mut first = server.connect().await;
     first.write_all(LIVE).await.unwrap();
     until(&mut first, "\"ok\"").await;
@@ -238,7 +238,7 @@ fn gated(login_result: &Arc<Notify>, open: &Arc<Notify>) -> Arc<App> {
     };
     let mut endpoints = endpoints();
     endpoints.push(get("/gate", Access::Service, Limit::Free, wait));
-    floor_with(|settings| settings.timeouts.drain = Duration::from_millis(500), endpoints)
+    test_app_with(|settings| settings.timeouts.drain = Duration::from_millis(500), endpoints)
 }
 
 #[tokio::test]
@@ -314,7 +314,7 @@ async fn a_new_certificate_is_loaded_while_serving() {
     let files = files(directory.path());
     let (old, new) = (issue(), issue());
     write(&files, &old, &old);
-    let server = Running::of(floor(|settings| {
+    let server = Running::of(test_app(|settings| {
         settings.tls = Some(files.clone());
         settings.timeouts.tls_reload = Duration::from_millis(10);
     }))
@@ -332,7 +332,7 @@ async fn an_invalid_certificate_prevents_the_start() {
     let directory = tempfile::tempdir().unwrap();
     let files = files(directory.path());
     write(&files, &issue(), &issue());
-    let server = Running::of(floor(|settings| settings.tls = Some(files.clone()))).await;
+    let server = Running::of(test_app(|settings| settings.tls = Some(files.clone()))).await;
     let error = server.task.await.unwrap().unwrap_err().to_string();
     assert!(error.contains("tls.key does not match the certificate"), "{error}");
 }
@@ -343,7 +343,7 @@ async fn an_unfinished_handshake_is_cut_off() {
     let files = files(directory.path());
     let issued = issue();
     write(&files, &issued, &issued);
-    let server = Running::of(floor(|settings| {
+    let server = Running::of(test_app(|settings| {
         impatient(settings);
         settings.tls = Some(files.clone());
     }))

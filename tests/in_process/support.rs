@@ -96,11 +96,11 @@ pub fn services() -> Services {
     }
 }
 
-pub fn floor(change: impl FnOnce(&mut Settings)) -> Arc<App> {
-    floor_with(change, endpoints())
+pub fn test_app(change: impl FnOnce(&mut Settings)) -> Arc<App> {
+    test_app_with(change, endpoints())
 }
 
-pub fn floor_with(change: impl FnOnce(&mut Settings), endpoints: Vec<Endpoint>) -> Arc<App> {
+pub fn test_app_with(change: impl FnOnce(&mut Settings), endpoints: Vec<Endpoint>) -> Arc<App> {
     let mut settings = Settings::default();
     change(&mut settings);
     let capability = Capability { endpoints, ..janua_api::service::capability() };
