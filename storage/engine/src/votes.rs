@@ -44,8 +44,10 @@ impl Shard {
         request: VoteRequest<Types>,
     ) -> Result<VoteResponse<Types>, String> {
         self.check_candidate(running, link, &request)?;
-        // The flag only disables the fixed time of openraft.
-        let bypassing = VoteRequest { leadership_transfer: true, ..request };
+        // openraft skips its fixed time for a transfer from the leader that this node follows.
+        let vote = running.raft.with_raft_state(|state| *state.vote_ref()).await;
+        let vote = vote.map_err(|fatal| fatal.to_string())?;
+        let bypassing = VoteRequest { leadership_transfer_from: Some(vote), ..request };
         let answer = running.raft.vote(bypassing).await.map_err(|fatal| fatal.to_string())?;
         if answer.vote_granted {
             self.liveness.record_message(self.liveness.now());
@@ -63,7 +65,7 @@ impl Shard {
     pub(crate) async fn release_vote(&self, request: &VoteRequest<Types>) {
         self.lease.end_before(request.vote.leader_id.term);
         let end = self.promises.end();
-        if !request.leadership_transfer && Instant::now() < end {
+        if request.leadership_transfer_from.is_none() && Instant::now() < end {
             sleep_until(end).await;
         }
     }
@@ -93,7 +95,7 @@ impl Shard {
         if request.last_log_id < self.core.log.held() {
             return Err("the candidate lacks log entries that this node has acknowledged");
         }
-        if request.leadership_transfer {
+        if request.leadership_transfer_from.is_some() {
             return Ok(());
         }
         if self.has_other_leader(running, link, request.vote.leader_id.voted_for) {

@@ -46,7 +46,7 @@ const MAX_ANSWER_DELAY_MS: u64 = 10_000;
 /// Decision: snapshots depend on the bytes of log since the last one, which openraft does not
 /// count, so its own policy is off. A restarted leader does not resume, since it may have voted for
 /// another node. Pre-vote prevents a returning node from replacing a live leader.
-/// `heartbeat_scheduler` triggers heartbeats and elections, so ticks are off.
+/// `heartbeat_scheduler` triggers heartbeats and elections, so the timers of openraft are off.
 ///
 /// Decision: openraft's three timeouts cannot change while it runs. They are therefore longer than
 /// any round trip, in the order that it requires. `lease` and `votes` replace its leader lease.
@@ -60,6 +60,7 @@ pub fn config(kept_entries: u64) -> Result<Arc<Config>, ConfigError> {
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: kept_entries,
         enable_tick: false,
+        enable_elect: false,
         enable_leader_restore: Some(false),
         enable_pre_vote: Some(true),
         api_channel_size: Some(4_096),
