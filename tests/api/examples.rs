@@ -55,11 +55,10 @@ async fn authentic(node: &Node, section: &Section) -> Option<(Session, Section)>
         "/auth/passkeys/register/complete" => {
             Authenticator::new()
                 .create_passkey(&user.session.begin_passkey_registration().await)
-                .await
         }
         _ => {
             let (mut key, _) = user.session.register_passkey().await;
-            key.sign(&node.api.begin_passkey_login(json!({ "email": user.email })).await).await
+            key.sign(&node.api.begin_passkey_login(json!({ "email": user.email })).await)
         }
     };
     Some((user.session, Section { request: Some(request), ..section.clone() }))

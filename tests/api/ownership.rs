@@ -52,7 +52,7 @@ async fn a_stranger_s_passkey_does_not_outlive_the_reset_of_an_owner_who_had_con
     let mut app = owner.enrol_app().await;
     for passkey in [&mut before, &mut after] {
         let passkey_options = node.api.begin_passkey_login(json!({})).await;
-        let signed = passkey.sign(&passkey_options).await;
+        let signed = passkey.sign(&passkey_options);
         node.api.complete_passkey_login(signed).await.expect_error(401, "invalid_credentials");
     }
     owner.log_in_with(&mut app).await.expect_active().await;

@@ -127,7 +127,7 @@ async fn a_disabled_method_has_no_login_registration_reset_or_setup() {
 
     let options = node.api.begin_passkey_login(json!({ "email": owner.email })).await;
     node.configure(only("password")).await;
-    disabled(node.api.complete_passkey_login(passkey.sign(&options).await).await);
+    disabled(node.api.complete_passkey_login(passkey.sign(&options)).await);
     for path in ["register", "authenticate"] {
         disabled(owner.session.post(&format!("/auth/passkeys/{path}/begin"), json!({})).await);
     }

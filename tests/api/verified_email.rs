@@ -58,11 +58,11 @@ async fn no_login_method_admits_an_address_without_a_verified_owner() {
     require(&node).await;
 
     node.api.login(&bob.email, PASSWORD).await.expect_error(403, "email_not_verified");
-    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await).await;
+    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await);
     node.api.complete_passkey_login(signed).await.expect_error(403, "email_not_verified");
     alice.session.expect_active().await;
     confirm(&node, &alice.email, Some(PASSWORD)).await.expect_ok(200);
-    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await).await;
+    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await);
     node.api.complete_passkey_login(signed).await.expect_ok(200);
 }
 

@@ -53,22 +53,18 @@ fn allowed(path: &str) -> Option<BTreeSet<String>> {
     Some(direct.into_iter().chain(indirect).collect())
 }
 
-/// A crate of the workspace.
-struct Package {
-    name: String,
-    /// Directories of the crates of the workspace that it imports, also in its tests.
-    imports: BTreeSet<String>,
+fn cargo(arguments: &[&str]) -> String {
+    let mut cargo = Command::new(env!("CARGO"));
+    let output = cargo.args(arguments).arg("--offline").current_dir(workspace()).output();
+    let output = output.expect("cargo runs");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).expect("a text")
 }
 
-/// The crates of the workspace by their directories, from `cargo metadata`.
-fn packages() -> BTreeMap<String, Package> {
-    let output = Command::new(env!("CARGO"))
-        .args(["metadata", "--format-version", "1", "--no-deps", "--offline"])
-        .current_dir(workspace())
-        .output()
-        .expect("cargo runs");
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let metadata: Value = serde_json::from_slice(&output.stdout).expect("JSON");
+/// The directory of each crate of the workspace, with those of the crates that it or its tests import.
+fn imports() -> BTreeMap<String, BTreeSet<String>> {
+    let metadata = cargo(&["metadata", "--format-version", "1", "--no-deps"]);
+    let metadata: Value = serde_json::from_str(&metadata).expect("JSON");
     let root = metadata["workspace_root"].as_str().expect("a directory");
     let relative = |path: &Value| {
         let path = path.as_str()?.trim_end_matches("/Cargo.toml");
@@ -77,10 +73,15 @@ fn packages() -> BTreeMap<String, Package> {
     let package = |package: &Value| {
         let dependencies = package["dependencies"].as_array().expect("a list");
         let imports = dependencies.iter().filter_map(|one| relative(&one["path"])).collect();
-        let name = package["name"].as_str().expect("a name").to_owned();
-        (relative(&package["manifest_path"]).expect("a directory"), Package { name, imports })
+        (relative(&package["manifest_path"]).expect("a directory"), imports)
     };
     metadata["packages"].as_array().expect("a list").iter().map(package).collect()
+}
+
+/// The crates of a build, each with its version and features.
+fn features(selection: &str, edges: &str) -> BTreeSet<String> {
+    let tree = cargo(&["tree", selection, "--edges", edges, "--prefix=none", "--format={p} [{f}]"]);
+    tree.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
 }
 
 /// The identifiers of a file in lower case, without its tests, comments and strings.
@@ -104,24 +105,26 @@ fn naming(directory: &str, word: &str) -> Vec<PathBuf> {
 #[test]
 fn a_crate_imports_only_the_crates_below_it() {
     let mut problems = Vec::new();
-    for (path, package) in packages().iter().filter(|(path, _)| !PROGRAMS.contains(&path.as_str()))
-    {
+    for (path, imports) in imports().iter().filter(|(path, _)| !PROGRAMS.contains(&path.as_str())) {
         let Some(allowed) = allowed(path) else {
             problems.push(format!("{path} has no rule"));
             continue;
         };
-        let forbidden = package.imports.difference(&allowed);
+        let forbidden = imports.difference(&allowed);
         problems.extend(forbidden.map(|import| format!("{path} imports {import}")));
     }
     assert!(problems.is_empty(), "{problems:#?}");
 }
 
+/// Otherwise the tests would run other code than the program, and compile it a second time.
 #[test]
-fn every_crate_has_the_profile_for_quick_builds() {
-    let manifest = fs::read_to_string(workspace().join("Cargo.toml")).unwrap();
-    for Package { name, .. } in packages().values() {
-        let line = format!("\n{name} = {{ opt-level = 0");
-        assert!(manifest.contains(&line), "{name} is missing in [profile.dev.package]");
+fn the_tests_enable_no_further_features_of_the_programs_dependencies() {
+    // Macros and build scripts have their own copies of crates, with other features.
+    for edges in ["normal,no-proc-macro", "normal,build"] {
+        let program = features("--package=janua", edges);
+        let tests = features("--workspace", &format!("{edges},dev"));
+        let different: Vec<_> = program.difference(&tests).collect();
+        assert!(different.is_empty(), "see `test-features` in node/Cargo.toml: {different:#?}");
     }
 }
 

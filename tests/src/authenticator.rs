@@ -1,18 +1,15 @@
-//! A software authenticator from 1Password, which shares no code with the server. It creates
-//! passkeys and signs challenges like a browser. For attacks it signs data that no browser would.
+//! A software authenticator (WebAuthn §6) that shares no code with the server. It creates passkeys and
+//! signs challenges like a browser. For attacks it signs data that no browser would.
+//! `tests/browser` uses the authenticator of Chromium.
 
-use std::future::Future;
-use std::pin::Pin;
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
+use aws_lc_rs::rand::{self, SystemRandom};
+use aws_lc_rs::signature::{ECDSA_P256_SHA256_ASN1_SIGNING, EcdsaKeyPair, KeyPair};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use passkey::authenticator::{Authenticator as Device, UiHint, UserCheck, UserValidationMethod};
-use passkey::client::{Client, DefaultClientData};
-use passkey::crypto::rust_crypto::RustCryptoBackend;
-use passkey::types::Passkey;
-use passkey::types::ctap2::{Aaguid, Ctap2Error, get_assertion};
-use passkey::types::webauthn::{CredentialCreationOptions, CredentialRequestOptions};
-use reqwest::Url;
+use serde_cbor_2::Value as Cbor;
 use serde_json::{Value, json};
 
 use crate::node::Api;
@@ -22,34 +19,11 @@ use crate::users::Session;
 /// Origin of the ceremonies of a node with default settings.
 pub const ORIGIN: &str = "http://localhost:3000";
 
-/// The owner of the authenticator, who confirms every request and is always verified.
-struct Owner;
-
-impl UserValidationMethod for Owner {
-    type PasskeyItem = Passkey;
-
-    fn check_user<'a, 'life0, 'async_trait>(
-        &'life0 self,
-        _: UiHint<'a, Passkey>,
-        presence: bool,
-        verification: bool,
-    ) -> Pin<Box<dyn Future<Output = Result<UserCheck, Ctap2Error>> + Send + 'async_trait>>
-    where
-        'a: 'async_trait,
-        'life0: 'async_trait,
-        Self: 'async_trait,
-    {
-        Box::pin(async move { Ok(UserCheck { presence, verification }) })
-    }
-
-    fn is_presence_enabled(&self) -> bool {
-        true
-    }
-
-    fn is_verification_enabled(&self) -> Option<bool> {
-        Some(true)
-    }
-}
+// Flags of the authenticator data (WebAuthn §6.1).
+const USER_PRESENT: u8 = 0x01;
+const USER_VERIFIED: u8 = 0x04;
+const BACKUP_ELIGIBLE_AND_DONE: u8 = 0x18;
+const HAS_CREDENTIAL: u8 = 0x40;
 
 /// Manipulated data that an authenticator signs.
 pub struct Forgery<'a> {
@@ -69,6 +43,44 @@ impl Default for Forgery<'_> {
     }
 }
 
+impl Forgery<'_> {
+    fn client_data(&self, options: &Value) -> Vec<u8> {
+        let data = json!({
+            "type": self.kind,
+            "challenge": options["challenge"],
+            "origin": self.origin,
+            "crossOrigin": self.cross_origin,
+        });
+        data.to_string().into_bytes()
+    }
+
+    fn authenticator_data(&self, flags: u8, signatures: u32) -> Vec<u8> {
+        [&sha256(self.rp_id.as_bytes())[..], &[USER_PRESENT | flags], &signatures.to_be_bytes()]
+            .concat()
+    }
+}
+
+#[derive(Clone)]
+struct Passkey {
+    id: Vec<u8>,
+    key: Arc<EcdsaKeyPair>,
+    user_handle: Value,
+    signatures: u32,
+}
+
+impl Passkey {
+    /// Returns the attested credential data (WebAuthn §6.5.1), with the key as in RFC 9053 §7.1.1.
+    fn attested(&self, id: &[u8]) -> Vec<u8> {
+        let (x, y) = self.key.public_key().as_ref()[1..].split_at(32);
+        let (ec2, es256, p256) = (Cbor::Integer(2), Cbor::Integer(-7), Cbor::Integer(1));
+        let (x, y) = (Cbor::Bytes(x.into()), Cbor::Bytes(y.into()));
+        let key = [(1, ec2), (3, es256), (-1, p256), (-2, x), (-3, y)];
+        let key = cbor_map(key.map(|(label, value)| (Cbor::Integer(label), value)));
+        let length = u16::try_from(id.len()).expect("a short id").to_be_bytes();
+        [&[0; 16][..], &length, id, &key].concat()
+    }
+}
+
 /// An authenticator that holds one passkey and counts its signatures.
 #[derive(Clone, Default)]
 pub struct Authenticator {
@@ -81,128 +93,106 @@ impl Authenticator {
         Self::default()
     }
 
-    fn device(&self) -> Device<Option<Passkey>, Owner, RustCryptoBackend> {
-        let aaguid = Aaguid::new_empty();
-        let mut device = Device::new(aaguid, self.passkey.clone(), Owner, RustCryptoBackend);
-        device.set_make_credentials_with_signature_counter(true);
-        device
-    }
-
-    /// Creates a passkey like a browser at `origin`.
-    pub async fn create_passkey_at(&mut self, origin: &str, options: &Value) -> Value {
-        let mut browser = Client::new(self.device()).allows_insecure_localhost(true);
-        let options: CredentialCreationOptions =
-            serde_json::from_value(json!({ "publicKey": options })).expect("creation options");
-        let origin = Url::parse(origin).expect("an origin");
-        let made = browser.register(&origin, options, DefaultClientData).await;
-        let made = made.expect("a passkey is made");
-        self.passkey = browser.authenticator().store().clone();
+    /// Creates a passkey with the attestation `none`. `id` replaces its id in the response.
+    fn create(
+        &mut self,
+        options: &Value,
+        ceremony: Forgery<'_>,
+        id: Option<Vec<u8>>,
+        backup_flags: u8,
+    ) -> Value {
+        let key = EcdsaKeyPair::generate(&ECDSA_P256_SHA256_ASN1_SIGNING).expect("a key");
+        let mut passkey = Passkey {
+            id: vec![0; 16],
+            key: Arc::new(key),
+            user_handle: options["user"]["id"].clone(),
+            signatures: 0,
+        };
+        rand::fill(&mut passkey.id).expect("random bytes");
+        let id = id.unwrap_or_else(|| passkey.id.clone());
+        let ceremony = Forgery { kind: "webauthn.create", ..ceremony };
+        let verification = verification_flag(&options["authenticatorSelection"]);
+        let mut data = ceremony.authenticator_data(HAS_CREDENTIAL | verification | backup_flags, 0);
+        data.extend(passkey.attested(&id));
+        self.passkey = Some(passkey);
+        let attestation = [
+            ("fmt", Cbor::Text("none".into())),
+            ("attStmt", Cbor::Map(BTreeMap::new())),
+            ("authData", Cbor::Bytes(data)),
+        ];
+        let attestation = attestation.map(|(name, value)| (Cbor::Text(name.into()), value));
         json!({
-            "id": made.id,
-            "rawId": encoded(&made.raw_id),
+            "id": encoded(&id),
+            "rawId": encoded(&id),
             "response": {
-                "attestationObject": encoded(&made.response.attestation_object),
-                "clientDataJSON": encoded(&made.response.client_data_json),
+                "attestationObject": encoded(&cbor_map(attestation)),
+                "clientDataJSON": encoded(&ceremony.client_data(options)),
                 "transports": ["internal", "hybrid"],
             },
             "type": "public-key",
         })
     }
 
+    /// Creates a passkey like a browser at `origin`.
+    pub fn create_passkey_at(&mut self, origin: &str, options: &Value) -> Value {
+        let rp_id = options["rp"]["id"].as_str().expect("a relying party");
+        let ceremony = Forgery { origin, rp_id, ..Forgery::default() };
+        self.create(options, ceremony, None, BACKUP_ELIGIBLE_AND_DONE)
+    }
+
     /// Creates a passkey.
-    pub async fn create_passkey(&mut self, options: &Value) -> Value {
-        self.create_passkey_at(ORIGIN, options).await
+    pub fn create_passkey(&mut self, options: &Value) -> Value {
+        self.create_passkey_at(ORIGIN, options)
     }
 
     /// Creates a passkey with the id of another one (WebAuthn lets authenticators choose it).
-    pub async fn create_passkey_with_id(&mut self, options: &Value, id: &Value) -> Value {
-        let mut made = self.create_passkey(options).await;
-        let own = decoded(&made["rawId"]);
-        put(&mut made, &own, &decoded(id));
-        (made["id"], made["rawId"]) = (id.clone(), id.clone());
-        made
+    pub fn create_passkey_with_id(&mut self, options: &Value, id: &Value) -> Value {
+        self.create(options, Forgery::default(), Some(decoded(id)), BACKUP_ELIGIBLE_AND_DONE)
     }
 
     /// Creates a passkey for another relying party than the requesting one.
-    pub async fn create_passkey_for(&mut self, rp_id: &str, options: &Value) -> Value {
-        let mut made = self.create_passkey(options).await;
-        put(&mut made, &sha256(b"localhost"), &sha256(rp_id.as_bytes()));
-        made
+    pub fn create_passkey_for(&mut self, rp_id: &str, options: &Value) -> Value {
+        let ceremony = Forgery { rp_id, ..Forgery::default() };
+        self.create(options, ceremony, None, BACKUP_ELIGIBLE_AND_DONE)
     }
 
-    /// Creates a passkey that is eligible for backups in later signatures and not yet here, or the
-    /// reverse.
-    pub async fn create_passkey_with_other_eligibility(&mut self, options: &Value) -> Value {
-        let mut made = self.create_passkey(options).await;
-        let mut own = sha256(b"localhost");
-        let object = decoded(&made["response"]["attestationObject"]);
-        let at = object.windows(own.len()).position(|window| window == own).expect("the bytes");
-        own.push(object[at + own.len()]);
-        let mut other = own.clone();
-        let flags = other.last_mut().expect("the flags");
-        // Only an eligible passkey can have a backup.
-        *flags = if *flags & 0x08 == 0 { *flags | 0x08 } else { *flags & !0x18 };
-        put(&mut made, &own, &other);
-        made
+    /// Creates a passkey that is eligible for backups in later signatures, and not yet here.
+    pub fn create_passkey_with_other_eligibility(&mut self, options: &Value) -> Value {
+        self.create(options, Forgery::default(), None, 0)
     }
 
     /// Signs a challenge like a browser at `origin`.
-    pub async fn sign_at(&mut self, origin: &str, options: &Value) -> Value {
-        let mut browser = Client::new(self.device()).allows_insecure_localhost(true);
-        let options: CredentialRequestOptions =
-            serde_json::from_value(json!({ "publicKey": options })).expect("request options");
-        let origin = Url::parse(origin).expect("an origin");
-        let signed = browser.authenticate(&origin, options, DefaultClientData).await;
-        let signed = signed.expect("a challenge is signed");
-        self.passkey = browser.authenticator().store().clone();
-        json!({
-            "id": signed.id,
-            "rawId": encoded(&signed.raw_id),
-            "response": {
-                "authenticatorData": encoded(&signed.response.authenticator_data),
-                "clientDataJSON": encoded(&signed.response.client_data_json),
-                "signature": encoded(&signed.response.signature),
-                "userHandle": signed.response.user_handle.as_ref().map(|handle| encoded(handle)),
-            },
-            "type": "public-key",
-        })
+    pub fn sign_at(&mut self, origin: &str, options: &Value) -> Value {
+        let id = encoded(&self.passkey.as_ref().expect("a passkey").id);
+        let allowed = options["allowCredentials"].as_array().map_or(&[][..], Vec::as_slice);
+        let is_allowed = allowed.is_empty() || allowed.iter().any(|one| one["id"] == id);
+        assert!(is_allowed, "a browser would not offer this passkey");
+        let rp_id = options["rpId"].as_str().expect("a relying party");
+        self.forge(options, Forgery { origin, rp_id, ..Forgery::default() })
     }
 
     /// Signs a challenge.
-    pub async fn sign(&mut self, options: &Value) -> Value {
-        self.sign_at(ORIGIN, options).await
+    pub fn sign(&mut self, options: &Value) -> Value {
+        self.sign_at(ORIGIN, options)
     }
 
     /// Signs data that no browser would sign.
-    pub async fn forge(&mut self, options: &Value, forgery: Forgery<'_>) -> Value {
-        let mut device = self.device();
-        let client_data = json!({
-            "type": forgery.kind,
-            "challenge": options["challenge"],
-            "origin": forgery.origin,
-            "crossOrigin": forgery.cross_origin,
-        });
-        let client_data = client_data.to_string();
-        let request = get_assertion::Request {
-            rp_id: forgery.rp_id.into(),
-            client_data_hash: sha256(client_data.as_bytes()).into(),
-            allow_list: None,
-            extensions: None,
-            options: get_assertion::Options { up: true, uv: true },
-            pin_auth: None,
-            pin_protocol: None,
-        };
-        let signed = device.get_assertion(request).await.expect("a challenge is signed");
-        self.passkey = device.store().clone();
-        let passkey = self.passkey.as_ref().expect("a passkey");
+    pub fn forge(&mut self, options: &Value, forgery: Forgery<'_>) -> Value {
+        let passkey = self.passkey.as_mut().expect("a passkey");
+        passkey.signatures += 1;
+        let flags = verification_flag(options) | BACKUP_ELIGIBLE_AND_DONE;
+        let data = forgery.authenticator_data(flags, passkey.signatures);
+        let client_data = forgery.client_data(options);
+        let signed = [data.clone(), sha256(&client_data)].concat();
+        let signature = passkey.key.sign(&SystemRandom::new(), &signed).expect("a signature");
         json!({
-            "id": encoded(&passkey.credential_id),
-            "rawId": encoded(&passkey.credential_id),
+            "id": encoded(&passkey.id),
+            "rawId": encoded(&passkey.id),
             "response": {
-                "authenticatorData": encoded(&signed.auth_data.to_vec()),
-                "clientDataJSON": encoded(client_data.as_bytes()),
-                "signature": encoded(&signed.signature),
-                "userHandle": passkey.user_handle.as_ref().map(|handle| encoded(handle)),
+                "authenticatorData": encoded(&data),
+                "clientDataJSON": encoded(&client_data),
+                "signature": encoded(signature.as_ref()),
+                "userHandle": passkey.user_handle,
             },
             "type": "public-key",
         })
@@ -210,17 +200,16 @@ impl Authenticator {
 
     /// Removes the user handle, like authenticators without discoverable credentials.
     pub fn remove_user_handle(&mut self) {
-        self.passkey.as_mut().expect("a passkey").user_handle = None;
+        self.passkey.as_mut().expect("a passkey").user_handle = Value::Null;
     }
 }
 
-/// Replaces bytes of the attestation; no signature protects them (attestation is `none`).
-fn put(made: &mut Value, own: &[u8], other: &[u8]) {
-    assert_eq!(own.len(), other.len());
-    let mut object = decoded(&made["response"]["attestationObject"]);
-    let at = object.windows(own.len()).position(|window| window == own).expect("the bytes");
-    object.splice(at..at + own.len(), other.iter().copied());
-    made["response"]["attestationObject"] = encoded(&object).into();
+fn verification_flag(options: &Value) -> u8 {
+    if options["userVerification"] == "discouraged" { 0 } else { USER_VERIFIED }
+}
+
+fn cbor_map(entries: impl IntoIterator<Item = (Cbor, Cbor)>) -> Vec<u8> {
+    serde_cbor_2::to_vec(&Cbor::Map(entries.into_iter().collect())).expect("CBOR")
 }
 
 fn decoded(text: &Value) -> Vec<u8> {
@@ -251,7 +240,7 @@ impl Session {
     pub async fn register_passkey(&self) -> (Authenticator, String) {
         let mut authenticator = Authenticator::new();
         let credential =
-            authenticator.create_passkey(&self.begin_passkey_registration().await).await;
+            authenticator.create_passkey(&self.begin_passkey_registration().await);
         let answer = self.complete_passkey_registration(credential).await.expect_ok(201);
         (authenticator, answer.text_of("credentialId"))
     }

@@ -14,12 +14,10 @@
 
 pub mod administrators;
 pub mod audit;
-#[cfg(feature = "browser")]
 pub mod authenticator;
 pub mod breach_service;
 pub mod browser;
 pub mod chaos;
-#[cfg(feature = "browser")]
 pub mod chromium;
 pub mod clients;
 pub mod cluster;
@@ -73,7 +71,6 @@ pub mod webhook_verifier;
 pub mod workload;
 pub mod write_records;
 
-#[cfg(feature = "browser")]
 pub use authenticator::Authenticator;
 pub use browser::Browser;
 pub use concurrently::concurrently;

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use janua_base::error::StorageError;
 use janua_base::ids::{LdapConnectionId, UserId};
 use janua_base::timestamp::Timestamp;
+use janua_state::frame::json;
 use janua_state::features::accounts::{EndSessions, UpdateAccount};
 use janua_state::frame::command::{ApplyError, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
@@ -360,17 +361,17 @@ impl Entry {
         if after == before {
             return (present.into(), None);
         }
-        let size = |key: &str| after.get(key).map_or(0, |value| value.to_string().len());
+        let size = |key: &str| after.get(key).map_or(0, |value| json::to_text(value).len());
         let mut keys = Vec::from_iter(self.app_metadata.keys().map(|key| (size(key), key)));
         keys.sort_unstable();
         let mut mapped: usize = keys.iter().map(|(size, _)| size).sum();
-        let (mut text, mut problem) = (Value::Object(after.clone()).to_string(), None);
+        let (mut text, mut problem) = (json::to_text(&after), None);
         while (text.len() > MAX_METADATA_BYTES || mapped > MAX_MAPPED_BYTES)
             && let Some((size, key)) = keys.pop()
         {
             mapped -= size;
             after.remove(key);
-            text = Value::Object(after.clone()).to_string();
+            text = json::to_text(&after);
             problem = Some(EntryProblem::MetadataTooLarge);
         }
         (if after == before { present.into() } else { text }, problem)

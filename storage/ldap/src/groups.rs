@@ -6,6 +6,7 @@
 use janua_base::error::StorageError;
 use janua_base::ids::{LdapConnectionId, UserId};
 use janua_base::secret::SecretHash;
+use janua_state::frame::json;
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::EventType;
@@ -96,7 +97,7 @@ impl GroupEntry {
             name: self.name.clone(),
             description: None,
             source,
-            attributes: json!({ "displayName": self.name }).to_string(),
+            attributes: json::to_text(json!({ "displayName": self.name })),
             indexed: IndexedValues(vec![(IndexedAttribute::GroupName, self.name.to_lowercase())]),
             role: None,
             authority: None,

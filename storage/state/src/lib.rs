@@ -6,5 +6,6 @@ pub mod features;
 pub mod frame;
 pub mod identity;
 
-#[cfg(any(test, feature = "testing"))]
+// Decision: debug builds contain this module. With a feature, the tests could not reuse the program's build.
+#[cfg(any(test, debug_assertions))]
 pub mod testing;

@@ -20,7 +20,7 @@ async fn redeem(node: &Node, link: &str) -> (Visitor, Authenticator) {
     let fields = format!("&token={}&name=Ada&email=ada%40example.com", token_in(link));
     let options = challenge(&visitor, "/console/setup-challenge", &fields).await;
     let mut authenticator = Authenticator::new();
-    let credential = authenticator.create_passkey(&options).await.to_string();
+    let credential = authenticator.create_passkey(&options).to_string();
     let fields = [("name", "Ada"), ("email", "ada@example.com"), ("credential", &credential)];
     visitor.post_form("/console/setup", &fields).await;
     cookie_of(&visitor);
@@ -30,7 +30,7 @@ async fn redeem(node: &Node, link: &str) -> (Visitor, Authenticator) {
 async fn signs_in(node: &Node, authenticator: &mut Authenticator) -> bool {
     let mut visitor = Visitor::open(node, "/console/sign-in").await;
     let options = challenge(&visitor, "/console/sign-in-challenge", "").await;
-    let credential = authenticator.sign(&options).await.to_string();
+    let credential = authenticator.sign(&options).to_string();
     visitor.post_form("/console/sign-in-passkey", &[("credential", &credential)]).await;
     visitor.cookie("janua-console").is_some()
 }
@@ -48,7 +48,7 @@ async fn an_administrator_adds_and_removes_passkeys_and_a_link_replaces_them() {
     visitor.go_to("/console/passkey").await;
     let mut second = Authenticator::new();
     let options = challenge(&visitor, "/console/passkey-challenge", "").await;
-    let credential = second.create_passkey(&options).await.to_string();
+    let credential = second.create_passkey(&options).to_string();
     visitor.post_form("/console/passkey", &[("credential", &credential)]).await;
     let listed = call(&visitor, Method::GET, "/admin/me/passkeys").await.expect_ok(200);
     let [older, newer] = column(&listed, "passkeys", "id")[..] else { panic!("{}", listed.text) };

@@ -206,7 +206,7 @@ async fn passkeys_and_sessions_depend_on_the_entry_and_its_connection() {
     let ada = session(&node, "ada").await;
     let (mut key, _) = ada.register_passkey().await;
     let mut by_passkey = async || {
-        api.complete_passkey_login(key.sign(&api.begin_passkey_login(json!({})).await).await).await
+        api.complete_passkey_login(key.sign(&api.begin_passkey_login(json!({})).await)).await
     };
     for (flags, status) in [("514", 403), ("512", 200)] {
         directory.set(&user_dn("ada"), "userAccountControl", &[flags]);

@@ -141,7 +141,7 @@ async fn a_user_sets_up_the_required_factor_and_continues() {
     tab.follow_link("/ui/passkeys").await;
     let form = encode(&[("formToken", &after(&tab, "name=\"formToken\" value=\""))]);
     let begun = answer(with_form(tab.0.request(Method::POST, "/ui/passkeys/begin"), form)).await;
-    let credential = Authenticator::new().create_passkey(begun.data()).await;
+    let credential = Authenticator::new().create_passkey(begun.data());
     let thief = tab.0.clone();
     tab.submit("/ui/passkeys", &[("credential", &credential.to_string())]).await;
     expect_signed_out(thief).await;
@@ -150,7 +150,7 @@ async fn a_user_sets_up_the_required_factor_and_continues() {
     // A password alone does not replace the passkey that protects an application.
     let bob = node.register("bob").await.session;
     let (_, passkey) = bob.register_passkey().await;
-    let other = Authenticator::new().create_passkey(&bob.begin_passkey_registration().await).await;
+    let other = Authenticator::new().create_passkey(&bob.begin_passkey_registration().await);
     for refused in [
         bob.complete_passkey_registration(other).await,
         bob.delete(&format!("/passkeys/{passkey}")).await,
@@ -172,7 +172,7 @@ async fn a_code_does_not_replace_the_passkey_that_an_application_requires() {
 
     Application::create(&node, json!({ "access": { "mfa": "passkey" } })).await;
     let options = session.begin_passkey_registration().await;
-    let other = Authenticator::new().create_passkey(&options).await;
+    let other = Authenticator::new().create_passkey(&options);
     session.complete_passkey_registration(other).await.expect_error(403, "mfa_required");
     session.delete(&format!("/passkeys/{passkey}")).await.expect_error(403, "mfa_required");
 }

@@ -123,7 +123,7 @@ impl<'a> Cell<'a> {
             "code" => api.post("/auth/email-code/verify", node.email_code(email).await).await,
             "passkey" => {
                 let options = api.begin_passkey_login(json!({})).await;
-                api.complete_passkey_login(self.passkey.sign(&options).await).await
+                api.complete_passkey_login(self.passkey.sign(&options)).await
             }
             "provider" => scene.log_in_at("acme", email).await,
             "connection" => scene.log_in_at(&scene.connection, email).await,
@@ -181,8 +181,7 @@ impl<'a> Cell<'a> {
             "passkey" => {
                 let signed = self
                     .passkey
-                    .sign(&tab.passkey_options("/ui/sign-in/passkey/begin").await)
-                    .await;
+                    .sign(&tab.passkey_options("/ui/sign-in/passkey/begin").await);
                 tab.submit("/ui/sign-in/passkey", &[("credential", &signed.to_string())]).await;
             }
             "provider" | "connection" => {

@@ -40,7 +40,7 @@ async fn a_new_rule_of_a_group_stops_earlier_sessions_until_the_user_enrols() {
     tab.open(&client.address(&[])).await;
     tab.sign_in(&alice).await;
     let options = tab.passkey_options("/ui/mfa/enroll/passkey").await;
-    let credential = Authenticator::new().create_passkey(&options).await.to_string();
+    let credential = Authenticator::new().create_passkey(&options).to_string();
     tab.submit("/ui/mfa/enroll", &[("action", "passkey"), ("credential", &credential)]).await;
     assert_eq!(client.redeem(&tab).await.claim("amr"), json!(["pwd", "pop", "mfa"]));
     assert_eq!(alice.guess(PASSWORD).await.data()["mfaMethods"], json!(["passkey"]));
@@ -58,7 +58,7 @@ async fn a_passkey_that_a_login_by_a_connection_enrols_ends_with_the_domain() {
     let url = tab.0.redirect_target().parse().expect("a URL");
     tab.open(issuer.approve(&url, &claims(&ada.email)).as_str()).await;
     let options = tab.passkey_options("/ui/mfa/enroll/passkey").await;
-    let credential = Authenticator::new().create_passkey(&options).await.to_string();
+    let credential = Authenticator::new().create_passkey(&options).to_string();
     tab.submit("/ui/mfa/enroll", &[("action", "passkey"), ("credential", &credential)]).await;
     let passkeys = format!("/users/{}/passkeys", ada.id);
     assert_ne!(scene.read(&passkeys).await["passkeys"], json!([]));

@@ -12,10 +12,10 @@ async fn a_login_without_an_address_needs_a_user_handle() {
     let (mut key, _) = alice.session.register_passkey().await;
     key.remove_user_handle();
     let anybody = node.api.begin_passkey_login(json!({})).await;
-    let signed = key.sign(&anybody).await;
+    let signed = key.sign(&anybody);
     node.api.complete_passkey_login(signed).await.expect_error(401, "invalid_credentials");
     let options = node.api.begin_passkey_login(json!({ "email": alice.email })).await;
-    let signed = key.sign(&options).await;
+    let signed = key.sign(&options);
     node.api.complete_passkey_login(signed).await.expect_ok(200);
 }
 
@@ -25,7 +25,7 @@ async fn an_empty_user_handle_counts_as_absent() {
     let alice = node.register("alice").await;
     let (mut key, _) = alice.session.register_passkey().await;
     for (begin, status) in [(json!({}), 401), (json!({ "email": alice.email }), 200)] {
-        let mut signed = key.sign(&node.api.begin_passkey_login(begin).await).await;
+        let mut signed = key.sign(&node.api.begin_passkey_login(begin).await);
         signed["response"]["userHandle"] = "".into();
         let answer = node.api.complete_passkey_login(signed).await;
         assert_eq!(answer.status, status, "{}", answer.text);
@@ -40,10 +40,10 @@ async fn a_challenge_for_one_token_is_no_good_with_another() {
     alice.enrol_app().await;
     let (one, other) = (alice.enter_password().await, alice.enter_password().await);
     let options = node.api.begin_passkey_login(json!({ "tempToken": one })).await;
-    let signed = key.sign(&options).await;
+    let signed = key.sign(&options);
     let answer = node.api.send_factor(&other, "passkey", "credential", signed.clone()).await;
     answer.expect_error(401, "invalid_token");
-    let first_factor = key.sign(&node.api.begin_passkey_login(json!({})).await).await;
+    let first_factor = key.sign(&node.api.begin_passkey_login(json!({})).await);
     let answer = node.api.send_factor(&other, "passkey", "credential", first_factor).await;
     answer.expect_error(401, "invalid_token");
     node.api.send_factor(&one, "passkey", "credential", signed).await.expect_ok(200);
@@ -84,7 +84,7 @@ async fn a_challenge_for_one_address_is_not_answered_by_the_passkey_of_another()
     for email in [alice.email.as_str(), "nobody@example.com"] {
         let mut options = node.api.begin_passkey_login(json!({ "email": email })).await;
         options["allowCredentials"] = json!([]);
-        let signed = of_bob.sign(&options).await;
+        let signed = of_bob.sign(&options);
         node.api.complete_passkey_login(signed).await.expect_error(401, "invalid_credentials");
     }
 }
@@ -94,10 +94,10 @@ async fn a_challenge_is_answered_once() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
     let mut key = Authenticator::new();
-    let credential = key.create_passkey(&alice.session.begin_passkey_registration().await).await;
+    let credential = key.create_passkey(&alice.session.begin_passkey_registration().await);
     alice.session.complete_passkey_registration(credential.clone()).await.expect_ok(201);
     alice.session.complete_passkey_registration(credential).await.expect_error(401, "token_used");
-    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await).await;
+    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await);
     node.api.complete_passkey_login(signed.clone()).await.expect_ok(200);
     node.api.complete_passkey_login(signed.clone()).await.expect_error(401, "token_used");
     node.restart().await;
@@ -109,7 +109,7 @@ async fn one_of_many_concurrent_responses_is_accepted() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
     let (mut key, _) = alice.session.register_passkey().await;
-    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await).await;
+    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await);
     let answers = concurrently(64, |_| {
         let (api, signed) = (node.api.clone(), signed.clone());
         async move { api.complete_passkey_login(signed).await }
@@ -126,7 +126,7 @@ async fn a_registration_is_completed_by_the_session_that_began_it() {
     let (alice, bob) = (node.register("alice").await, node.register("bob").await);
     let elsewhere = alice.log_in().await;
     let options = alice.session.begin_passkey_registration().await;
-    let credential = Authenticator::new().create_passkey(&options).await;
+    let credential = Authenticator::new().create_passkey(&options);
     bob.session
         .complete_passkey_registration(credential.clone())
         .await
@@ -145,20 +145,20 @@ async fn challenges_are_good_for_what_they_were_issued_for() {
     let (mut key, _) = alice.session.register_passkey().await;
     let to_register = alice.session.begin_passkey_registration().await;
     let login = json!({ "challenge": to_register["challenge"], "rpId": "localhost" });
-    let signed = key.forge(&login, Forgery::default()).await;
+    let signed = key.forge(&login, Forgery::default());
     node.api.complete_passkey_login(signed).await.expect_error(401, "invalid_token");
     let to_log_in = node.api.begin_passkey_login(json!({})).await;
     let mut creation = to_register.clone();
     creation["challenge"] = to_log_in["challenge"].clone();
     creation["excludeCredentials"] = json!([]);
-    let credential = Authenticator::new().create_passkey(&creation).await;
+    let credential = Authenticator::new().create_passkey(&creation);
     alice
         .session
         .complete_passkey_registration(credential)
         .await
         .expect_error(401, "invalid_token");
     creation["challenge"] = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA".into();
-    let credential = Authenticator::new().create_passkey(&creation).await;
+    let credential = Authenticator::new().create_passkey(&creation);
     alice
         .session
         .complete_passkey_registration(credential)
@@ -181,20 +181,20 @@ async fn foreign_and_unverified_signatures_are_rejected() {
     ];
     for forgery in lies {
         let options = node.api.begin_passkey_login(json!({})).await;
-        let signed = key.forge(&options, forgery).await;
+        let signed = key.forge(&options, forgery);
         node.api.complete_passkey_login(signed).await.expect_error(401, "invalid_credentials");
     }
     let mut lax = node.api.begin_passkey_login(json!({})).await;
     lax["userVerification"] = "discouraged".into();
-    let unverified = key.sign(&lax).await;
+    let unverified = key.sign(&lax);
     node.api.complete_passkey_login(unverified).await.expect_error(401, "invalid_credentials");
     let options = node.api.begin_passkey_login(json!({})).await;
-    let mut forged = key.sign(&options).await;
-    let other = key.sign(&node.api.begin_passkey_login(json!({})).await).await;
+    let mut forged = key.sign(&options);
+    let other = key.sign(&node.api.begin_passkey_login(json!({})).await);
     forged["response"]["signature"] = other["response"]["signature"].clone();
     node.api.complete_passkey_login(forged).await.expect_error(401, "invalid_credentials");
     let honest = node.api.begin_passkey_login(json!({})).await;
-    let signed = key.forge(&honest, Forgery::default()).await;
+    let signed = key.forge(&honest, Forgery::default());
     node.api.complete_passkey_login(signed).await.expect_ok(200);
 }
 
@@ -203,7 +203,7 @@ async fn a_passkey_for_another_site_or_without_verification_is_rejected() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
     let options = alice.session.begin_passkey_registration().await;
-    let elsewhere = Authenticator::new().create_passkey_at("http://localhost:3001", &options).await;
+    let elsewhere = Authenticator::new().create_passkey_at("http://localhost:3001", &options);
     alice
         .session
         .complete_passkey_registration(elsewhere)
@@ -211,14 +211,14 @@ async fn a_passkey_for_another_site_or_without_verification_is_rejected() {
         .expect_error(401, "invalid_credentials");
     let mut lax = alice.session.begin_passkey_registration().await;
     lax["authenticatorSelection"]["userVerification"] = "discouraged".into();
-    let unverified = Authenticator::new().create_passkey(&lax).await;
+    let unverified = Authenticator::new().create_passkey(&lax);
     alice
         .session
         .complete_passkey_registration(unverified)
         .await
         .expect_error(401, "invalid_credentials");
     let options = alice.session.begin_passkey_registration().await;
-    let of_other = Authenticator::new().create_passkey_for("evil.example", &options).await;
+    let of_other = Authenticator::new().create_passkey_for("evil.example", &options);
     alice
         .session
         .complete_passkey_registration(of_other)
@@ -234,10 +234,10 @@ async fn a_copied_authenticator_is_detected_by_its_counter() {
     let (mut key, _) = alice.session.register_passkey().await;
     let mut copy = key.clone();
     for _ in 0..2 {
-        let signed = key.sign(&node.api.begin_passkey_login(json!({})).await).await;
+        let signed = key.sign(&node.api.begin_passkey_login(json!({})).await);
         node.api.complete_passkey_login(signed).await.expect_ok(200);
     }
-    let signed = copy.sign(&node.api.begin_passkey_login(json!({})).await).await;
+    let signed = copy.sign(&node.api.begin_passkey_login(json!({})).await);
     node.api.complete_passkey_login(signed).await.expect_error(401, "invalid_credentials");
     node.log.wait_for("it may have been copied").await;
 }
@@ -247,8 +247,8 @@ async fn a_counter_grows_whichever_of_two_answers_comes_first() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
     let (mut key, _) = alice.session.register_passkey().await;
-    let earlier = key.sign(&node.api.begin_passkey_login(json!({})).await).await;
-    let later = key.sign(&node.api.begin_passkey_login(json!({})).await).await;
+    let earlier = key.sign(&node.api.begin_passkey_login(json!({})).await);
+    let later = key.sign(&node.api.begin_passkey_login(json!({})).await);
     node.api.complete_passkey_login(later).await.expect_ok(200);
     node.api.complete_passkey_login(earlier).await.expect_error(401, "invalid_credentials");
 }
@@ -259,8 +259,8 @@ async fn both_ids_denote_the_same_bytes() {
     let (alice, bob) = (node.register("alice").await, node.register("bob").await);
     let (mut key, _) = alice.session.register_passkey().await;
     let (mut other, _) = bob.session.register_passkey().await;
-    let of_bob = other.sign(&node.api.begin_passkey_login(json!({})).await).await;
-    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await).await;
+    let of_bob = other.sign(&node.api.begin_passkey_login(json!({})).await);
+    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await);
     for (field, value) in [("id", &of_bob["id"]), ("rawId", &of_bob["rawId"])] {
         let mut mixed = signed.clone();
         mixed[field] = value.clone();
@@ -278,7 +278,7 @@ async fn a_credential_must_be_whole() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
     let (mut key, _) = alice.session.register_passkey().await;
-    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await).await;
+    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await);
     let mut nothing = node.api.complete_passkey_login(json!({})).await;
     nothing = nothing.expect_error(400, "validation_error");
     for field in ["id", "rawId", "response", "type"] {
@@ -307,11 +307,11 @@ async fn a_credential_belongs_to_one_account() {
     let (alice, bob) = (node.register("alice").await, node.register("bob").await);
     let (mut key, _) = alice.session.register_passkey().await;
     let again = alice.session.begin_passkey_registration().await;
-    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await).await;
+    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await);
     assert_eq!(again["excludeCredentials"][0]["id"], signed["rawId"]);
     // The attacker's authenticator uses the id of Alice's passkey for its own key.
     let options = bob.session.begin_passkey_registration().await;
-    let taken = Authenticator::new().create_passkey_with_id(&options, &signed["rawId"]).await;
+    let taken = Authenticator::new().create_passkey_with_id(&options, &signed["rawId"]);
     let refused = bob
         .session
         .complete_passkey_registration(taken)

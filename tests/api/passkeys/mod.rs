@@ -41,7 +41,7 @@ async fn a_passkey_is_registered_as_documented() {
     assert_eq!((&options["timeout"], &options["attestation"]), (&json!(60000), &json!("none")));
     assert_eq!(options["authenticatorSelection"]["authenticatorAttachment"], "platform");
     assert_eq!(options["authenticatorSelection"]["userVerification"], "required");
-    let credential = Authenticator::new().create_passkey(options).await;
+    let credential = Authenticator::new().create_passkey(options);
     let answer = alice.session.complete_passkey_registration(credential).await.expect_ok(201);
     has_exactly(answer.data(), &["credentialId", "verified"]);
     assert!(answer.text_of("credentialId").starts_with("cred_"));
@@ -75,7 +75,7 @@ async fn a_passkey_logs_in_with_its_address() {
     let allowed = options["allowCredentials"].as_array().expect("a list");
     assert_eq!(allowed.len(), 1);
     has_exactly(&allowed[0], &["id", "type"]);
-    let signed = key.sign(&options).await;
+    let signed = key.sign(&options);
     let answer = node.api.complete_passkey_login(signed).await.expect_ok(200);
     has_exactly(answer.data(), &["user", "session", "deviceToken"]);
     has_exactly(&answer.data()["user"], &["id", "email"]);
@@ -93,7 +93,7 @@ async fn a_passkey_logs_in_without_an_address() {
     let begin = "/auth/passkeys/authenticate/begin";
     let bare = answer(node.api.request(Method::POST, begin)).await.expect_ok(200);
     assert_eq!(bare.data()["allowCredentials"], json!([]));
-    let signed = key.sign(bare.data()).await;
+    let signed = key.sign(bare.data());
     let answer = node.api.complete_passkey_login(signed).await.expect_ok(200);
     assert_eq!(answer.text_of("user.id"), alice.id);
 }
@@ -104,10 +104,10 @@ async fn a_passkey_may_change_its_eligibility_for_backups() {
     let alice = node.register("alice").await;
     let options = alice.session.begin_passkey_registration().await;
     let mut key = Authenticator::new();
-    let credential = key.create_passkey_with_other_eligibility(&options).await;
+    let credential = key.create_passkey_with_other_eligibility(&options);
     alice.session.complete_passkey_registration(credential).await.expect_ok(201);
     for _ in 0..2 {
-        let signed = key.sign(&node.api.begin_passkey_login(json!({})).await).await;
+        let signed = key.sign(&node.api.begin_passkey_login(json!({})).await);
         node.api.complete_passkey_login(signed).await.expect_ok(200);
     }
 }
@@ -118,7 +118,7 @@ async fn a_passkey_is_both_factors_in_one() {
     let alice = node.register("alice").await;
     let (mut key, _) = alice.session.register_passkey().await;
     alice.enrol_app().await;
-    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await).await;
+    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await);
     let answer = node.api.complete_passkey_login(signed).await.expect_ok(200);
     Session::of(&node.api, answer.data()).expect_active().await;
 }
@@ -134,7 +134,7 @@ async fn a_passkey_can_be_the_second_factor() {
     let token = mfa_challenge.text_of("tempToken");
     let options = node.api.begin_passkey_login(json!({ "tempToken": token })).await;
     assert_eq!(options["allowCredentials"].as_array().map(Vec::len), Some(1));
-    let signed = key.sign(&options).await;
+    let signed = key.sign(&options);
     node.api.complete_passkey_login(signed.clone()).await.expect_error(401, "invalid_token");
     let answer =
         node.api.send_factor(&token, "passkey", "credential", signed.clone()).await.expect_ok(200);
@@ -159,13 +159,13 @@ async fn a_passkey_works_while_codes_and_passwords_are_locked() {
     let token = alice.enter_password().await;
     node.api.send_code(&token, &app.wrong_code()).await.expect_error(423, "account_locked");
     let options = node.api.begin_passkey_login(json!({ "tempToken": token })).await;
-    let signed = key.sign(&options).await;
+    let signed = key.sign(&options);
     node.api.send_factor(&token, "passkey", "credential", signed).await.expect_ok(200);
     for _ in 0..5 {
         alice.guess("Wrong-river-11!").await.expect_error(401, "invalid_credentials");
     }
     alice.guess(&alice.password).await.expect_error(423, "account_locked");
-    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await).await;
+    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await);
     node.api.complete_passkey_login(signed).await.expect_ok(200);
 }
 
@@ -182,7 +182,7 @@ async fn passkeys_are_listed_renamed_and_removed() {
     assert_eq!(one.len(), 1);
     has_exactly(&one[0], &["id", "name", "backedUp", "transports", "createdAt", "lastUsedAt"]);
     assert_eq!((&one[0]["id"], &one[0]["lastUsedAt"]), (&json!(id), &Value::Null));
-    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await).await;
+    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await);
     node.api.complete_passkey_login(signed).await.expect_ok(200);
     assert!(list().await[0]["lastUsedAt"].is_string());
 
@@ -197,7 +197,7 @@ async fn passkeys_are_listed_renamed_and_removed() {
     alice.session.delete(&path).await.expect_ok(200);
     assert!(list().await.is_empty());
     alice.session.delete(&path).await.expect_error(404, "resource_not_found");
-    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await).await;
+    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await);
     node.api.complete_passkey_login(signed).await.expect_error(401, "invalid_credentials");
 }
 
@@ -232,11 +232,11 @@ async fn a_ceremony_continues_after_a_kill() {
     let mut key = Authenticator::new();
     let options = alice.session.begin_passkey_registration().await;
     node.restart().await;
-    let credential = key.create_passkey(&options).await;
+    let credential = key.create_passkey(&options);
     alice.session.complete_passkey_registration(credential).await.expect_ok(201);
     let options = node.api.begin_passkey_login(json!({ "email": alice.email })).await;
     node.restart().await;
-    let signed = key.sign(&options).await;
+    let signed = key.sign(&options);
     node.api.complete_passkey_login(signed).await.expect_ok(200);
 }
 
@@ -252,7 +252,7 @@ async fn a_repeated_request_receives_the_same_response() {
     let first = keyed(begin, "one", &json!({})).await.expect_ok(200);
     assert_eq!(keyed(begin, "one", &json!({})).await.expect_ok(200).body, first.body);
     let mut key = Authenticator::new();
-    let credential = key.create_passkey(first.data()).await;
+    let credential = key.create_passkey(first.data());
     let complete = "/auth/passkeys/register/complete";
     let first = keyed(complete, "two", &credential).await.expect_ok(201);
     assert_eq!(keyed(complete, "two", &credential).await.expect_ok(201).body, first.body);
@@ -263,7 +263,7 @@ async fn a_repeated_request_receives_the_same_response() {
     let begin = "/auth/passkeys/authenticate/begin";
     let first = anonymous(begin, "three", &json!({})).await;
     assert_eq!(anonymous(begin, "three", &json!({})).await.body, first.body);
-    let signed = key.sign(first.data()).await;
+    let signed = key.sign(first.data());
     let complete = "/auth/passkeys/authenticate/complete";
     let first = anonymous(complete, "four", &signed).await.text_of("session.refreshToken");
     let second = anonymous(complete, "four", &signed).await;
@@ -282,11 +282,11 @@ async fn the_relying_party_is_the_tenant_s_own() {
     let options = alice.session.begin_passkey_registration().await;
     assert_eq!(options["rp"], json!({ "id": "login.example", "name": "Example" }));
     let mut key = Authenticator::new();
-    let credential = key.create_passkey_at("https://login.example", &options).await;
+    let credential = key.create_passkey_at("https://login.example", &options);
     alice.session.complete_passkey_registration(credential).await.expect_ok(201);
     let options = node.api.begin_passkey_login(json!({})).await;
     assert_eq!(options["rpId"], "login.example");
-    let signed = key.sign_at("https://app.login.example", &options).await;
+    let signed = key.sign_at("https://app.login.example", &options);
     node.api.complete_passkey_login(signed).await.expect_ok(200);
     let foreign = json!({ "webauthn": { "origins": ["https://evil.example"] } });
     node.try_configure(foreign).await.expect_error(400, "validation_error");
@@ -299,7 +299,7 @@ async fn a_suspended_user_cannot_use_a_passkey() {
     let (mut key, _) = alice.session.register_passkey().await;
     let suspend = format!("/users/{}/suspend", alice.id);
     answer(node.server(Method::POST, &suspend)).await.expect_ok(200);
-    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await).await;
+    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await);
     node.api.complete_passkey_login(signed).await.expect_error(403, "account_suspended");
 }
 
@@ -310,7 +310,7 @@ async fn the_passkey_of_a_deleted_account_is_rejected() {
     let (mut key, _) = alice.session.register_passkey().await;
     let body = json!({ "password": alice.password, "confirmation": "DELETE" });
     alice.session.delete_with("/users/me", body).await.expect_ok(200);
-    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await).await;
+    let signed = key.sign(&node.api.begin_passkey_login(json!({})).await);
     node.api.complete_passkey_login(signed.clone()).await.expect_error(401, "invalid_credentials");
     let again = node.register("alice").await;
     let options = again.session.begin_passkey_registration().await;
@@ -322,7 +322,7 @@ async fn a_server_lists_and_removes_the_passkey_of_a_user() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
     let begun = alice.session.post("/auth/passkeys/register/begin", json!({})).await.expect_ok(200);
-    let credential = Authenticator::new().create_passkey(begun.data()).await;
+    let credential = Authenticator::new().create_passkey(begun.data());
     let registered = alice.session.complete_passkey_registration(credential).await.expect_ok(201);
     let path = format!("/users/{}/passkeys", alice.id);
     let listed = answer(node.server(Method::GET, &path)).await.expect_ok(200);

@@ -275,9 +275,9 @@ async fn an_attackers_credentials_are_removed_when_the_owner_signs_in() {
         mallory.session.expect_revoked().await;
         other.expect_revoked().await;
         mallory.guess(PASSWORD).await.expect_error(401, "invalid_credentials");
-        let signed = passkey.sign(&options).await;
+        let signed = passkey.sign(&options);
         assert_eq!(node.api.complete_passkey_login(signed).await.status, 401, "{way:?}");
-        let made = Authenticator::new().create_passkey(&waiting).await;
+        let made = Authenticator::new().create_passkey(&waiting);
         mallory
             .session
             .complete_passkey_registration(made)

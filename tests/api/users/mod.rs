@@ -233,7 +233,7 @@ async fn passkey_changes_need_a_fresh_session_or_the_password() {
     stale.expect_error(403, "reauthentication_required");
     let shown = json!({ "password": alice.password });
     let begun = alice.session.post(begin, shown.clone()).await.expect_ok(200);
-    let credential = Authenticator::new().create_passkey(begun.data()).await;
+    let credential = Authenticator::new().create_passkey(begun.data());
     let made = alice.session.complete_passkey_registration(credential).await.expect_ok(201);
     let path = format!("/passkeys/{}", made.text_of("credentialId"));
     alice.session.delete(&path).await.expect_error(403, "reauthentication_required");

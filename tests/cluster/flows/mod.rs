@@ -130,13 +130,13 @@ async fn a_challenge_of_a_killed_node_is_accepted() {
     scene.owner_dies(&alice).await;
 
     let api = &scene.other().api;
-    let signed = key.sign(&login).await;
+    let signed = key.sign(&login);
     let entered = api.complete_passkey_login(signed.clone()).await.expect_ok(200);
     Session::of(api, entered.data()).expect_active().await;
     api.complete_passkey_login(signed).await.expect_error(401, "token_used");
 
     let here = bob.session.at(scene.other());
-    let made = Authenticator::new().create_passkey(&registration).await;
+    let made = Authenticator::new().create_passkey(&registration);
     here.complete_passkey_registration(made.clone()).await.expect_ok(201);
     here.complete_passkey_registration(made).await.expect_error(401, "token_used");
     let listed = here.get("/passkeys").await.expect_ok(200);

@@ -92,7 +92,7 @@ impl Usage {
                 ProxiedSite::of(node, &client.id).check("/", &cookie, &[]).await
             }
             Self::Passkey(mut key) => {
-                let signed = key.sign(&api.begin_passkey_login(json!({})).await).await;
+                let signed = key.sign(&api.begin_passkey_login(json!({})).await);
                 api.complete_passkey_login(signed).await
             }
             // A valid token has its own lockout counter.

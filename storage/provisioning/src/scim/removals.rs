@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
+use janua_state::frame::json;
 use janua_state::frame::command::Charge;
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::size::Growth;
@@ -111,7 +112,7 @@ fn keep_values(data: &mut UserData, user: ScimAccount) {
     (data.attributes, data.indexed) = match user.record {
         Some(record) => (record.attributes, record.indexed),
         None => (
-            serde_json::json!({ "userName": profile.login_name() }).to_string(),
+            json::to_text(serde_json::json!({ "userName": profile.login_name() })),
             IndexedValues(vec![(IndexedAttribute::UserName, profile.login_name().into())]),
         ),
     };

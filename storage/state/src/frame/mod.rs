@@ -15,6 +15,7 @@ pub mod event_type;
 pub mod expiry;
 pub mod feature_set;
 pub mod idempotency;
+pub mod json;
 pub mod level;
 pub mod limits;
 pub mod merge_patch;

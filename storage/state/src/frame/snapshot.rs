@@ -8,6 +8,7 @@ use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use crate::frame::json;
 use crate::frame::event::PendingEvent;
 use crate::frame::view::View;
 
@@ -65,8 +66,7 @@ pub(crate) enum Restriction {
 impl Snapshot {
     /// Adds a field.
     pub fn with(self, name: &str, value: impl Serialize) -> Self {
-        // Texts, numbers and their lists always have a JSON form.
-        self.with_json(name, serde_json::to_string(&value).unwrap_or_default())
+        self.with_json(name, json::to_text(value))
     }
 
     /// Adds `managedBy`, if a source manages the resource.
@@ -105,7 +105,7 @@ impl Snapshot {
         self.directory_id.take_if(|(owner, _)| *owner != reader);
         if let Some((_, id)) = &self.directory_id {
             let ids = self.fields.iter_mut().filter(|(name, _)| name == "externalId");
-            ids.for_each(|(_, value)| *value = serde_json::json!(id).to_string());
+            ids.for_each(|(_, value)| *value = json::to_text(id));
         }
         // Only a deletion has no stored restriction for a guest, and it has no other field.
         let is_guest = is_guest && self.directory_id.is_none();

@@ -5,6 +5,7 @@
 
 use serde_json::Value;
 
+use crate::frame::json;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::decision::{Decider, Decision, Occasion, Question};
@@ -132,5 +133,5 @@ fn demand(
 fn patched(metadata: &str, patch: &str) -> Option<String> {
     let mut value: Value = serde_json::from_str(metadata).ok()?;
     merge(&mut value, &serde_json::from_str(patch).ok()?);
-    Some(value.to_string()).filter(|text| text.len() <= MAX_METADATA_BYTES)
+    Some(json::to_text(value)).filter(|text| text.len() <= MAX_METADATA_BYTES)
 }

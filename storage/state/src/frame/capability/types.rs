@@ -12,7 +12,7 @@ use crate::frame::one_time_token::TokenPayload;
 use crate::frame::priority::Priority;
 use crate::frame::record;
 use crate::frame::record::{Bound, QuotaShare, Record};
-#[cfg(any(test, feature = "testing"))]
+#[cfg(any(test, debug_assertions))]
 use crate::testing::golden;
 
 /// A registered command.
@@ -28,7 +28,7 @@ pub struct CommandType {
     pub(crate) charge: Charge,
     pub(crate) is_urgent: Option<fn(&[u8]) -> bool>,
     apply: fn(&mut ApplyContext<'_, '_>, &[u8]) -> Result<EncodedReply, ApplyError>,
-    #[cfg(any(test, feature = "testing"))]
+    #[cfg(any(test, debug_assertions))]
     pub(crate) format: golden::CommandFormat,
 }
 
@@ -51,7 +51,7 @@ impl CommandType {
             charge: C::CHARGE,
             is_urgent: C::IS_URGENT,
             apply: apply::<C>,
-            #[cfg(any(test, feature = "testing"))]
+            #[cfg(any(test, debug_assertions))]
             format: golden::CommandFormat::of::<C>(),
         }
     }
@@ -91,7 +91,7 @@ pub struct RecordType {
     pub of_organization: bool,
     expires: fn(&[u8]) -> Result<Option<Timestamp>, StorageError>,
     remove: RemoveRecord,
-    #[cfg(any(test, feature = "testing"))]
+    #[cfg(any(test, debug_assertions))]
     pub(crate) format: golden::Format,
 }
 
@@ -118,7 +118,7 @@ impl RecordType {
             of_organization: R::OF_ORGANIZATION,
             expires: |value| Ok(record::decode::<R>(value)?.expires()),
             remove: |context, key, value| record::decode::<R>(value)?.remove(context, key),
-            #[cfg(any(test, feature = "testing"))]
+            #[cfg(any(test, debug_assertions))]
             format: golden::Format::of_record::<R>(),
         }
     }
@@ -143,7 +143,7 @@ impl RecordType {
 pub struct TokenType {
     /// Name of the type in tokens.
     pub name: &'static str,
-    #[cfg(any(test, feature = "testing"))]
+    #[cfg(any(test, debug_assertions))]
     pub(crate) format: golden::Format,
 }
 
@@ -152,7 +152,7 @@ impl TokenType {
     pub const fn of<P: TokenPayload>() -> Self {
         Self {
             name: P::NAME,
-            #[cfg(any(test, feature = "testing"))]
+            #[cfg(any(test, debug_assertions))]
             format: golden::Format::of_value::<P>(),
         }
     }

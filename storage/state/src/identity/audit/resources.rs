@@ -140,8 +140,6 @@ fn organization(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
     if organization.settings.forbids_impersonation {
         settings["allowImpersonation"] = false.into();
     }
-    // Invariant: the stored text does not depend on `preserve_order` of `serde_json`, which any other crate can enable.
-    settings.sort_all_objects();
     let snapshot = Snapshot::default()
         .with("name", organization.name)
         .with("slug", organization.slug)

@@ -6,6 +6,7 @@ use janua_base::ids::OrganizationId;
 use serde_json::Value;
 
 use super::{ImportOutcome, ImportedUser};
+use crate::frame::json;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::identity::groups::{GroupId, ScimGroup, Scope, TenantGroupIds, set_member};
@@ -66,7 +67,7 @@ pub fn remove_former_groups(
 
 fn listed_groups(app_metadata: &str) -> Option<BTreeSet<String>> {
     let metadata: Value = serde_json::from_str(app_metadata).ok()?;
-    Some(metadata["groups"].as_array()?.iter().map(Value::to_string).collect())
+    Some(metadata["groups"].as_array()?.iter().map(json::to_text).collect())
 }
 
 /// Adds a member. A rejection changes nothing.
