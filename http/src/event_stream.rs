@@ -47,7 +47,11 @@ pub(crate) fn accepted_response(name: HeaderName, request: &[u8]) -> Result<Resp
     let encoded = URL_SAFE_NO_PAD.encode(request);
     let mut response = Response::default();
     let headers = response.headers_mut();
-    headers.insert(name, HeaderValue::from_str(&encoded).map_err(|_| Error::internal())?);
+    headers.insert(
+        name,
+        HeaderValue::from_str(&encoded)
+            .map_err(|_| Error::internal("the request of a stream is no valid header"))?,
+    );
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(MEDIA_TYPE));
     headers.insert(BUFFERING, HeaderValue::from_static("no"));
     Ok(response)

@@ -11,7 +11,8 @@ use crate::error::Error;
 pub fn set(call: &Call, flow: &str, browser: &Secret, seconds: u64) -> Result<HeaderValue, Error> {
     let name = name(call, flow);
     let https = call.app.settings.is_https();
-    cookies::set(&name, browser.expose(), seconds, https).ok_or_else(Error::internal)
+    cookies::set(&name, browser.expose(), seconds, https)
+        .ok_or_else(|| Error::internal("the cookie of a login is no valid header"))
 }
 
 /// Returns the cookie name of a flow. Each flow has its own cookie, so that two tabs do not

@@ -148,7 +148,7 @@ impl<T: ToSchema + 'static> Input for Lines<T> {
 
     fn decode(call: &Call, _: &[u8]) -> Result<Self, Error> {
         let chunks = call.chunks.lock().take();
-        chunks.map(Self::new).ok_or_else(Error::internal)
+        chunks.map(Self::new).ok_or_else(|| Error::internal("the body of a request was read twice"))
     }
 
     fn describe(schemas: &mut Schemas) -> Option<RequestBody> {

@@ -81,7 +81,8 @@ impl<T: Serialize + ToSchema + Send + 'static> Output for Data<T> {
 
 impl<T: Serialize + ToSchema + Send + 'static> Output for Tagged<T> {
     fn respond(self) -> Result<Response, Error> {
-        let etag = HeaderValue::try_from(self.0).map_err(|_| Error::internal())?;
+        let etag = HeaderValue::try_from(self.0)
+            .map_err(|_| Error::internal("an entity tag is no valid header"))?;
         let mut response = Data(self.1).respond()?;
         response.headers_mut().insert(ETAG, etag);
         Ok(response)
@@ -159,8 +160,7 @@ impl<T: Serialize + ToSchema + Send + 'static> Output for DoneWith<T> {
 impl Output for Redirect {
     fn respond(self) -> Result<Response, Error> {
         let Ok(location) = HeaderValue::from_str(&self.location) else {
-            tracing::error!("the target of a redirect is not a valid header");
-            return Err(Error::internal());
+            return Err(Error::internal("the target of a redirect is no valid header"));
         };
         let mut response = Response::default();
         *response.status_mut() = StatusCode::FOUND;
@@ -233,8 +233,7 @@ pub fn json(value: &impl Serialize) -> Result<Response, Error> {
 }
 
 fn serialization_error(error: serde_json::Error) -> Error {
-    tracing::error!(%error, "a response could not be serialized as JSON");
-    Error::internal()
+    Error::internal(format!("a response could not be serialized as JSON: {error}"))
 }
 
 fn json_response(body: Vec<u8>) -> Response {

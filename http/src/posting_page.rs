@@ -33,7 +33,8 @@ pub fn render(action: &str, fields: &[(&'static str, String)]) -> Result<Raw, Er
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/html; charset=utf-8"));
     headers.insert(
         CONTENT_SECURITY_POLICY,
-        HeaderValue::try_from(policy).map_err(|_| Error::internal())?,
+        HeaderValue::try_from(policy)
+            .map_err(|_| Error::internal("the policy of a page is no valid header"))?,
     );
     Ok(Raw(response))
 }

@@ -46,8 +46,7 @@ impl Service {
 /// Decision: an unknown client is an error. With a substitute address, one client could exhaust the rate limits of all,
 /// and the network rules of organizations would judge the wrong address.
 fn missing_peer(extension: &str) -> Error {
-    tracing::error!(extension, "a request lacks the extension with the address of its client");
-    Error::internal().with_message(
+    Error::internal(format!("a request lacks {extension}, the IP address of its client")).with_message(
         "The application passes no client address to Janua; in axum, serve it with into_make_service_with_connect_info",
     )
 }

@@ -53,8 +53,7 @@ async fn authentic(node: &Node, section: &Section) -> Option<(Session, Section)>
             request
         }
         "/auth/passkeys/register/complete" => {
-            Authenticator::new()
-                .create_passkey(&user.session.begin_passkey_registration().await)
+            Authenticator::new().create_passkey(&user.session.begin_passkey_registration().await)
         }
         _ => {
             let (mut key, _) = user.session.register_passkey().await;

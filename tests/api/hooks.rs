@@ -121,8 +121,7 @@ async fn no_method_passes_a_denial_and_a_failure_uses_up_no_token() {
     for (status, code) in results {
         api.send_backup_code(&token, &app.backup_codes[0]).await.expect_error(status, code);
     }
-    let signed =
-        passkey.sign(&api.begin_passkey_login(json!({ "email": corp.owner.email })).await);
+    let signed = passkey.sign(&api.begin_passkey_login(json!({ "email": corp.owner.email })).await);
     for (status, code) in results {
         api.complete_passkey_login(signed.clone()).await.expect_error(status, code);
     }

@@ -239,8 +239,7 @@ impl Session {
     /// Registers a passkey successfully; returns its authenticator and its id.
     pub async fn register_passkey(&self) -> (Authenticator, String) {
         let mut authenticator = Authenticator::new();
-        let credential =
-            authenticator.create_passkey(&self.begin_passkey_registration().await);
+        let credential = authenticator.create_passkey(&self.begin_passkey_registration().await);
         let answer = self.complete_passkey_registration(credential).await.expect_ok(201);
         (authenticator, answer.text_of("credentialId"))
     }

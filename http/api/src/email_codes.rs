@@ -79,7 +79,7 @@ async fn send(
     let email = body.email.value()?;
     let (sent, challenge) =
         EmailCodes::of(call.tenant()?).send(&call.context(), &email, None).await?;
-    let (_, expires_at) = sent.link.ok_or_else(Error::internal)?;
+    let (_, expires_at) = sent.link.ok_or_else(|| Error::internal("a sent code has no expiry"))?;
     Ok(Counted(Data(SentEmailCode { challenge, expires_at }), sent.level))
 }
 

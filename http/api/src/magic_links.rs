@@ -151,7 +151,8 @@ async fn send(
         ttl: body.expires_in.map_or(USUAL_TTL, Duration::from_secs),
     };
     let sent = MagicLinks::of(call.tenant()?).send(&call.context(), request).await?;
-    let (link_id, expires_at) = sent.link.ok_or_else(Error::internal)?;
+    let (link_id, expires_at) =
+        sent.link.ok_or_else(|| Error::internal("a sent link has no id"))?;
     Ok(Counted(Data(SentLink { link_id, expires_at }), sent.level))
 }
 

@@ -193,8 +193,7 @@ struct SwaggerUi {
 async fn swagger_ui() -> Result<&'static SwaggerUi, Error> {
     static FILES: LazyLock<SwaggerUi> = LazyLock::new(SwaggerUi::new);
     tokio::task::spawn_blocking(|| &*FILES).await.map_err(|error| {
-        tracing::error!(%error, "the interactive documentation could not be built");
-        Error::internal()
+        Error::internal(format!("the interactive documentation could not be built: {error}"))
     })
 }
 

@@ -189,7 +189,8 @@ async fn add_slash(_: Call, _: Empty) -> Result<Raw, Error> {
 async fn index(call: Call, _: Empty) -> Result<Raw, Error> {
     let bundle = Bundle::for_page();
     let mut response = bundle.index.respond(&call.headers);
-    let policy = HeaderValue::from_str(&bundle.policy).map_err(|_| Error::internal())?;
+    let policy = HeaderValue::from_str(&bundle.policy)
+        .map_err(|_| Error::internal("the policy of the console is no valid header"))?;
     let headers = response.headers_mut();
     headers.insert(CONTENT_SECURITY_POLICY, policy);
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));

@@ -147,11 +147,15 @@ impl Page {
 
     /// Stores the new cookie of a session, and redirects to the console.
     pub fn resume(&self, call: &Call, cookie: Option<SessionCookie>) -> Result<Raw, Error> {
-        let cookie = cookie.ok_or_else(Error::internal)?;
+        let cookie =
+            cookie.ok_or_else(|| Error::internal("a login to the console has no cookie"))?;
         let (value, seconds) = (cookie.secret.expose(), cookie.lifetime.as_secs());
         let cookie = ConsoleCookie::Session.set(&call.app, value, seconds);
         let mut response = see_other(&self.console())?;
-        response.headers_mut().append(SET_COOKIE, cookie.ok_or_else(Error::internal)?);
+        response.headers_mut().append(
+            SET_COOKIE,
+            cookie.ok_or_else(|| Error::internal("the session cookie is no valid header"))?,
+        );
         Ok(Raw(response))
     }
 
@@ -161,7 +165,10 @@ impl Page {
         if let Some(token) = logged_in.device_token {
             let seconds = MAX_COOKIE_LIFETIME.as_secs();
             let cookie = ConsoleCookie::Device.set(&call.app, token.expose(), seconds);
-            response.headers_mut().append(SET_COOKIE, cookie.ok_or_else(Error::internal)?);
+            response.headers_mut().append(
+                SET_COOKIE,
+                cookie.ok_or_else(|| Error::internal("the device cookie is no valid header"))?,
+            );
         }
         Ok(Raw(response))
     }

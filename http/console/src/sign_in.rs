@@ -99,7 +99,9 @@ async fn check_password(call: &Call, form: &SignInForm) -> Result<Secret, Error>
     match Passwords::of(console.tenant()).log_in(&login_context(call), credentials).await? {
         LoginResult::Unfinished(challenge) => Ok(challenge.temp_token),
         // An administrator with a password always has an authenticator app.
-        LoginResult::LoggedIn(_) => Err(Error::internal()),
+        LoginResult::LoggedIn(_) => {
+            Err(Error::internal("an administrator has a password, but no second factor"))
+        }
     }
 }
 
@@ -162,7 +164,9 @@ fn session_of(result: LoginResult) -> Result<LoggedIn, Error> {
     match result {
         LoginResult::LoggedIn(logged_in) => Ok(logged_in),
         // The console has no step after a second factor or a passkey.
-        LoginResult::Unfinished(_) => Err(Error::internal()),
+        LoginResult::Unfinished(_) => {
+            Err(Error::internal("a login to the console has a further step"))
+        }
     }
 }
 

@@ -144,7 +144,9 @@ impl Page {
         let code = Sessions::of(&self.owner)
             .issue_transfer_code(&call.context(), session, flow.challenge, choice)
             .await?;
-        let end = flow.end(&code).ok_or_else(Error::internal)?;
+        let end = flow
+            .end(&code)
+            .ok_or_else(|| Error::internal("a login for an application has no redirect URL"))?;
         self.redirect_to_site(&t.leaving_title, &t.leaving_lead, redirect.as_str(), end)
     }
 

@@ -27,7 +27,9 @@ impl Page {
     ) -> Result<Raw, Error> {
         match login_result {
             LoginResult::LoggedIn(signed_in) => {
-                let cookie = signed_in.cookie.ok_or_else(Error::internal)?;
+                let cookie = signed_in
+                    .cookie
+                    .ok_or_else(|| Error::internal("a login on a hosted page has no cookie"))?;
                 if signed_in.password_removed && self.frame.offers.password {
                     let response = self.go_to_with("/ui/password", "removed=1")?;
                     return Ok(self.keep_session(call, response, &cookie));
@@ -151,7 +153,10 @@ impl Page {
         let lead = fill(lead, "host", host);
         let page = Notice::new(&self.frame, title, [lead]).with(link);
         let Raw(mut response) = self.show(StatusCode::OK, &page)?;
-        response.headers_mut().insert(REFRESH, refresh.map_err(|_| Error::internal())?);
+        response.headers_mut().insert(
+            REFRESH,
+            refresh.map_err(|_| Error::internal("the target of a redirect is no valid header"))?,
+        );
         Ok(Raw(response))
     }
 }

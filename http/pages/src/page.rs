@@ -292,7 +292,8 @@ impl Page {
 pub fn see_other(address: &str) -> Result<Response, Error> {
     let mut response = Response::default();
     *response.status_mut() = StatusCode::SEE_OTHER;
-    let location = HeaderValue::from_str(address).map_err(|_| Error::internal())?;
+    let location = HeaderValue::from_str(address)
+        .map_err(|_| Error::internal("the target of a redirect is no valid header"))?;
     response.headers_mut().insert(LOCATION, location);
     Ok(response)
 }
@@ -304,16 +305,16 @@ pub fn html(
     frame: &Frame,
     template: &impl Template,
 ) -> Result<Response, Error> {
-    let text = template.render().map_err(|error| {
-        tracing::error!(%error, "a page could not be rendered");
-        Error::internal()
-    })?;
+    let text = template
+        .render()
+        .map_err(|error| Error::internal(format!("a page could not be rendered: {error}")))?;
     let mut response = Response::new(text.into());
     *response.status_mut() = status;
     let headers = response.headers_mut();
     headers.reserve(20);
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/html; charset=utf-8"));
-    let language = HeaderValue::from_str(&frame.t.tag).map_err(|_| Error::internal())?;
+    let language = HeaderValue::from_str(&frame.t.tag)
+        .map_err(|_| Error::internal("a language tag is no valid header"))?;
     headers.insert(CONTENT_LANGUAGE, language);
     headers.insert(OPENER_POLICY, HeaderValue::from_static("same-origin"));
     let images: String =
@@ -322,7 +323,8 @@ pub fn html(
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src data:{images}; \
          connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
     );
-    let policy = HeaderValue::try_from(policy).map_err(|_| Error::internal())?;
+    let policy = HeaderValue::try_from(policy)
+        .map_err(|_| Error::internal("the policy of a page is no valid header"))?;
     headers.insert(CONTENT_SECURITY_POLICY, policy);
     Ok(response)
 }

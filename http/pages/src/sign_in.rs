@@ -217,5 +217,7 @@ pub async fn preview(
         has_form: has_form(&page).await?,
         has_usernames: has_usernames(&page).await?,
     };
-    template.render().map_err(|_| Error::internal())
+    template.render().map_err(|error| {
+        Error::internal(format!("the preview of the sign-in page could not be rendered: {error}"))
+    })
 }

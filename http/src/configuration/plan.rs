@@ -126,7 +126,8 @@ impl<'r> Plan<'r> {
         let Some(definition) = define(stored, record::rest_of(&record))?.pop() else {
             return Ok(None);
         };
-        let fields = serde_json::to_value(fields).map_err(|_| Error::internal())?;
+        let fields = serde_json::to_value(fields)
+            .map_err(|_| Error::internal("the fields of a resource have no JSON form"))?;
         let bytes = estimate_memory(&fields);
         if self.listed_bytes.fetch_add(bytes, Ordering::Relaxed) + bytes > MAX_LISTED_BYTES {
             let message = "The resources of the tenant exceed the 96 MiB of memory of a plan";

@@ -9,6 +9,7 @@ mod conversion;
 mod shared_codes;
 
 use std::borrow::Cow;
+use std::fmt::Display;
 use std::time::Duration;
 
 use http::HeaderValue;
@@ -128,8 +129,9 @@ impl Error {
         Self::from(Code::RateLimitExceeded).after(wait)
     }
 
-    /// Creates a 500 error. The caller logs the cause.
-    pub fn internal() -> Self {
+    /// Logs a cause, and creates a 500 error that does not reveal it. The cause must contain no secret.
+    pub fn internal(cause: impl Display) -> Self {
+        tracing::error!(%cause, "a request failed with an internal error");
         Code::InternalError.into()
     }
 

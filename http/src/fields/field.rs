@@ -59,8 +59,7 @@ impl<R: Rule> FieldValue for Field<R> {
 
     fn value(&self) -> Result<R::Value, Error> {
         self.parsed.clone().map_err(|_| {
-            tracing::error!(rule = type_name::<R>(), "a field was not validated");
-            Error::internal()
+            Error::internal(format!("a field of the rule {} was not validated", type_name::<R>()))
         })
     }
 

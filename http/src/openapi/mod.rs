@@ -74,11 +74,10 @@ pub async fn published(app: &Arc<App>) -> Result<&Published, Error> {
             app.documents.get_or_init(|| publish(&app));
         });
         building.await.map_err(|error| {
-            tracing::error!(%error, "the API documents could not be built");
-            Error::internal()
+            Error::internal(format!("the API documents could not be built: {error}"))
         })?;
     }
-    app.documents.get().ok_or_else(Error::internal)
+    app.documents.get().ok_or_else(|| Error::internal("the API documents are missing"))
 }
 
 /// Creates the API document, in OpenAPI 3.0.

@@ -244,8 +244,8 @@ async fn guard(
             let cause = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
             let cause = cause.or_else(|| panic.downcast_ref::<String>().cloned());
             let node = &app.settings.node_name;
-            tracing::error!(cause, node, "a handler panicked");
-            Err(Error::internal())
+            let cause = cause.unwrap_or_default();
+            Err(Error::internal(format!("a handler panicked on {node}: {cause}")))
         }
         Err(_) => {
             let message = "The request timed out; try again with the same Idempotency-Key";

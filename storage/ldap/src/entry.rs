@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use janua_base::error::StorageError;
 use janua_base::ids::{LdapConnectionId, UserId};
 use janua_base::timestamp::Timestamp;
-use janua_state::frame::json;
 use janua_state::features::accounts::{EndSessions, UpdateAccount};
 use janua_state::frame::command::{ApplyError, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
+use janua_state::frame::json;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
 use janua_state::identity::users::{

@@ -6,10 +6,10 @@
 use janua_base::error::StorageError;
 use janua_base::ids::{LdapConnectionId, UserId};
 use janua_base::secret::SecretHash;
-use janua_state::frame::json;
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::EventType;
+use janua_state::frame::json;
 use janua_state::frame::view::View;
 use janua_state::identity::groups::{
     self, GROUP_CREATED, GROUP_UPDATED, GroupId, GroupMember, GroupSource, IndexedAttribute,

@@ -179,9 +179,8 @@ impl<'a> Cell<'a> {
                 tab.submit("/ui/magic-link", &[]).await;
             }
             "passkey" => {
-                let signed = self
-                    .passkey
-                    .sign(&tab.passkey_options("/ui/sign-in/passkey/begin").await);
+                let signed =
+                    self.passkey.sign(&tab.passkey_options("/ui/sign-in/passkey/begin").await);
                 tab.submit("/ui/sign-in/passkey", &[("credential", &signed.to_string())]).await;
             }
             "provider" | "connection" => {

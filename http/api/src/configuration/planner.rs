@@ -104,7 +104,8 @@ async fn attempt(
     };
     // The settings may name another algorithm now. The document may also have ended the caller's key.
     tenant.renew_signing_key(&Context::system()).await?;
-    serde_json::from_str(accepted.with_secrets()?.1.expose()).map_err(|_| Error::internal())
+    serde_json::from_str(accepted.with_secrets()?.1.expose())
+        .map_err(|_| Error::internal("the stored result of a document is invalid"))
 }
 
 /// Runs the whole entry on a copy. A dry run then reports its limits, and a rejected entry does not delay the shard.
@@ -156,8 +157,10 @@ impl Rules {
         };
         let [Some(read), Some(create), Some(update), Some(delete)] = outline.endpoints.map(find)
         else {
-            tracing::error!(section = outline.name, "a section names an unknown endpoint");
-            return Err(Error::internal());
+            let section = outline.name;
+            return Err(Error::internal(format!(
+                "the section {section} names an unknown endpoint"
+            )));
         };
         Ok(Self { read, create, update, delete })
     }

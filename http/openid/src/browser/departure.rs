@@ -176,7 +176,8 @@ impl Departure {
         if let Some(policy) = response.headers_mut().get_mut(CONTENT_SECURITY_POLICY) {
             let directives = policy.to_str().unwrap_or_default().split("; ");
             let kept: Vec<_> = directives.filter(|one| !one.starts_with("form-action")).collect();
-            *policy = HeaderValue::try_from(kept.join("; ")).map_err(|_| Error::internal())?;
+            *policy = HeaderValue::try_from(kept.join("; "))
+                .map_err(|_| Error::internal("the policy of a page is no valid header"))?;
         }
         Ok(Raw(response))
     }

@@ -208,7 +208,10 @@ impl Interaction<'_> {
     }
 
     async fn send_verification(mut self) -> Result<Raw, Error> {
-        let caller = self.caller.as_ref().ok_or_else(Error::internal)?;
+        let caller = self
+            .caller
+            .as_ref()
+            .ok_or_else(|| Error::internal("an email verification has no user"))?;
         let (context, redirect) = (self.call.context(), self.page.post_login_redirect());
         let verification = EmailVerification::of(&caller.tenant);
         match verification.request_proof_of_ownership(&context, caller, &redirect).await {
@@ -225,7 +228,10 @@ impl Interaction<'_> {
         organization: Option<OrganizationId>,
         has_consented: bool,
     ) -> Result<Raw, Error> {
-        let caller = self.caller.as_ref().ok_or_else(Error::internal)?;
+        let caller = self
+            .caller
+            .as_ref()
+            .ok_or_else(|| Error::internal("a completed authorization has no user"))?;
         let (request, client) = (&self.request, &self.client);
         let completion = Completion { request, client, organization, has_consented };
         let code = match self.provider.authorize(&self.call.context(), caller, completion).await {
@@ -270,7 +276,10 @@ impl Interaction<'_> {
     }
 
     async fn respond(self, result: Result<Secret, OAuthError>) -> Result<Raw, Error> {
-        let callback = self.request.callback().ok_or_else(Error::internal)?;
+        let callback = self
+            .request
+            .callback()
+            .ok_or_else(|| Error::internal("an authorization has no callback"))?;
         let departure =
             Departure::new(&self.client, callback).with_result(&self.provider, result)?;
         departure.send(self.page, self.caller.as_ref(), self.arrival).await

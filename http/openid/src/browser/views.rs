@@ -170,7 +170,10 @@ fn describe<'a>(
 }
 
 fn visitor_of(interaction: &Interaction<'_>) -> Result<Visitor, Error> {
-    let caller = interaction.caller.as_ref().ok_or_else(Error::internal)?;
+    let caller = interaction
+        .caller
+        .as_ref()
+        .ok_or_else(|| Error::internal("a step of an authorization has no user"))?;
     Ok(Visitor::of(&interaction.page.frame, &caller.active.user.profile))
 }
 

@@ -91,7 +91,8 @@ fn accept(identity: IdentityHeaders) -> Result<Raw, Error> {
     let mut response = Response::default();
     response.headers_mut().reserve(identity.len() + COMMON_HEADERS);
     for (name, value) in identity {
-        let value = HeaderValue::try_from(value).map_err(|_| Error::internal())?;
+        let value = HeaderValue::try_from(value)
+            .map_err(|_| Error::internal("the value of an identity header is invalid"))?;
         response.headers_mut().insert(name, value);
     }
     Ok(Raw(response))
@@ -118,7 +119,8 @@ async fn finish_login(call: &Call, ProxyCaller { site, .. }: &ProxyCaller) -> Re
 fn redirect(url: String, cookie: Option<HeaderValue>) -> Result<Raw, Error> {
     let mut response = Response::default();
     *response.status_mut() = StatusCode::FOUND;
-    let location = HeaderValue::try_from(url).map_err(|_| Error::internal())?;
+    let location = HeaderValue::try_from(url)
+        .map_err(|_| Error::internal("the target of a redirect is no valid header"))?;
     response.headers_mut().insert(LOCATION, location);
     Ok(with_cookie(response, cookie))
 }

@@ -107,9 +107,11 @@ pub(super) struct ProxyCaller {
 impl ProxyCaller {
     pub fn of(call: &Call) -> Result<&Self, Error> {
         let Credential::Client(client) = &call.caller.credential else {
-            return Err(Error::internal());
+            return Err(Error::internal("the credential of a proxy is no client"));
         };
-        (&**client as &dyn Any).downcast_ref().ok_or_else(Error::internal)
+        (&**client as &dyn Any)
+            .downcast_ref()
+            .ok_or_else(|| Error::internal("the client of a proxy has another type"))
     }
 }
 

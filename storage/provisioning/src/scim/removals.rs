@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
-use janua_state::frame::json;
 use janua_state::frame::command::Charge;
 use janua_state::frame::context::ApplyContext;
+use janua_state::frame::json;
 use janua_state::frame::size::Growth;
 use janua_state::identity::groups::{
     GroupMember, IndexedAttribute, IndexedValues, ScimGroup, Scope,

@@ -8,8 +8,8 @@ use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::frame::json;
 use crate::frame::event::PendingEvent;
+use crate::frame::json;
 use crate::frame::view::View;
 
 /// The fields of an account that the list of members has.

@@ -5,11 +5,11 @@
 
 use serde_json::Value;
 
-use crate::frame::json;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::decision::{Decider, Decision, Occasion, Question};
 use crate::frame::event::{Origin, PendingEvent};
+use crate::frame::json;
 use crate::frame::merge_patch::merge;
 use crate::identity::login_policy::LoginMethod;
 use crate::identity::sessions::Method;

@@ -63,7 +63,9 @@ pub fn read(line: &Line) -> Result<(ImportedUser, Vec<Detail>), Error> {
 /// Rejects a line with unknown fields, and names the first ones. A field such as `blocked` must not be ignored.
 fn reject_unknown(fields: &Map<String, Value>) -> Result<(), Error> {
     static SCHEMA: LazyLock<RefOr<Schema>> = LazyLock::new(ImportLine::schema);
-    let RefOr::T(Schema::Object(line)) = &*SCHEMA else { return Err(Error::internal()) };
+    let RefOr::T(Schema::Object(line)) = &*SCHEMA else {
+        return Err(Error::internal("the schema of an imported line is no object"));
+    };
     let unknown = fields.keys().filter(|name| !line.properties.contains_key(*name));
     let detail = |name: &String| {
         Detail::new(&name[..name.floor_char_boundary(MAX_NAME_BYTES)], "is not known")

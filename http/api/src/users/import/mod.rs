@@ -79,8 +79,8 @@ pub async fn import(
     match start {
         ImportStart::New(import) => import_lines(&context, import, lines, &query).await.map(Data),
         ImportStart::Replay(record) => {
-            let record: ImportRecord =
-                serde_json::from_str(record.expose()).map_err(|_| Error::internal())?;
+            let record: ImportRecord = serde_json::from_str(record.expose())
+                .map_err(|_| Error::internal("the stored result of an import is invalid"))?;
             let mut body = Sha256::new();
             while let Some(line) = lines.next().await? {
                 add_line(&mut body, &line);
@@ -122,7 +122,8 @@ async fn import_lines(
     import_batch(context, &mut import, batch, &mut summary).await?;
     summary.sort();
     let record = ImportRecord { body: digest(body), summary };
-    let text = serde_json::to_string(&record).map_err(|_| Error::internal())?;
+    let text = serde_json::to_string(&record)
+        .map_err(|_| Error::internal("the result of an import has no JSON form"))?;
     import.end(context, &text).await?;
     Ok(record.summary)
 }

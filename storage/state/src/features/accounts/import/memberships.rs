@@ -6,9 +6,9 @@ use janua_base::ids::OrganizationId;
 use serde_json::Value;
 
 use super::{ImportOutcome, ImportedUser};
-use crate::frame::json;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
+use crate::frame::json;
 use crate::identity::groups::{GroupId, ScimGroup, Scope, TenantGroupIds, set_member};
 use crate::identity::impact::Impact;
 use crate::identity::organizations::{Member, Organization};
