@@ -62,3 +62,4 @@ pub mod settings;
 pub mod stream;
 pub mod validation;
 pub mod webauthn;
+pub mod yaml;

@@ -6,7 +6,6 @@ mod parameters;
 mod postman;
 mod shared;
 mod version_3_0;
-mod yaml;
 
 use std::sync::Arc;
 
@@ -86,9 +85,10 @@ fn publish(app: &App) -> Published {
     // Serialization cannot fail for this type; a test reads the document back.
     let document = serde_json::to_value(document(app, public_url)).unwrap_or_default();
     let document = version_3_0::of(shared::of(common::of(field_types::inline(document))));
+    let yaml = crate::yaml::to_text(&document, &["openapi", "info", "servers", "paths"]);
     Published {
         json: Document::new(JSON, document.to_string().into()),
-        yaml: Document::new("application/yaml", yaml::of(&document).into()),
+        yaml: Document::new("application/yaml", yaml.into()),
         postman: Document::new(JSON, postman::of(&document, public_url).to_string().into()),
     }
 }

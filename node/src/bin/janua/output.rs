@@ -9,6 +9,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::PathBuf;
 
 use janua_console_actors::SetupLink;
+pub use janua_http::yaml::printable;
 use serde_json::{Value, json};
 
 use crate::cli::Serve;
@@ -152,20 +153,6 @@ fn keys_text(keys: &GeneratedKeys) -> String {
 
 fn line(value: &Value) -> String {
     format!("{}\n", printable(&value.to_string()))
-}
-
-/// Replaces the characters that control a terminal, lines or the direction of text by escapes that JSON also accepts.
-/// Users choose their names, and must not control the terminal of an operator.
-pub fn printable(text: &str) -> String {
-    let escape = |character: char| {
-        let is_layout = matches!(character, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
-        if character.is_control() || is_layout {
-            format!("\\u{:04x}", u32::from(character))
-        } else {
-            character.into()
-        }
-    };
-    text.chars().map(escape).collect()
 }
 
 /// Writes a line to standard error, and ignores write errors.

@@ -7,6 +7,7 @@ use serde::Serialize;
 use serde_json::{Map, Value};
 use tempfile::NamedTempFile;
 
+use crate::export::to_yaml;
 use crate::failure::Failure;
 
 /// The translated configuration of an export.
@@ -43,7 +44,7 @@ impl Document<'_> {
         let text = if path.extension().is_some_and(|extension| extension == "json") {
             serde_json::to_string_pretty(self)? + "\n"
         } else {
-            yaml_serde::to_string(self).map_err(io::Error::other)?
+            to_yaml(&serde_json::to_value(self)?)
         };
         // The text has secrets. A temporary file has the mode 0600, whatever the mode of the file that it replaces.
         let mut file = NamedTempFile::new_in(path.with_file_name("."))?;
