@@ -14,7 +14,7 @@ use janua_provisioning_state::scim::{
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::view::View;
-use janua_state::identity::groups::{GroupId, GroupMember, ScimGroup, Scope, is_reserved_name};
+use janua_state::identity::groups::{Group, GroupId, GroupMember, Scope, is_reserved_name};
 use janua_state::identity::users::User;
 
 use crate::scim::resource::{group_data, keep_equal, parse};
@@ -123,7 +123,7 @@ impl<'a> Groups<'a> {
     ) -> Result<Page<TenantGroup>, RequestError> {
         let search = search.to_lowercase();
         self.scan(move |view| {
-            let page = view.page(Scope::Tenant, &request, |group: &ScimGroup| {
+            let page = view.page(Scope::Tenant, &request, |group: &Group| {
                 ControlFlow::Continue(group.name.to_lowercase().contains(&search))
             })?;
             Ok(page.try_filter_map(|group| TenantGroup::of(view, group).map(Some))?)
@@ -184,8 +184,8 @@ impl<'a> Groups<'a> {
     }
 }
 
-fn find(view: &View<'_>, id: GroupId) -> Result<ScimGroup, RequestError> {
-    Ok(view.get::<ScimGroup>((Scope::Tenant, id))?.ok_or(Rejection::NotFound)?)
+fn find(view: &View<'_>, id: GroupId) -> Result<Group, RequestError> {
+    Ok(view.get::<Group>((Scope::Tenant, id))?.ok_or(Rejection::NotFound)?)
 }
 
 /// Runs the remaining steps of a group.

@@ -1,7 +1,7 @@
 //! The groups of a provider that stand for groups of the tenant.
 
 use janua_state::frame::view::View;
-use janua_state::identity::groups::{GroupId, ScimGroup, Scope};
+use janua_state::identity::groups::{Group, GroupId, Scope};
 use serde::{Deserialize, Serialize};
 
 use super::{Settings, UpstreamProvider};
@@ -57,7 +57,7 @@ impl Settings {
             for entry in provider.mapped_groups() {
                 if !known.contains(&entry)
                     && view
-                        .get::<ScimGroup>((Scope::Tenant, entry.1))?
+                        .get::<Group>((Scope::Tenant, entry.1))?
                         .is_none_or(|group| group.source.is_managed())
                 {
                     let field = format!("settings.oauth.{name}.groupMapping");

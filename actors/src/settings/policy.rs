@@ -1,7 +1,7 @@
 //! The settings for logins and registrations, and their validation.
 
 use janua_state::frame::view::View;
-use janua_state::identity::groups::{GroupId, ScimGroup, Scope};
+use janua_state::identity::groups::{Group, GroupId, Scope};
 use janua_state::identity::login_policy::normalize_domain;
 use serde::{Deserialize, Serialize};
 
@@ -45,7 +45,7 @@ impl Settings {
         let added =
             self.login.mfa_group_ids.iter().filter(|id| !old.login.mfa_group_ids.contains(id));
         for id in added.filter_map(|id| id.parse::<GroupId>().ok()) {
-            if !view.contains::<ScimGroup>((Scope::Tenant, id))? {
+            if !view.contains::<Group>((Scope::Tenant, id))? {
                 return Err(RequestError::field(
                     "settings.login.mfaGroupIds",
                     format!("{id} is no group of the tenant"),

@@ -17,7 +17,7 @@ use janua_provisioning_actors::groups::{GroupChanges, Groups};
 use janua_provisioning_state::scim::{DeleteGroup, SetGroupMember, TenantGroup};
 use janua_state::frame::pagination::Page;
 use janua_state::frame::permission::Permission;
-use janua_state::identity::groups::{GroupId, ScimGroup, Scope};
+use janua_state::identity::groups::{Group, GroupId, Scope};
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -114,7 +114,8 @@ struct GroupFilter {
 /// A group of the tenant.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
-struct Group {
+#[schema(as = Group)]
+struct GroupResponse {
     #[schema(example = "grp_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
     #[schema(example = "Engineering")]
@@ -139,7 +140,7 @@ struct Group {
 /// One page of groups.
 #[derive(Serialize, ToSchema)]
 struct GroupList {
-    groups: Vec<Group>,
+    groups: Vec<GroupResponse>,
     #[serde(flatten)]
     page: PageInfo,
 }
@@ -147,7 +148,7 @@ struct GroupList {
 /// One page of a user's groups.
 #[derive(Serialize, ToSchema)]
 struct UserGroups {
-    groups: Vec<Group>,
+    groups: Vec<GroupResponse>,
     /// False while the groups grant nothing: the email address is unverified.
     effective: bool,
     #[serde(flatten)]
@@ -181,7 +182,7 @@ struct GroupMembers {
     page: PageInfo,
 }
 
-impl From<TenantGroup> for Group {
+impl From<TenantGroup> for GroupResponse {
     fn from(TenantGroup { group, member_count, managed_by }: TenantGroup) -> Self {
         Self {
             id: group.id.to_string(),
@@ -232,20 +233,20 @@ async fn list(
 
 async fn create(
     call: Call,
-    StrictJson(body, _): StrictJson<CreateGroupRequest, Group>,
-) -> Result<Created<Group>, Error> {
+    StrictJson(body, _): StrictJson<CreateGroupRequest, GroupResponse>,
+) -> Result<Created<GroupResponse>, Error> {
     let fields = GroupChanges::from(body);
     Ok(Created(Groups::of(call.tenant()?).create(&call.context(), &fields).await?.into()))
 }
 
-async fn show(call: Call, _: Empty) -> Result<Data<Group>, Error> {
+async fn show(call: Call, _: Empty) -> Result<Data<GroupResponse>, Error> {
     Ok(Data(Groups::of(call.tenant()?).get(call.parameter("groupId")?).await?.into()))
 }
 
 async fn update(
     call: Call,
-    StrictJson(body, _): StrictJson<UpdateGroupRequest, Group>,
-) -> Result<Data<Group>, Error> {
+    StrictJson(body, _): StrictJson<UpdateGroupRequest, GroupResponse>,
+) -> Result<Data<GroupResponse>, Error> {
     let UpdateGroupRequest { name, description, external_id } = body;
     let (id, changes) =
         (call.parameter("groupId")?, GroupChanges { name, description, external_id });
@@ -301,7 +302,7 @@ struct GroupSection;
 
 impl Section for GroupSection {
     const OUTLINE: Outline = Outline::new(
-        ScimGroup::SECTION,
+        Group::SECTION,
         10,
         ["GET /groups", "POST /groups", "PATCH /groups/{groupId}", "DELETE /groups/{groupId}"],
     );
@@ -309,8 +310,8 @@ impl Section for GroupSection {
 
     fn list(plan: &Plan<'_>) -> Result<Vec<Resource>, Error> {
         let mut found = Vec::new();
-        for group in plan.view().list::<ScimGroup>(Scope::Tenant)? {
-            let shown = Group::from(TenantGroup::of(&plan.view(), group.clone())?);
+        for group in plan.view().list::<Group>(Scope::Tenant)? {
+            let shown = GroupResponse::from(TenantGroup::of(&plan.view(), group.clone())?);
             found.extend(plan.resource((Scope::Tenant, group.id), &group, &group.name, &shown)?);
         }
         Ok(found)
@@ -324,7 +325,7 @@ impl Section for GroupSection {
     ) -> Result<String, Error> {
         let (ms, random) = plan.tenant.node().clock.id_bits();
         let id = id.and_then(|id| id.parse().ok()).unwrap_or(GroupId::new(ms, random));
-        let stored = plan.view().get::<ScimGroup>((Scope::Tenant, id))?;
+        let stored = plan.view().get::<Group>((Scope::Tenant, id))?;
         plan.run(GroupChanges::from(fields).command(id, stored.map(|group| group.attributes))?)?;
         Ok(id.to_string())
     }

@@ -12,8 +12,8 @@ use janua_state::frame::event::EventType;
 use janua_state::frame::json;
 use janua_state::frame::view::View;
 use janua_state::identity::groups::{
-    self, GROUP_CREATED, GROUP_UPDATED, GroupId, GroupMember, GroupSource, IndexedAttribute,
-    IndexedValues, ScimGroup, Scope, TenantGroupIds, set_member,
+    self, GROUP_CREATED, GROUP_UPDATED, Group, GroupId, GroupMember, GroupSource, IndexedAttribute,
+    IndexedValues, Scope, TenantGroupIds, set_member,
 };
 use janua_state::identity::growth;
 use janua_state::identity::users::User;
@@ -58,7 +58,7 @@ impl GroupEntry {
         connection: LdapConnectionId,
     ) -> Result<Option<EntryProblem>, ApplyError> {
         let (id, problem) = (self.group_id(connection), self.save_name(context, connection)?);
-        if problem.is_some() && context.contains::<ScimGroup>((Scope::Tenant, id))? {
+        if problem.is_some() && context.contains::<Group>((Scope::Tenant, id))? {
             Self { name: id.to_string(), ..self.clone() }.save_name(context, connection)?;
         }
         Ok(problem)
@@ -92,7 +92,7 @@ impl GroupEntry {
                 error => return Err(error),
             }));
         }
-        let group = ScimGroup {
+        let group = Group {
             id,
             name: self.name.clone(),
             description: None,
@@ -116,12 +116,12 @@ impl GroupEntry {
 
 fn write(
     context: &mut ApplyContext<'_, '_>,
-    group: ScimGroup,
+    group: Group,
     event_type: EventType,
-) -> Result<ScimGroup, StorageError> {
-    let group = ScimGroup { version: group.version + 1, modified: context.now, ..group };
+) -> Result<Group, StorageError> {
+    let group = Group { version: group.version + 1, modified: context.now, ..group };
     context.record(groups::event(Scope::Tenant, event_type, group.id).without_origin());
-    context.put::<ScimGroup>((Scope::Tenant, group.id), &group)?;
+    context.put::<Group>((Scope::Tenant, group.id), &group)?;
     Ok(group)
 }
 
@@ -130,10 +130,10 @@ pub(crate) fn set_source(
     context: &mut ApplyContext<'_, '_>,
     id: GroupId,
     source: GroupSource,
-) -> Result<Option<ScimGroup>, StorageError> {
-    match context.get::<ScimGroup>((Scope::Tenant, id))? {
+) -> Result<Option<Group>, StorageError> {
+    match context.get::<Group>((Scope::Tenant, id))? {
         Some(group) if group.source != source => {
-            write(context, ScimGroup { source, ..group }, GROUP_UPDATED).map(Some)
+            write(context, Group { source, ..group }, GROUP_UPDATED).map(Some)
         }
         same => Ok(same),
     }
@@ -143,7 +143,7 @@ pub(crate) fn set_source(
 pub(crate) fn of_connection(
     view: &View<'_>,
     connection: LdapConnectionId,
-) -> Result<Vec<ScimGroup>, StorageError> {
+) -> Result<Vec<Group>, StorageError> {
     view.list((Scope::Tenant, prefix(connection)))
 }
 
@@ -154,7 +154,7 @@ pub(crate) fn require_no_mfa_rule(
 ) -> Result<(), ApplyError> {
     for id in view.login_policy()?.mfa_groups() {
         if id.as_bytes().starts_with(&prefix(connection))
-            && view.contains::<ScimGroup>((Scope::Tenant, id))?
+            && view.contains::<Group>((Scope::Tenant, id))?
         {
             return Err(Rejection::MfaGroupInUse.into());
         }

@@ -12,7 +12,7 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::PendingEvent;
 use janua_state::frame::snapshot::Snapshot;
 use janua_state::frame::view::View;
-use janua_state::identity::groups::{GroupId, ScimGroup, Scope};
+use janua_state::identity::groups::{Group, GroupId, Scope};
 use janua_state::identity::organizations::access::allows_address;
 use janua_state::identity::organizations::{Member, Organization};
 use janua_state::identity::sessions::{Method, Session};
@@ -209,7 +209,7 @@ impl AccessRule {
             return Ok(None);
         };
         let lists = [
-            ("groupIds", prune(groups, |id| view.contains::<ScimGroup>((Scope::Tenant, id)))?),
+            ("groupIds", prune(groups, |id| view.contains::<Group>((Scope::Tenant, id)))?),
             ("userIds", prune(users, |id| view.contains::<User>(id))?),
             ("organizationIds", prune(organizations, |id| view.contains::<Organization>(id))?),
         ];

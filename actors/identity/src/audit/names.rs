@@ -10,7 +10,7 @@ use janua_base::ids::{ApiKeyId, OrganizationId, TenantNumber, UserId};
 use janua_state::frame::administrator::AdministratorId;
 use janua_state::frame::event::{ACTOR, Event};
 use janua_state::frame::view::View;
-use janua_state::identity::groups::{GroupId, ScimGroup, Scope};
+use janua_state::identity::groups::{Group, GroupId, Scope};
 use janua_state::identity::organizations::{Member, Organization};
 use janua_state::identity::roles::{CustomRoleId, Role};
 use janua_state::identity::users::{Profile, User};
@@ -120,7 +120,7 @@ fn object_name(
     }
     if let Ok(group) = id.parse::<GroupId>() {
         let scope = organization.map_or(Scope::Tenant, Scope::Organization);
-        return Ok(view.get::<ScimGroup>((scope, group))?.map(|group| group.name));
+        return Ok(view.get::<Group>((scope, group))?.map(|group| group.name));
     }
     if let (Ok(role), Some(organization)) = (id.parse::<CustomRoleId>(), organization) {
         return Ok(view.get::<Role>((organization, role))?.map(|role| role.name));

@@ -11,7 +11,7 @@ use janua_scim::patch::{self, PatchOperation};
 use janua_scim::path::Attributes;
 use janua_scim::schema::{Mutability, ResourceType};
 use janua_state::frame::command::Rejection;
-use janua_state::identity::groups::{GroupId, ScimGroup};
+use janua_state::identity::groups::{Group, GroupId};
 use janua_state::identity::users::User;
 use serde_json::{Value, json};
 
@@ -200,7 +200,7 @@ fn change_group(
 ) -> Result<Change, RequestError> {
     let (present, stored) = match operation.id {
         Some(_) => {
-            let group = reader.view.get::<ScimGroup>((reader.scope, id))?;
+            let group = reader.view.get::<Group>((reader.scope, id))?;
             let group = group.ok_or(Rejection::NotFound)?;
             let stored = resource::parse(&group.attributes)?;
             let cost = PASSES * budget::weight(&stored);

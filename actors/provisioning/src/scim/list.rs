@@ -15,7 +15,7 @@ use janua_scim::projection::Projection;
 use janua_scim::schema::ResourceType;
 use janua_scim::sort::SortKey;
 use janua_state::identity::groups::index::ids_with;
-use janua_state::identity::groups::{IndexedAttribute, ScimGroup, Scope};
+use janua_state::identity::groups::{Group, IndexedAttribute, Scope};
 use janua_state::identity::organizations::Member;
 use janua_state::identity::users::{EmailOwner, User};
 use scim_v2::filter::{AttrExp, AttrPath, CompValue, CompareOp, Filter, ValFilter};
@@ -134,7 +134,7 @@ impl List<'_> {
         };
         match (resource_type, scope) {
             (ResourceType::Group, _) => {
-                view.scan(scope, None, |group: ScimGroup| add(ResourceId::Group(group.id)))?;
+                view.scan(scope, None, |group: Group| add(ResourceId::Group(group.id)))?;
             }
             (ResourceType::User, Scope::Tenant) => {
                 view.scan((), None, |user: User| add(ResourceId::User(user.profile.id)))?;

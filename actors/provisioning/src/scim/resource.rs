@@ -15,7 +15,7 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::view::View;
 use janua_state::identity::groups::index::ids_with;
 use janua_state::identity::groups::{
-    GroupId, GroupMember, IndexedAttribute, IndexedValues, ScimGroup, Scope,
+    Group, GroupId, GroupMember, IndexedAttribute, IndexedValues, Scope,
 };
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -119,7 +119,7 @@ impl Reader<'_> {
                 Some(user) => self.user(&user, with_groups).map(Some),
                 None => Ok(None),
             },
-            ResourceId::Group(id) => match self.view.get::<ScimGroup>((self.scope, id))? {
+            ResourceId::Group(id) => match self.view.get::<Group>((self.scope, id))? {
                 Some(group) => self.group(&group, members).map(Some),
                 None => Ok(None),
             },
@@ -172,7 +172,7 @@ impl Reader<'_> {
         Ok(groups)
     }
 
-    fn group(&self, group: &ScimGroup, members: &Members) -> Result<Attributes, RequestError> {
+    fn group(&self, group: &Group, members: &Members) -> Result<Attributes, RequestError> {
         let mut attributes = parse(&group.attributes)?;
         self.budget.count(budget::weight(&attributes)).map_err(request_error)?;
         let members = self.members(group.id, members)?;
@@ -202,7 +202,7 @@ impl Reader<'_> {
     pub fn require_new_group(&self, data: &GroupData) -> Result<(), RequestError> {
         let (attribute, name) = (IndexedAttribute::GroupName, data.name.to_lowercase());
         for id in ids_with(&self.view, self.scope, attribute, &name)? {
-            let other = self.view.get::<ScimGroup>((self.scope, GroupId::from_bytes(id)))?;
+            let other = self.view.get::<Group>((self.scope, GroupId::from_bytes(id)))?;
             if other.is_some_and(|other| other.indexed == data.indexed) {
                 let detail = Detail::new("displayName", "is already used by another group");
                 let details = vec![detail.of_kind(Problem::Protocol(UNIQUENESS))];
@@ -272,7 +272,7 @@ pub fn version_of(resource: &Attributes) -> &str {
 }
 
 /// The version of a group.
-pub fn group_version(group: &ScimGroup) -> String {
+pub fn group_version(group: &Group) -> String {
     format!("W/\"{}\"", group.version)
 }
 

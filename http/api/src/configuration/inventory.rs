@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use janua_http::configuration::{Outline, Plan, Reference, Resource, SectionType};
 use janua_http::error::{Code, Detail, Error};
 use janua_state::identity::configuration::Mark;
-use janua_state::identity::groups::{ScimGroup, Scope};
+use janua_state::identity::groups::{Group, Scope};
 use serde_json::{Map, Value};
 
 use super::schema;
@@ -26,9 +26,9 @@ impl Inventory {
     pub async fn read_all(plan: &Plan<'_>) -> Result<(Vec<Self>, Keys), Error> {
         let (mut all, mut keys) = (Vec::new(), Keys::default());
         // A document cannot describe the group of a directory, but it can refer to one.
-        let groups = plan.view().list::<ScimGroup>(Scope::Tenant)?;
+        let groups = plan.view().list::<Group>(Scope::Tenant)?;
         for group in &groups {
-            keys.insert(ScimGroup::SECTION, &group.name, &group.id.to_string());
+            keys.insert(Group::SECTION, &group.name, &group.id.to_string());
         }
         for section in &plan.app.sections {
             tokio::task::yield_now().await;
@@ -41,7 +41,7 @@ impl Inventory {
         // Invariant: only a key of the document itself takes the references to the group of a directory.
         for group in groups.into_iter().filter(|group| group.require_unmanaged().is_err()) {
             keys.directory_groups.insert(group.id.to_string(), group.name.clone());
-            let (id, name) = (group.id.to_string(), (ScimGroup::SECTION, group.name));
+            let (id, name) = (group.id.to_string(), (Group::SECTION, group.name));
             if keys.ids.get(&name) != Some(&id) {
                 keys.ids.remove(&name);
             }
@@ -173,7 +173,7 @@ impl Keys {
     ) -> Result<BTreeMap<String, String>, Error> {
         let ids = texts_in(fields);
         for (name, id) in former.iter().flat_map(|mark| &mark.directory_groups) {
-            let present = self.ids.get(&(ScimGroup::SECTION, name.clone()));
+            let present = self.ids.get(&(Group::SECTION, name.clone()));
             if present.is_some_and(|present| present != id && ids.contains(present.as_str())) {
                 let message = format!(
                     "The name \"{name}\" now belongs to another group. Use the new name of the earlier group, or apply with force"

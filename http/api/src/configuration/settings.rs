@@ -11,7 +11,7 @@ use janua_http::error::Error;
 use janua_identity::tenants::{TenantChanges, TenantConfiguration};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::configuration::{DocumentStep, Mark, Requirement, require_source};
-use janua_state::identity::groups::ScimGroup;
+use janua_state::identity::groups::Group;
 use janua_state::identity::tenants::{
     Tenant, impact_of_setting, is_secret_setting, is_switched_off, setting_values,
 };
@@ -28,11 +28,11 @@ pub const OUTLINE: Outline = Outline {
     secrets: &["oauth.*.clientSecret", "mail.smtpUrl", "mail.secret", "sms.secret"],
     omitted: &["tokens.claims.lastFailure"],
     references: &[
-        Reference { path: "login.mfaGroupIds", name: "mfaGroups", section: ScimGroup::SECTION },
+        Reference { path: "login.mfaGroupIds", name: "mfaGroups", section: Group::SECTION },
         Reference {
             path: "oauth.*.groupMapping.groupId",
             name: "groupId",
-            section: ScimGroup::SECTION,
+            section: Group::SECTION,
         },
     ],
     ..Outline::new(

@@ -14,7 +14,7 @@ use janua_openid_actors::{Provider, explain_organization, without_deleted};
 use janua_openid_state::{
     self as records, ClientId, CreateClient, DeleteClient, RotateSecret, UpdateClient,
 };
-use janua_state::identity::groups::ScimGroup;
+use janua_state::identity::groups::Group;
 use janua_state::identity::impact::Impact;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -167,11 +167,7 @@ impl Section for ClientSection {
         secrets: &["secret"],
         omitted: &["claims.lastFailure"],
         references: &[
-            Reference {
-                path: "access.allow.groupIds",
-                name: "groups",
-                section: ScimGroup::SECTION,
-            },
+            Reference { path: "access.allow.groupIds", name: "groups", section: Group::SECTION },
             Reference {
                 path: "federation.issuerId",
                 name: "issuer",

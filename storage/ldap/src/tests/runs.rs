@@ -2,7 +2,7 @@
 
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::Rejection;
-use janua_state::identity::groups::{GroupMember, GroupSource, ScimGroup};
+use janua_state::identity::groups::{Group, GroupMember, GroupSource};
 use janua_state::identity::users::Status;
 use janua_state::testing::{HOUR, World, user};
 
@@ -67,7 +67,7 @@ fn a_run_is_held_above_ten_users_and_ten_percent() {
     world.remove_expired();
     assert_eq!(world.count::<Run>() + world.count::<Absence>() + world.count::<Schedule>(), 0);
     assert_eq!(
-        (world.list::<ScimGroup>(())[0].source, world.count::<GroupMember>()),
+        (world.list::<Group>(())[0].source, world.count::<GroupMember>()),
         (GroupSource::Api, 0)
     );
 }

@@ -12,7 +12,7 @@ use janua_state::frame::record;
 use janua_state::frame::record::{Bound, QuotaShare, Record};
 use janua_state::frame::view::View;
 use janua_state::identity::groups::{
-    self, FormerGroups, GroupId, GroupMember, ScimGroup, Scope, default_role, record_members,
+    self, FormerGroups, Group, GroupId, GroupMember, Scope, default_role, record_members,
     remove_member,
 };
 use janua_state::identity::impact::Impact;
@@ -70,7 +70,7 @@ impl Record for PendingMembers {
 
     fn remove(mut self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
         let key = (self.scope, (self.group, self.number));
-        self.changes = match context.get::<ScimGroup>((self.scope, self.group))? {
+        self.changes = match context.get::<Group>((self.scope, self.group))? {
             Some(group) => apply_some(context, self.scope, &group, self.changes, Pace::Steps)?,
             None => Vec::new(),
         };
@@ -111,7 +111,7 @@ pub(super) fn change(
     if added.is_empty() && removed.is_empty() {
         return Ok(());
     }
-    let group = context.get::<ScimGroup>((scope, id))?.ok_or(Rejection::NotFound)?;
+    let group = context.get::<Group>((scope, id))?.ok_or(Rejection::NotFound)?;
     roles::require_grantable(context, scope, group.role)?;
     context.require(Impact::DelegateAuthority)?;
     for member in &added {
@@ -134,7 +134,7 @@ pub(super) fn change(
 fn apply_some(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
-    group: &ScimGroup,
+    group: &Group,
     changes: Vec<MemberChange>,
     pace: Pace,
 ) -> Result<Vec<MemberChange>, ApplyError> {
@@ -168,7 +168,7 @@ fn apply_some(
 fn add_member(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
-    group: &ScimGroup,
+    group: &Group,
     member: &GroupMember,
     default: Option<RoleId>,
 ) -> Result<Option<UserId>, ApplyError> {
@@ -217,7 +217,7 @@ impl Record for GroupUpdate {
         if !context.has_room() {
             return Ok(context.put::<Self>((scope, group), &self)?);
         }
-        let exists = context.contains::<ScimGroup>((scope, group))?;
+        let exists = context.contains::<Group>((scope, group))?;
         let default = default_role(&context.view(), scope)?;
         let after = self.after.map(|user| (scope, (group, user)));
         let mut members = Vec::new();

@@ -4,8 +4,8 @@ use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::EventType;
 use janua_state::identity::groups::{
-    Counter, GROUP_CREATED, GROUP_DELETED, GROUP_UPDATED, GroupId, GroupSource, IndexedValues,
-    ScimGroup, Scope, admit, event, index,
+    Counter, GROUP_CREATED, GROUP_DELETED, GROUP_UPDATED, Group, GroupId, GroupSource,
+    IndexedValues, Scope, admit, event, index,
 };
 use janua_state::identity::impact::Impact;
 use serde::{Deserialize, Serialize};
@@ -35,7 +35,7 @@ pub(super) fn save(
     data: GroupData,
     has_other_changes: bool,
 ) -> Result<(), ApplyError> {
-    let before = context.get::<ScimGroup>((scope, id))?;
+    let before = context.get::<Group>((scope, id))?;
     match (&before, expected) {
         (None, None) => {}
         (Some(group), Some(expected)) if group.version == expected => {}
@@ -46,7 +46,7 @@ pub(super) fn save(
     require_complete(context, scope, id)?;
     if scope == Scope::Tenant {
         context.require(Impact::ChangeGroups)?;
-        before.as_ref().map_or(Ok(()), ScimGroup::require_unmanaged)?;
+        before.as_ref().map_or(Ok(()), Group::require_unmanaged)?;
         admit(context, id, &data.name, before.is_none())?;
     }
     let role = GroupRoles::of(&context.view(), scope)?.find(&data.name, &data.indexed);
@@ -59,7 +59,7 @@ pub(super) fn save(
     }
     // A party that could not assign the present role must not take it from the members either.
     roles::require_grantable(context, scope, before.as_ref().and_then(|before| before.role))?;
-    let group = ScimGroup {
+    let group = Group {
         id,
         role,
         authority: roles::authority(context, scope)?,
@@ -76,7 +76,7 @@ pub(super) fn save(
     let none = IndexedValues::default();
     let indexed = before.as_ref().map_or(&none, |group| &group.indexed);
     index::replace(context, scope, *id.as_bytes(), indexed, &group.indexed)?;
-    context.put::<ScimGroup>((scope, id), &group)?;
+    context.put::<Group>((scope, id), &group)?;
     record(context, scope, if before.is_some() { GROUP_UPDATED } else { GROUP_CREATED }, id);
     match before {
         Some(before) if before.role != group.role => GroupUpdate::start(context, scope, id),
@@ -104,7 +104,7 @@ pub(super) fn delete(
     id: GroupId,
     expected: u32,
 ) -> Result<(), ApplyError> {
-    let group = context.get::<ScimGroup>((scope, id))?.ok_or(Rejection::NotFound)?;
+    let group = context.get::<Group>((scope, id))?.ok_or(Rejection::NotFound)?;
     if group.version != expected {
         return Err(Rejection::Stale.into());
     }
@@ -121,7 +121,7 @@ pub(super) fn delete(
     }
     roles::require_grantable(context, scope, group.role)?;
     index::replace(context, scope, *id.as_bytes(), &group.indexed, &IndexedValues::default())?;
-    context.delete::<ScimGroup>((scope, id));
+    context.delete::<Group>((scope, id));
     DirectoryState::change(context, scope, |state| state.groups = state.groups.saturating_sub(1))?;
     record(context, scope, GROUP_DELETED, id);
     GroupUpdate::start(context, scope, id)

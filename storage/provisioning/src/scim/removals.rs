@@ -8,9 +8,7 @@ use janua_state::frame::command::Charge;
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::json;
 use janua_state::frame::size::Growth;
-use janua_state::identity::groups::{
-    GroupMember, IndexedAttribute, IndexedValues, ScimGroup, Scope,
-};
+use janua_state::identity::groups::{Group, GroupMember, IndexedAttribute, IndexedValues, Scope};
 use janua_state::identity::{budget, growth};
 
 use super::users::{ScimAccount, ScimUser};
@@ -90,7 +88,7 @@ fn is_removal(
             let Some(first) = removed.first().filter(|_| added.is_empty()) else {
                 return Ok(false);
             };
-            let group = context.get::<ScimGroup>((scope, *id))?;
+            let group = context.get::<Group>((scope, *id))?;
             group.is_some_and(|group| group.attributes == data.attributes)
                 && context.contains::<GroupMember>((scope, (*id, *first)))?
         }

@@ -7,7 +7,7 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::permission::Permissions;
 use janua_state::frame::view::View;
 use janua_state::identity::groups::{
-    IndexedValues, ScimGroup, Scope, default_role, is_within, role_sources,
+    Group, IndexedValues, Scope, default_role, is_within, role_sources,
 };
 use janua_state::identity::organizations::{Member, RoleSources};
 use janua_state::identity::roles;
@@ -97,7 +97,7 @@ pub(super) fn authority(
 fn could_assign(
     view: &View<'_>,
     organization: OrganizationId,
-    group: &ScimGroup,
+    group: &Group,
     role: RoleId,
 ) -> Result<bool, StorageError> {
     if let Some(author) = group.author {
@@ -142,7 +142,7 @@ pub(super) fn update(
 pub(crate) fn mapping_changed(
     context: &mut ApplyContext<'_, '_>,
     organization: OrganizationId,
-    groups: &[ScimGroup],
+    groups: &[Group],
 ) -> Result<(), StorageError> {
     let scope = Scope::Organization(organization);
     let assignable = GroupRoles::of(&context.view(), scope)?;
@@ -157,7 +157,7 @@ pub(crate) fn mapping_changed(
             None => false,
         };
         role.take_if(|_| !is_permitted);
-        context.put::<ScimGroup>((scope, group.id), &ScimGroup { role, ..group.clone() })?;
+        context.put::<Group>((scope, group.id), &Group { role, ..group.clone() })?;
     }
     Ok(())
 }

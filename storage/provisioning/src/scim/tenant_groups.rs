@@ -7,7 +7,7 @@ use janua_state::frame::command::{ApplyError, Charge, Command, Rejection, Reply}
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::size::Growth;
 use janua_state::frame::view::View;
-use janua_state::identity::groups::{Counter, GroupId, GroupSource, ScimGroup, Scope, set_member};
+use janua_state::identity::groups::{Counter, Group, GroupId, GroupSource, Scope, set_member};
 use janua_state::identity::impact::Impact;
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
@@ -17,7 +17,7 @@ use super::{GroupData, groups};
 /// A group of the tenant with its size.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TenantGroup {
-    pub group: ScimGroup,
+    pub group: Group,
     pub member_count: u32,
     /// The source of the document that manages it.
     pub managed_by: Option<String>,
@@ -31,14 +31,14 @@ impl Reply for TenantGroup {
 
 impl TenantGroup {
     /// Reads the size and the source of a group.
-    pub fn of(view: &View<'_>, group: ScimGroup) -> Result<Self, StorageError> {
-        let managed_by = view.managed_by(ScimGroup::SECTION, &group.id.to_string())?;
+    pub fn of(view: &View<'_>, group: Group) -> Result<Self, StorageError> {
+        let managed_by = view.managed_by(Group::SECTION, &group.id.to_string())?;
         Ok(Self { member_count: Counter::MembersOf(group.id).read(view)?, managed_by, group })
     }
 }
 
-fn find(context: &ApplyContext<'_, '_>, id: GroupId) -> Result<ScimGroup, ApplyError> {
-    Ok(context.get::<ScimGroup>((Scope::Tenant, id))?.ok_or(Rejection::NotFound)?)
+fn find(context: &ApplyContext<'_, '_>, id: GroupId) -> Result<Group, ApplyError> {
+    Ok(context.get::<Group>((Scope::Tenant, id))?.ok_or(Rejection::NotFound)?)
 }
 
 /// Creates or changes a group.
@@ -68,8 +68,8 @@ impl Command for SaveGroup {
         }
         let description = description.unwrap_or_else(|| present.clone());
         groups::save(context, Scope::Tenant, id, version, data, description != present)?;
-        let group = ScimGroup { description, source, ..find(context, id)? };
-        context.put::<ScimGroup>((Scope::Tenant, id), &group)?;
+        let group = Group { description, source, ..find(context, id)? };
+        context.put::<Group>((Scope::Tenant, id), &group)?;
         Ok(TenantGroup::of(&context.view(), group)?)
     }
 }

@@ -13,7 +13,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::decision::{Decider, Occasion};
 use crate::frame::notice::Item;
 use crate::frame::view::View;
-use crate::identity::groups::ScimGroup;
+use crate::identity::groups::Group;
 use crate::identity::organizations::{Member, Withdrawal};
 use crate::identity::sessions::{EndReason, Method, ProviderEnd, Session};
 use crate::identity::users;
@@ -88,7 +88,7 @@ type EndMembership = fn(&mut ApplyContext<'_, '_>, &Member) -> Result<(), ApplyE
 type IsProvisioned = fn(&View<'_>, OrganizationId, UserId) -> Result<bool, StorageError>;
 type IsLdapEnabled = fn(&View<'_>, LdapConnectionId) -> Result<bool, StorageError>;
 type MappingChanged =
-    fn(&mut ApplyContext<'_, '_>, OrganizationId, &[ScimGroup]) -> Result<(), StorageError>;
+    fn(&mut ApplyContext<'_, '_>, OrganizationId, &[Group]) -> Result<(), StorageError>;
 type EraseOrganization = fn(&mut ApplyContext<'_, '_>, OrganizationId) -> Result<(), StorageError>;
 type ListAuthored = fn(&View<'_>, &Member) -> Result<Vec<Item>, StorageError>;
 type ListCredentials = fn(&View<'_>, &Member) -> Result<Vec<String>, StorageError>;
@@ -228,7 +228,7 @@ impl ApplyContext<'_, '_> {
     pub(crate) fn mapping_changed(
         &mut self,
         organization: OrganizationId,
-        groups: &[ScimGroup],
+        groups: &[Group],
     ) -> Result<(), StorageError> {
         declared(|hooks| hooks.mapping_changed)
             .try_for_each(|hook| hook(self, organization, groups))

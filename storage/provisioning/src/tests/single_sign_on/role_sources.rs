@@ -1,7 +1,7 @@
 //! Roles that are set by hand, and roles of SCIM groups and of the groups of logins.
 
 use janua_state::identity::groups::{
-    GroupId, GroupMember, IndexedAttribute, IndexedValues, ScimGroup, Scope,
+    Group, GroupId, GroupMember, IndexedAttribute, IndexedValues, Scope,
 };
 use janua_state::identity::organizations::{AddMember, SetRole};
 use janua_state::identity::roles::{AssignRole, CreateRole, CustomRoleId, DeleteRole, Role};
@@ -45,7 +45,7 @@ impl RoleSourcesSteps for World {
 
     fn push_group(&mut self, by: Principal, name: &str, has_alice: bool) {
         let (id, scope) = (GroupId::new(1, 1), Scope::Organization(organization(1)));
-        let expected = self.get::<ScimGroup>((scope, id)).map(|group| group.version);
+        let expected = self.get::<Group>((scope, id)).map(|group| group.version);
         let indexed = IndexedValues(vec![(IndexedAttribute::GroupExternalId, "A1".into())]);
         let data = GroupData { name: name.into(), attributes: "{}".into(), indexed };
         let added = has_alice.then_some(GroupMember { user: user(5), display: None });

@@ -12,7 +12,7 @@ use crate::frame::permission::{Permission, Permissions};
 use crate::frame::snapshot::{Found, PersonalData, Snapshot, SnapshotType};
 use crate::frame::view::View;
 use crate::identity::api_keys::{ApiKey, ApiKeyKind, Usage};
-use crate::identity::groups::{Counter, ScimGroup};
+use crate::identity::groups::{Counter, Group};
 use crate::identity::organizations::{Invitation, Member, Organization};
 use crate::identity::roles::{PermissionDefinition, RoleId};
 use crate::identity::single_sign_on::{Connection, Domain};
@@ -205,7 +205,7 @@ fn invitation(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
 /// A group can have any number of members. The details of the event list their changes.
 fn group(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
     let Some(id) = object_id(event) else { return Ok(None) };
-    let Some(group) = view.get::<ScimGroup>((event.organization.into(), id))? else {
+    let Some(group) = view.get::<Group>((event.organization.into(), id))? else {
         return Ok(None);
     };
     let mut snapshot = Snapshot::default()
@@ -217,7 +217,7 @@ fn group(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
             .with("description", group.description)
             .with("source", group.source.name().as_str())
             .with("memberCount", Counter::MembersOf(id).read(view)?)
-            .with_source(view.managed_by(ScimGroup::SECTION, &group.id.to_string())?);
+            .with_source(view.managed_by(Group::SECTION, &group.id.to_string())?);
     }
     Ok(Some(snapshot))
 }

@@ -6,7 +6,7 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::counts::TenantGroupIds;
-use super::{Counter, GROUP_UPDATED, GroupId, ScimGroup, Scope, event};
+use super::{Counter, GROUP_UPDATED, Group, GroupId, Scope, event};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
@@ -136,11 +136,11 @@ impl Record for FormerGroups {
             }
             remove_member(context, scope, id, user)?;
             // The group changes without a request of the directory.
-            if has_scope && let Some(mut group) = context.get::<ScimGroup>((scope, id))? {
+            if has_scope && let Some(mut group) = context.get::<Group>((scope, id))? {
                 context.reads += group.read_cost();
                 group.version += 1;
                 group.modified = context.now;
-                context.put::<ScimGroup>((scope, id), &group)?;
+                context.put::<Group>((scope, id), &group)?;
                 record_members(context, scope, id, &[], &[user]);
             }
         }
@@ -168,7 +168,7 @@ impl View<'_> {
         &self,
         scope: Scope,
         user: UserId,
-    ) -> Result<impl Iterator<Item = Result<ScimGroup, StorageError>>, StorageError> {
+    ) -> Result<impl Iterator<Item = Result<Group, StorageError>>, StorageError> {
         self.first_scim_groups_of(scope, user, usize::MAX)
     }
 
@@ -178,7 +178,7 @@ impl View<'_> {
         scope: Scope,
         user: UserId,
         max: usize,
-    ) -> Result<impl Iterator<Item = Result<ScimGroup, StorageError>>, StorageError> {
+    ) -> Result<impl Iterator<Item = Result<Group, StorageError>>, StorageError> {
         let mut ids = if scope == Scope::Tenant {
             TenantGroupIds::read(self, user)?
         } else {
@@ -187,7 +187,7 @@ impl View<'_> {
         if !ids.is_empty() && self.get::<FormerGroups>((scope, user))?.is_some() {
             ids.clear();
         }
-        let groups = ids.into_iter().take(max).map(move |id| self.get::<ScimGroup>((scope, id)));
+        let groups = ids.into_iter().take(max).map(move |id| self.get::<Group>((scope, id)));
         Ok(groups.filter_map(Result::transpose))
     }
 }

@@ -38,7 +38,7 @@ use crate::identity::roles::{RoleId, SystemRole};
 pub const CAPABILITY: Capability = Capability {
     commands: &[CommandType::of::<ContinueRemapping>()],
     records: &[
-        RecordType::of::<ScimGroup>(),
+        RecordType::of::<Group>(),
         RecordType::of::<GroupMember>(),
         RecordType::of::<UserGroup>(),
         RecordType::of::<FormerGroups>(),
@@ -159,7 +159,7 @@ impl GroupSource {
 
 /// A group. Its members are records of their own.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ScimGroup {
+pub struct Group {
     pub id: GroupId,
     /// Display name of the group.
     pub name: String,
@@ -184,7 +184,7 @@ pub struct ScimGroup {
     pub modified: Timestamp,
 }
 
-impl Record for ScimGroup {
+impl Record for Group {
     const KIND: u16 = 102;
     const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
@@ -199,7 +199,7 @@ impl Record for ScimGroup {
     type Key<'a> = (Scope, GroupId);
 }
 
-impl ScimGroup {
+impl Group {
     /// Name of the groups in the configuration document.
     pub const SECTION: &str = "groups";
 

@@ -8,7 +8,7 @@ use janua_base::key_part::KeyPart;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{GroupId, ScimGroup, Scope, roles};
+use super::{Group, GroupId, Scope, roles};
 use crate::frame::command::{ApplyError, Charge, Command};
 use crate::frame::context::ApplyContext;
 use crate::frame::priority::Priority;
@@ -82,7 +82,7 @@ impl Remapping {
         after: Option<GroupId>,
     ) -> Result<Position, StorageError> {
         let (organization, scope) = (self.organization, Scope::Organization(self.organization));
-        let groups: Vec<ScimGroup> = next_chunk(context, scope, after.map(|id| (scope, id)))?;
+        let groups: Vec<Group> = next_chunk(context, scope, after.map(|id| (scope, id)))?;
         let Some(last) = groups.last().map(|group| group.id) else {
             return Ok(Position::Members(None));
         };

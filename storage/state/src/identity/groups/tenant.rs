@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::index::ids_with;
 use super::{
-    Counter, GROUP_UPDATED, GroupId, GroupMember, IndexedAttribute, MAX_GROUPS, ScimGroup, Scope,
+    Counter, GROUP_UPDATED, Group, GroupId, GroupMember, IndexedAttribute, MAX_GROUPS, Scope,
     UserGroup, add_member, event, record_members, remove_member,
 };
 use crate::frame::command::{ApplyError, Rejection};
@@ -59,9 +59,9 @@ pub fn set_member(
     if context.contains::<UserGroup>((scope, (user, id)))? == is_member {
         return Ok(());
     }
-    let Some(group) = context.get::<ScimGroup>((scope, id))? else { return Ok(()) };
-    let group = ScimGroup { version: group.version + 1, modified: context.now, ..group };
-    context.put::<ScimGroup>((scope, id), &group)?;
+    let Some(group) = context.get::<Group>((scope, id))? else { return Ok(()) };
+    let group = Group { version: group.version + 1, modified: context.now, ..group };
+    context.put::<Group>((scope, id), &group)?;
     let updated = event(scope, GROUP_UPDATED, id);
     // The origin of a login is personal data, and the event is about no user.
     context.record(if context.principal.is_server() { updated } else { updated.without_origin() });
@@ -84,7 +84,7 @@ fn set_mapped(
 ) -> Result<(), StorageError> {
     let is_skipped = context.contains::<UserGroup>((Scope::Tenant, (user, id)))? == is_member
         || context
-            .get::<ScimGroup>((Scope::Tenant, id))?
+            .get::<Group>((Scope::Tenant, id))?
             .is_some_and(|group| group.source.is_managed());
     if is_skipped { Ok(()) } else { set_member(context, id, user, is_member) }
 }
@@ -149,7 +149,7 @@ impl User {
 
 impl View<'_> {
     /// The groups of the tenant that count for a user, in the order of their creation.
-    pub fn tenant_groups_of(&self, user: &User) -> Result<Vec<ScimGroup>, StorageError> {
+    pub fn tenant_groups_of(&self, user: &User) -> Result<Vec<Group>, StorageError> {
         if !user.has_effective_groups() {
             return Ok(Vec::new());
         }
@@ -165,7 +165,7 @@ impl View<'_> {
         for &group in groups {
             // The members of a deleted group are removed in steps.
             if self.contains::<UserGroup>((Scope::Tenant, (user.profile.id, group)))?
-                && self.contains::<ScimGroup>((Scope::Tenant, group))?
+                && self.contains::<Group>((Scope::Tenant, group))?
             {
                 return Ok(user.has_effective_groups());
             }

@@ -15,7 +15,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::{Grant, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
 use crate::frame::view::View;
-use crate::identity::groups::{GroupId, GroupSource, ScimGroup, Scope};
+use crate::identity::groups::{Group, GroupId, GroupSource, Scope};
 use crate::identity::login_policy::{LoginPolicy, MfaPolicy};
 use crate::identity::organizations::access;
 use crate::identity::users::{Passkey, User};
@@ -274,7 +274,7 @@ impl LoginPolicy {
         let groups = self.mfa_groups();
         if let Some(entry) = &user.ldap {
             for &id in &groups {
-                let source = view.get::<ScimGroup>((Scope::Tenant, id))?.map(|group| group.source);
+                let source = view.get::<Group>((Scope::Tenant, id))?.map(|group| group.source);
                 if source == Some(GroupSource::MissingInLdap(entry.connection))
                     || (user.has_left_mfa_group
                         && source == Some(GroupSource::Ldap(entry.connection)))

@@ -9,7 +9,7 @@ use super::{ImportOutcome, ImportedUser};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::json;
-use crate::identity::groups::{GroupId, ScimGroup, Scope, TenantGroupIds, set_member};
+use crate::identity::groups::{Group, GroupId, Scope, TenantGroupIds, set_member};
 use crate::identity::impact::Impact;
 use crate::identity::organizations::{Member, Organization};
 use crate::identity::roles::{RoleId, SystemRole};
@@ -31,7 +31,7 @@ pub fn add(
         }
     }
     for id in groups {
-        let group = context.get::<ScimGroup>((Scope::Tenant, id))?;
+        let group = context.get::<Group>((Scope::Tenant, id))?;
         if group.is_some_and(|group| !group.source.is_managed())
             && context.view().can_join_group(Scope::Tenant, id, profile.id)?
         {
