@@ -42,8 +42,8 @@ impl DiskShares {
         if View::new(&registry, TenantNumber::CLUSTER).tenant_count()? < 2 {
             return Ok(false);
         }
-        if self.warned_ms.load(Ordering::Relaxed).abs_diff(now.0) > WARNING_INTERVAL_MS {
-            self.warned_ms.store(now.0, Ordering::Relaxed);
+        if self.warned_ms.load(Ordering::Relaxed).abs_diff(now.unix_ms()) > WARNING_INTERVAL_MS {
+            self.warned_ms.store(now.unix_ms(), Ordering::Relaxed);
             tracing::warn!(
                 %tenant,
                 "a tenant has used its share of the disk, and cannot grow (insufficient_storage); \

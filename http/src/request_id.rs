@@ -27,7 +27,7 @@ impl RequestIds {
 
     pub fn next(&self, clock: &dyn Clock) -> RequestId {
         let count = self.count.fetch_add(1, Ordering::Relaxed);
-        RequestId::new(clock.now().0, self.hasher.hash(&count.to_le_bytes()).as_u128())
+        RequestId::new(clock.now().unix_ms(), self.hasher.hash(&count.to_le_bytes()).as_u128())
     }
 }
 

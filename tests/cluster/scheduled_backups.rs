@@ -45,7 +45,7 @@ fn store(server: &SeaweedFs, secret: &str) -> BackupStore {
 
 /// Uploads a large backup of another cluster, and checks its content. Returns its name.
 async fn upload_in_three_parts(server: &SeaweedFs) -> BackupName {
-    let name = BackupName::new([7; 16], Timestamp(0));
+    let name = BackupName::new([7; 16], Timestamp::MIN);
     let chunk = |number: u8| vec![number; PART_BYTES / 10 + 1];
     let chunks = || stream::iter((0..21).map(chunk).map(Ok)).boxed();
     let rejected = store(server, "wrong").put(&name, chunks()).await.unwrap_err().to_string();

@@ -27,8 +27,11 @@ pub struct Machine {
 impl Machine {
     pub async fn server(&self) -> TestServer {
         let (system, uptime) = (self.clone(), self.clone());
-        let system =
-            move || Timestamp(START + system.uptime() + system.ahead_ms.load(Ordering::Relaxed));
+        let system = move || {
+            Timestamp::from_unix_ms(
+                START + system.uptime() + system.ahead_ms.load(Ordering::Relaxed),
+            )
+        };
         let uptime = move || Duration::from_millis(uptime.uptime());
         let clock = NodeClock::with_uptime(Arc::new(system), Arc::new(uptime));
         TestServer::dated_by(SystemClock::new(clock), |_| {}).await
@@ -46,7 +49,7 @@ impl Machine {
 /// Returns the expiry of a login's access token, in milliseconds after the start.
 fn expires(data: &Value) -> u64 {
     let at: Timestamp = data["session"]["expiresAt"].as_str().unwrap().parse().unwrap();
-    at.0 - START
+    at.unix_ms() - START
 }
 
 #[tokio::test]

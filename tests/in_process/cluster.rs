@@ -116,7 +116,7 @@ fn node(id: u64, member: &Member) -> Node {
         state: NodeState::Member,
         version: version(NEWEST),
         incarnation: 1,
-        joined: Timestamp(0),
+        joined: Timestamp::MIN,
         ticket: None,
     }
 }

@@ -59,13 +59,13 @@ impl TestServer {
             features: Default::default(),
             max_members: None,
             settings: Settings::default(),
-            created: Timestamp(0),
+            created: Timestamp::MIN,
         };
         let owner = owner["user"]["id"].as_str().unwrap().parse().unwrap();
         let create = Create { organization, has_derived_slug: false, owner: Some(owner) };
         let proposal = Proposal {
             tenant: TenantNumber::DEFAULT,
-            proposed: Timestamp(0),
+            proposed: Timestamp::MIN,
             seed: [number as u8; 32],
             mail_channel: Channel::Mail,
             default_self_service: Default::default(),

@@ -80,7 +80,7 @@ struct FixedClock;
 
 impl Clock for FixedClock {
     fn now(&self) -> Timestamp {
-        Timestamp(1_736_937_000_000)
+        Timestamp::from_unix_ms(1_736_937_000_000)
     }
 
     fn fill(&self, bytes: &mut [u8]) {

@@ -342,7 +342,7 @@ async fn a_new_record_invalidates_a_scan_of_its_range() {
     let server = TestServer::new().await;
     let records = server.shards.shard(ShardId(0)).follow().unwrap();
     let scan = || View::new(&records, TenantNumber::DEFAULT).list::<User>(()).unwrap();
-    let (_, read) = dependencies::record(Timestamp(1), scan);
+    let (_, read) = dependencies::record(Timestamp::from_unix_ms(1), scan);
     assert!(read.are_unchanged());
     server.register("alice@example.com").await;
     assert!(!read.are_unchanged());

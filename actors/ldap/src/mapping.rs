@@ -96,7 +96,8 @@ fn status(raw: &RawEntry, preset: Preset, now: Timestamp) -> (bool, u64) {
     let [flag, expires, changed] = names.map(|name| raw.texts(name).next().unwrap_or_default());
     if preset == Preset::ActiveDirectory {
         let number = |text: &str| text.parse::<u64>().unwrap_or_default();
-        let has_expired = (1..=(now.0 + WINDOWS_EPOCH_MS) * 10_000).contains(&number(expires));
+        let has_expired =
+            (1..=(now.unix_ms() + WINDOWS_EPOCH_MS) * 10_000).contains(&number(expires));
         return (number(flag) & ACCOUNT_DISABLE != 0 || has_expired, number(changed));
     }
     let has_expired = (1..=time_digits(&now.to_string())).contains(&time_digits(expires));

@@ -73,7 +73,7 @@ pub fn claimed_client(token: &str) -> Option<String> {
 
 impl AccessToken {
     pub fn expires(&self) -> Timestamp {
-        Timestamp(self.exp.saturating_mul(1000))
+        Timestamp::from_unix_ms(self.exp.saturating_mul(1000))
     }
 
     /// The identifier of the resource, else the issuer.

@@ -53,7 +53,7 @@ fn bounded(token: &str) -> Option<Jwt<'_>> {
 
 /// Converts a NumericDate, which may have a fraction.
 pub(crate) fn time(seconds: f64) -> Timestamp {
-    Timestamp((seconds * 1000.0) as u64)
+    Timestamp::from_unix_ms((seconds * 1000.0) as u64)
 }
 
 /// The SHA-256 of a text in base64url, or of its first bytes.

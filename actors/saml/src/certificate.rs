@@ -20,7 +20,7 @@ impl Certificate {
     pub(crate) fn from_der(der: Vec<u8>) -> Option<Self> {
         let (_, certificate) = parse_x509_certificate(&der).ok()?;
         let seconds = u64::try_from(certificate.validity().not_after.timestamp()).unwrap_or(0);
-        Some(Self { expires_at: Timestamp(seconds.saturating_mul(1000)), der })
+        Some(Self { expires_at: Timestamp::from_unix_ms(seconds.saturating_mul(1000)), der })
     }
 
     /// SHA-256 of the DER encoding, in lower-case hexadecimal.

@@ -29,7 +29,7 @@ impl dyn Clock {
 
     /// Returns the current time and random bits for a new id.
     pub fn id_bits(&self) -> (u64, u128) {
-        (self.now().0, u128::from_be_bytes(self.random()))
+        (self.now().unix_ms(), u128::from_be_bytes(self.random()))
     }
 }
 
@@ -73,5 +73,5 @@ impl Clock for SystemClock {
 #[expect(clippy::disallowed_methods, reason = "this is where time enters")]
 fn system_time() -> Timestamp {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    Timestamp(u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
+    Timestamp::from_unix_ms(u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
 }

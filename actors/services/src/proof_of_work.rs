@@ -58,7 +58,7 @@ pub fn verify(key: &Key, payload: &str) -> Option<(SecretHash, Timestamp)> {
         && solution.derived_key.starts_with(&parameters.key_prefix)
         && solution.derived_key == derive_key(&parameters, solution.counter)?;
     let expires = u64::try_from(parameters.expires_at?).ok()?.checked_mul(1000)?;
-    is_solved.then(|| (SecretHash::of(&parameters.nonce), Timestamp(expires)))
+    is_solved.then(|| (SecretHash::of(&parameters.nonce), Timestamp::from_unix_ms(expires)))
 }
 
 fn sign(key: &Key, mut parameters: ChallengeParameters) -> Option<Challenge> {

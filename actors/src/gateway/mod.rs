@@ -125,7 +125,7 @@ impl Gateway {
         links: Arc<dyn Links>,
     ) -> BoxFuture<'static, Result<Self, RequestError>> {
         let first_call = u64::from_be_bytes(local.clock.random());
-        let first_link = local.clock.now().0;
+        let first_link = local.clock.now().unix_ms();
         Box::pin(Self::start_with(Arc::downgrade(local), links, (first_call, first_link)))
     }
 

@@ -136,7 +136,7 @@ mod tests {
 
     use super::*;
 
-    const START: Timestamp = Timestamp(1_736_937_000_000);
+    const START: Timestamp = Timestamp::from_unix_ms(1_736_937_000_000);
 
     fn queue(messages: u64) -> Queue {
         let mut queue = Queue::default();

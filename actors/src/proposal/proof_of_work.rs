@@ -116,8 +116,8 @@ mod tests {
     #[test]
     fn adaptive_protection_ends_a_minute_after_a_burst() {
         let mut recent = RecentRequests::default();
-        assert!((0..60).all(|ms| !recent.count(Timestamp(ms))));
-        assert!(recent.count(Timestamp(59_000)));
-        assert!(!recent.count(Timestamp(61_000)));
+        assert!((0..60).all(|ms| !recent.count(Timestamp::from_unix_ms(ms))));
+        assert!(recent.count(Timestamp::from_unix_ms(59_000)));
+        assert!(!recent.count(Timestamp::from_unix_ms(61_000)));
     }
 }

@@ -150,7 +150,7 @@ mod tests {
 
     #[test]
     fn a_clock_jump_counts_only_after_all_retries() {
-        let start = Timestamp(1_736_937_000_000);
+        let start = Timestamp::from_unix_ms(1_736_937_000_000);
         let mut jumps = ClockJumpDetector::new(start);
         let (begun, step) = (Instant::now(), RETRIES / 2);
         let time = |steps: u32| start.after(step * steps);

@@ -100,7 +100,7 @@ mod tests {
     fn the_cache_is_bounded_and_keeps_new_tokens() {
         let cache = TokenCache::new(BYTES);
         for number in 0..100_000 {
-            cache.add(token(number), Timestamp(HOUR), Timestamp(0));
+            cache.add(token(number), Timestamp::from_unix_ms(HOUR), Timestamp::MIN);
             assert!(cache.contains(token(number)));
             assert!(cache.parts[0].read().capacity() < 32_768);
         }
@@ -111,7 +111,9 @@ mod tests {
     #[test]
     fn a_larger_cache_keeps_more_tokens() {
         let cache = TokenCache::new(5 * BYTES);
-        (0..100_000).for_each(|number| cache.add(token(number), Timestamp(HOUR), Timestamp(0)));
+        (0..100_000).for_each(|number| {
+            cache.add(token(number), Timestamp::from_unix_ms(HOUR), Timestamp::MIN)
+        });
         assert!((0..100_000).all(|number| cache.contains(token(number))));
     }
 
@@ -121,7 +123,11 @@ mod tests {
         // A thousand tokens are valid at any time.
         for number in 0..20_000 {
             let now = u64::from(number) * HOUR / 1000;
-            cache.add(token(number), Timestamp(now + HOUR), Timestamp(now));
+            cache.add(
+                token(number),
+                Timestamp::from_unix_ms(now + HOUR),
+                Timestamp::from_unix_ms(now),
+            );
             assert!(cache.contains(token(number.saturating_sub(999))));
         }
         assert!(cache.parts[0].read().capacity() < 2_048);

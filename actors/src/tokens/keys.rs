@@ -315,7 +315,7 @@ mod tests {
     use crate::tokens::key_of;
 
     const TENANT: TenantNumber = TenantNumber(7);
-    const NOW: Timestamp = Timestamp(1_736_937_000_000);
+    const NOW: Timestamp = Timestamp::from_unix_ms(1_736_937_000_000);
 
     fn claims() -> Claims {
         Claims {
@@ -326,7 +326,7 @@ mod tests {
             methods: vec![Method::Password],
             authenticated: NOW,
             issued: NOW,
-            expires: Timestamp(NOW.0 + 3_600_000),
+            expires: NOW.after_ms(3_600_000),
             impersonator: None,
             token_id: [5; 16],
         }
@@ -378,11 +378,11 @@ mod tests {
 
     #[test]
     fn a_token_of_another_algorithm_issuer_or_retired_key_is_rejected() {
-        let (keys, kid) = keys(Algorithm::ES256, "https://a.example", Some(Timestamp(NOW.0 + 1)));
+        let (keys, kid) = keys(Algorithm::ES256, "https://a.example", Some(NOW.after_ms(1)));
         let token = keys.sign(&claims(), "", None, Map::new(), false).expect("a token");
         let verified = keys.verify(&token, &kid, NOW).expect("a good token");
-        assert!(!keys.is_valid(verified.key, Timestamp(NOW.0 + 1)));
-        assert_eq!(keys.verify(&token, &kid, Timestamp(NOW.0 + 1)), None);
+        assert!(!keys.is_valid(verified.key, NOW.after_ms(1)));
+        assert_eq!(keys.verify(&token, &kid, NOW.after_ms(1)), None);
         let (_, payload) = token.split_once('.').expect("three parts");
         for header in
             [r#"{"alg":"none"}"#.to_owned(), format!(r#"{{"alg":"HS256","kid":"{}"}}"#, kid.text)]

@@ -134,7 +134,7 @@ impl VerifiedToken {
     }
 
     fn parse(key: &KeyId, sub: &str, sid: &str, exp: u64) -> Option<Self> {
-        let expires = Timestamp(exp.checked_mul(1000)?);
+        let expires = Timestamp::from_unix_ms(exp.checked_mul(1000)?);
         let (user, session) = (sub.parse().ok()?, sid.parse().ok()?);
         Some(Self { tenant: key.tenant, key: key.number, user, session, expires })
     }
@@ -195,7 +195,7 @@ mod tests {
         };
         let token = read(format!(r#""sub":"{sub}","sid":"{sid}","exp":1736937000"#));
         let claims = token.map(|token| (token.user, token.session, token.expires));
-        assert_eq!(claims, Some((sub, sid, Timestamp(1_736_937_000_000))));
+        assert_eq!(claims, Some((sub, sid, Timestamp::from_unix_ms(1_736_937_000_000))));
         assert_eq!(read(format!(r#""sid":"{sid}","sub":"{sub}","exp":1736937000"#)), None);
         // The number continues after the part that is read.
         assert_eq!(read(format!(r#""sub":"{sub}","sid":"{sid}","exp":173693700000000"#)), None);

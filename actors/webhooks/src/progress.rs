@@ -244,7 +244,7 @@ fn next_attempt(delivery: &Delivery) -> Option<(Timestamp, &Delivery)> {
 fn held_until(delivery: &Delivery, ordering: Ordering) -> Option<Timestamp> {
     let since = delivery.holds_since?;
     match ordering {
-        Ordering::Strict => Some(Timestamp(u64::MAX)),
+        Ordering::Strict => Some(Timestamp::MAX),
         Ordering::Window => Some(since.after(WINDOW)),
         Ordering::None => None,
     }
@@ -266,7 +266,7 @@ mod tests {
     use super::*;
     use crate::DeliveryOptions;
 
-    const NOW: Timestamp = Timestamp(1_736_937_000_000);
+    const NOW: Timestamp = Timestamp::from_unix_ms(1_736_937_000_000);
     const MINUTE: Duration = Duration::from_secs(60);
 
     fn attempt(at: Timestamp, status: u16) -> Attempt {
@@ -276,7 +276,7 @@ mod tests {
 
     fn delivery(number: u16) -> Delivery {
         Delivery {
-            id: DeliveryId::new(NOW.0, number.into()),
+            id: DeliveryId::new(NOW.unix_ms(), number.into()),
             sequence: number.into(),
             event: EventId::new(1, number.into()),
             event_type: "user.created".into(),
@@ -345,10 +345,10 @@ mod tests {
             let mut progress = progress();
             progress.replay = Some((NOW, Lane::new(0, 4)));
             let mut event = janua_state::identity::users::CREATED.example();
-            event.time = if is_replayed { Timestamp(0) } else { NOW };
+            event.time = if is_replayed { Timestamp::MIN } else { NOW };
             let mut now = NOW;
             for number in 1..=3 {
-                let id = DeliveryId::new(NOW.0, number);
+                let id = DeliveryId::new(NOW.unix_ms(), number);
                 let failed = progress.advance(id, &event, is_replayed, attempt(now, 500));
                 progress.record(failed, &[300 * MINUTE]);
                 if let Step::Wait(until) = progress.step(Ordering::Window, now) {

@@ -13,7 +13,7 @@ pub struct Ticks(Arc<dyn Fn() -> Duration + Send + Sync>);
 impl Ticks {
     /// Creates a clock from the program's clock.
     pub fn of(clock: SharedClock) -> Self {
-        Self::new(move || Duration::from_millis(clock.now().0))
+        Self::new(move || Duration::from_millis(clock.now().unix_ms()))
     }
 
     /// Creates a clock from a function that returns the Unix time.

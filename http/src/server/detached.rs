@@ -107,7 +107,7 @@ fn head(parts: &Parts, now: Timestamp) -> Vec<u8> {
         add(name.as_str(), value.as_bytes());
     }
     add(CONNECTION.as_str(), b"close");
-    let date = httpdate::fmt_http_date(UNIX_EPOCH + Duration::from_millis(now.0));
+    let date = httpdate::fmt_http_date(UNIX_EPOCH + Duration::from_millis(now.unix_ms()));
     add(DATE.as_str(), date.as_bytes());
     head.extend_from_slice(b"\r\n");
     head

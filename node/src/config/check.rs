@@ -256,7 +256,7 @@ fn expired_certificate(config: &Config) -> Option<String> {
     let (certificate, key) =
         config.http.tls_certificate.clone().zip(config.http.tls_key.clone())?;
     let expiry = tls_expiry(&TlsFiles { certificate: certificate.clone(), key })?;
-    let has_expired = expiry <= SystemClock::default().now().0 / 1000;
+    let has_expired = expiry <= SystemClock::default().now().unix_ms() / 1000;
     has_expired.then(|| format!("http.tls_certificate ({}) has expired", certificate.display()))
 }
 

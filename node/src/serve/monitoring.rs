@@ -85,8 +85,11 @@ impl Monitoring {
 
     fn facts(&self, shards: &Shards) -> NodeFacts {
         let ((log, state), disk) = (shards.bytes(), shards.space().measure());
-        let expires =
-            self.tls.as_ref().and_then(tls_expiry).map(|seconds| Timestamp(seconds * 1000));
+        let expires = self
+            .tls
+            .as_ref()
+            .and_then(tls_expiry)
+            .map(|seconds| Timestamp::from_unix_ms(seconds * 1000));
         let mut warnings = Vec::new();
         if let Some(app) = self.app() {
             warnings.extend(app.membership().ok().and_then(|membership| membership.problem()));

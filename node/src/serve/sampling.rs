@@ -129,10 +129,10 @@ mod tests {
     #[test]
     fn a_sample_covers_only_new_requests() {
         let before = totals(1000, 5, [1005, 1005, 1005]);
-        let sample = totals(1098, 7, [1030, 1080, 1105]).since(&before, Timestamp(1));
+        let sample = totals(1098, 7, [1030, 1080, 1105]).since(&before, Timestamp::from_unix_ms(1));
         assert_eq!((sample.requests, sample.errors), (100, 2));
         assert_eq!((sample.p50.as_millis(), sample.p99.as_millis()), (55, 100));
         assert_eq!(sample.log_sync_p99, Duration::ZERO);
-        assert_eq!(before.since(&before, Timestamp(2)).p99, Duration::ZERO);
+        assert_eq!(before.since(&before, Timestamp::from_unix_ms(2)).p99, Duration::ZERO);
     }
 }

@@ -39,7 +39,7 @@ macro_rules! declare_ids {
             /// The time of its creation.
             pub fn time(&self) -> $crate::timestamp::Timestamp {
                 let [a, b, c, d, e, f, ..] = self.0;
-                $crate::timestamp::Timestamp(u64::from_be_bytes([0, 0, a, b, c, d, e, f]))
+                $crate::timestamp::Timestamp::from_unix_ms(u64::from_be_bytes([0, 0, a, b, c, d, e, f]))
             }
 
             /// The random bits, without the time.

@@ -17,9 +17,9 @@ const LAST_MS: u64 = 253_402_300_799_999;
 /// Unix milliseconds. The text form is `2025-01-15T10:30:00Z`: whole seconds, UTC.
 ///
 /// Comparisons and calculations report to [`crate::dependencies`], so that a cached value ends exactly on time.
-/// A rule that a token check uses must therefore not calculate with the bare number of the present time.
+/// The number is private, so that no rule reads it without a report.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Timestamp(pub u64);
+pub struct Timestamp(u64);
 
 impl Ord for Timestamp {
     #[inline]
@@ -37,30 +37,52 @@ impl PartialOrd for Timestamp {
 }
 
 impl Timestamp {
-    /// The number for a calculation.
-    fn millis(self) -> u64 {
+    /// The start of 1970, before all records.
+    pub const MIN: Self = Self(0);
+    /// A time that never comes.
+    pub const MAX: Self = Self(u64::MAX);
+
+    /// Creates a time from Unix milliseconds.
+    pub const fn from_unix_ms(ms: u64) -> Self {
+        Self(ms)
+    }
+
+    /// Unix milliseconds. A cached value that reads them from the present time lasts one millisecond, so prefer a
+    /// comparison.
+    #[inline]
+    pub fn unix_ms(self) -> u64 {
         report_calculation(self);
+        self.0
+    }
+
+    /// The number, for the module that receives the reports.
+    pub(crate) const fn unreported_ms(self) -> u64 {
         self.0
     }
 
     /// Unix seconds, rounded down.
     pub fn unix_seconds(self) -> u64 {
-        self.millis() / 1000
+        self.unix_ms() / 1000
     }
 
     /// Adds `span`.
     pub fn after(self, span: Duration) -> Self {
-        Self(self.millis().saturating_add(u64::try_from(span.as_millis()).unwrap_or(u64::MAX)))
+        self.after_ms(u64::try_from(span.as_millis()).unwrap_or(u64::MAX))
+    }
+
+    /// Adds milliseconds.
+    pub fn after_ms(self, ms: u64) -> Self {
+        Self(self.unix_ms().saturating_add(ms))
     }
 
     /// The absolute difference between two moments.
     pub fn distance(self, other: Self) -> Duration {
-        Duration::from_millis(self.millis().abs_diff(other.millis()))
+        Duration::from_millis(self.unix_ms().abs_diff(other.unix_ms()))
     }
 
     /// Time since `earlier`; zero if that is in the future.
     pub fn since(self, earlier: Self) -> Duration {
-        Duration::from_millis(self.millis().saturating_sub(earlier.millis()))
+        Duration::from_millis(self.unix_ms().saturating_sub(earlier.unix_ms()))
     }
 }
 

@@ -175,7 +175,7 @@ fn the_end_of_an_authorship_takes_steps_and_spares_what_a_later_role_has_issued(
             context.record_author::<User>(user(number), Ending::listed("user", number))
         });
     }
-    for (until, expected) in [(None, 250), (Some(Timestamp(1)), 0)] {
+    for (until, expected) in [(None, 250), (Some(Timestamp::from_unix_ms(1)), 0)] {
         let tenants = vec![(TENANT, until)];
         let first = world.propose(EndAuthorship { administrator: id(1), tenants, after: None });
         let first = first.expect("a step");

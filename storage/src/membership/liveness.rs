@@ -143,7 +143,7 @@ mod tests {
             supersedes: Vec::new(),
             peers: BTreeMap::from([(2, there.clone()), (3, nowhere)]),
         };
-        let found = live_members(&node_identity, None, Timestamp(0)).await;
+        let found = live_members(&node_identity, None, Timestamp::MIN).await;
         assert_eq!(found, [LiveMember { node: 2, address: there, is_authenticated: false }]);
     }
 }

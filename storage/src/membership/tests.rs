@@ -76,7 +76,7 @@ impl Logic for LaterRules {
 
 fn now() -> Timestamp {
     let since = UNIX_EPOCH.elapsed().expect("a clock");
-    Timestamp(u64::try_from(since.as_millis()).expect("a time"))
+    Timestamp::from_unix_ms(u64::try_from(since.as_millis()).expect("a time"))
 }
 
 fn secrets() -> Secrets {

@@ -144,7 +144,7 @@ impl Record for FailedDelivery {
     type Key<'a> = (WebhookId, DeliveryId);
 
     fn expires(&self) -> Option<Timestamp> {
-        Some(Timestamp(self.0.last_attempt.at.0.saturating_add(LISTED_MS)))
+        Some(self.0.last_attempt.at.after_ms(LISTED_MS))
     }
 }
 

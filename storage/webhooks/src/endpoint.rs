@@ -374,7 +374,7 @@ impl Command for RotateSecret {
         let mut webhook = Webhook::managed(context, self.id)?;
         context.require_feature(Feature::EventDelivery)?;
         context.record_author::<Webhook>(self.id, Ending::listed("webhook", self.id))?;
-        let expires = Timestamp(context.now.0.saturating_add(self.grace_ms));
+        let expires = context.now.after_ms(self.grace_ms);
         let secret = std::mem::replace(&mut webhook.secret, self.secret);
         webhook.previous_secret = Some(PreviousSecret { secret, expires });
         webhook.record(context, UPDATED);

@@ -38,7 +38,7 @@ fn create(id: WebhookId) -> Create {
 fn delivery(number: u8, at: Timestamp, state: DeliveryState) -> Delivery {
     let status = if state == DeliveryState::Delivered { 200 } else { 500 };
     Delivery {
-        id: DeliveryId::new(at.0, number.into()),
+        id: DeliveryId::new(at.unix_ms(), number.into()),
         sequence: number.into(),
         event: EventId::new(1, number.into()),
         event_type: "user.created".into(),
@@ -138,7 +138,7 @@ fn only_failed_deliveries_have_records_and_the_log_is_bounded() {
 fn dead_deliveries_displace_none_that_is_retried() {
     let mut world = World::with_webhook();
     let retrying = delivery(1, START, DeliveryState::Retrying { next: START.after(HOUR) });
-    let dead = (1..=1100).map(|ms| delivery(2, Timestamp(START.0 + ms), DeliveryState::Dead));
+    let dead = (1..=1100).map(|ms| delivery(2, START.after_ms(ms), DeliveryState::Dead));
     world.report(at(2), std::iter::once(retrying.clone()).chain(dead).collect());
     let failed = Delivery::failed(&world.view(), HOOK).expect("deliveries");
     assert_eq!((failed.len(), &failed[0]), (1000, &retrying));

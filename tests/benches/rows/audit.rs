@@ -113,7 +113,7 @@ fn export() -> String {
         let agent = "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0";
         let proposal = Proposal {
             tenant: TENANT,
-            proposed: Timestamp(1_736_937_000_000 + u64::from(number) * 1000),
+            proposed: Timestamp::from_unix_ms(1_736_937_000_000 + u64::from(number) * 1000),
             seed: [number as u8; 32],
             mail_channel: Channel::Mail,
             default_self_service: Default::default(),

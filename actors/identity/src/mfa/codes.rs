@@ -171,13 +171,13 @@ mod tests {
             (2_000_000_000, "279037"),
             (20_000_000_000, "353130"),
         ] {
-            let step = seed.step_of(code, Timestamp(seconds * 1000));
+            let step = seed.step_of(code, Timestamp::from_unix_ms(seconds * 1000));
             assert_eq!(step, Some(seconds / 30), "{code}");
         }
-        let at = |seconds: u64| seed.step_of("287082", Timestamp(seconds * 1000));
+        let at = |seconds: u64| seed.step_of("287082", Timestamp::from_unix_ms(seconds * 1000));
         assert_eq!((at(29), at(89), at(119)), (Some(1), Some(1), None), "neighbours, no more");
         for code in ["287 082", "287-082", "\u{ff12}\u{ff18}\u{ff17}\u{ff10}\u{ff18}\u{ff12}"] {
-            assert_eq!(seed.step_of(code, Timestamp(59_000)), Some(1), "{code}");
+            assert_eq!(seed.step_of(code, Timestamp::from_unix_ms(59_000)), Some(1), "{code}");
         }
     }
 

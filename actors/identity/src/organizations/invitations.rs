@@ -183,8 +183,8 @@ impl<'a> Invitations<'a> {
                 message,
                 invited_by: None,
                 token: mail.token,
-                created: Timestamp(ms),
-                expires: Timestamp(ms),
+                created: Timestamp::from_unix_ms(ms),
+                expires: Timestamp::from_unix_ms(ms),
             };
             let limit = self.tenant.node().mail_limits.invitation;
             PreparedCommand::new(&Invite { invitation, mail, limit })

@@ -85,7 +85,7 @@ impl Organizations<'_> {
             max_members: new.max_members,
             settings: new.settings,
             // The time of the entry replaces it.
-            created: Timestamp(ms),
+            created: Timestamp::from_unix_ms(ms),
         };
         let create = Create { organization, has_derived_slug, owner: new.owner };
         let organization = self.tenant.propose(context, create).await?;

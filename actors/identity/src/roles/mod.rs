@@ -157,7 +157,7 @@ impl<'a> Roles<'a> {
             name: new.name,
             description: new.description,
             permissions: new.permissions,
-            created: Timestamp(ms),
+            created: Timestamp::from_unix_ms(ms),
         };
         let role = self.tenant.propose(context, CreateRole { role }).await?;
         Ok(RoleInfo::of_custom(role, 0))

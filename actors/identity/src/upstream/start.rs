@@ -233,7 +233,7 @@ pub(super) struct FlowSecrets<'a> {
 impl<'a> FlowSecrets<'a> {
     fn to_text(&self) -> Zeroizing<String> {
         let Self { verifier, nonce, demand, challenge } = self;
-        let demand = demand.map(|LoginDemand(time)| time.0.to_string()).unwrap_or_default();
+        let demand = demand.map(|LoginDemand(time)| time.unix_ms().to_string()).unwrap_or_default();
         let challenge = challenge.as_ref().map(|challenge| format!(" {}", challenge.encode()));
         format!("{verifier} {nonce} {demand}{}", challenge.unwrap_or_default()).into()
     }
@@ -243,7 +243,11 @@ impl<'a> FlowSecrets<'a> {
         let (Some(verifier), Some(nonce)) = (parts.next(), parts.next()) else {
             return Err(RequestError::unavailable("the secrets of a flow are incomplete"));
         };
-        let demand = parts.next().and_then(|ms| ms.parse().ok()).map(Timestamp).map(LoginDemand);
+        let demand = parts
+            .next()
+            .and_then(|ms| ms.parse().ok())
+            .map(Timestamp::from_unix_ms)
+            .map(LoginDemand);
         let challenge =
             parts.next().map(|text| pkce::challenge(Some(text), Some(Challenge::METHOD)));
         Ok(Self { verifier, nonce, demand, challenge: challenge.transpose()?.flatten() })

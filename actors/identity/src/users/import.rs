@@ -244,7 +244,7 @@ impl RunningImport {
         // Ids are in the order of creation, which searches rely on.
         let created = user.created.unwrap_or_else(|| self.tenant.node().clock.now());
         Ok(storage::ImportedUser {
-            id: UserId::new(created.0, random),
+            id: UserId::new(created.unix_ms(), random),
             kept_id: user.kept_id,
             external_id: user.external_id,
             created: user.created,

@@ -170,8 +170,8 @@ impl Search {
     ) -> Result<Page<User>, StorageError> {
         // Ids are in the order of their times.
         let position = |ms| self.order.position(UserId::new(ms, 0));
-        let earliest = self.created_after.map(|at| position(at.0.saturating_sub(SLACK_MS)));
-        let latest = self.created_before.map(|at| position(at.0.saturating_add(SLACK_MS)));
+        let earliest = self.created_after.map(|at| position(at.unix_ms().saturating_sub(SLACK_MS)));
+        let latest = self.created_before.map(|at| position(at.unix_ms().saturating_add(SLACK_MS)));
         let (first, last) = match self.order {
             Order::Oldest => (earliest, latest),
             Order::Newest => (latest, earliest),
@@ -239,8 +239,8 @@ mod tests {
                 avatar: None,
                 locale: None,
                 mfa_enabled: false,
-                created: Timestamp(number as u64),
-                last_active: Timestamp(number as u64),
+                created: Timestamp::from_unix_ms(number as u64),
+                last_active: Timestamp::from_unix_ms(number as u64),
                 metadata: "{}".into(),
             },
             password: None,

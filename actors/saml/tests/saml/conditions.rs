@@ -137,7 +137,11 @@ fn an_assertion_is_valid_exactly_until_its_id_may_be_forgotten() {
     ] {
         let (xml, end) = (response(&signed(&assertion)), at(end));
         assert_eq!(accepted(&xml).expires_at, end);
-        validate(Validation { now: Timestamp(end.0 - 1), ..validation() }, &xml).unwrap();
+        validate(
+            Validation { now: Timestamp::from_unix_ms(end.unix_ms() - 1), ..validation() },
+            &xml,
+        )
+        .unwrap();
         let late = validate(Validation { now: end, ..validation() }, &xml);
         assert_eq!(late.unwrap_err().reason, Time);
     }

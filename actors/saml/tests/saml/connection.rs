@@ -8,7 +8,7 @@ use janua_base::timestamp::Timestamp;
 use janua_saml::{AttributeMapping, Certificate, IdentityProvider, ServiceProvider, Validation};
 
 /// 2026-03-01T12:00:00Z.
-pub const NOW: Timestamp = Timestamp(1_772_366_400_000);
+pub const NOW: Timestamp = Timestamp::from_unix_ms(1_772_366_400_000);
 pub const SP: ServiceProvider<'static> = ServiceProvider {
     entity_ids: &["https://sp.test/saml"],
     acs_urls: &["https://sp.test/saml/acs"],
@@ -29,7 +29,8 @@ pub fn der(pem: &str, label: &str) -> Vec<u8> {
 
 /// The identity provider with the certificates in `pems`, all of them expired.
 pub fn trusting(pems: &[&str]) -> IdentityProvider {
-    let certificate = |pem| Certificate { der: der(pem, "CERTIFICATE"), expires_at: Timestamp(0) };
+    let certificate =
+        |pem| Certificate { der: der(pem, "CERTIFICATE"), expires_at: Timestamp::MIN };
     IdentityProvider {
         entity_id: "https://idp.test".into(),
         sso_url: "https://idp.test/sso".into(),

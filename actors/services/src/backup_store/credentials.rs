@@ -77,7 +77,7 @@ impl CredentialSource {
     /// Requests a renewal after a failed request, because the session may have been revoked.
     pub fn renew_early(&self) {
         if let Some(session) = &mut *self.session.lock() {
-            session.renewal = Timestamp(0);
+            session.renewal = Timestamp::MIN;
         }
     }
 }

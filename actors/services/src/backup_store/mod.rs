@@ -118,8 +118,9 @@ mod tests {
     async fn a_directory_loses_only_old_backups_of_the_same_cluster() {
         let directory = tempfile::tempdir().expect("a directory");
         let store = BackupStore::Directory(directory.path().into());
-        let name =
-            |cluster: u8, second: u64| BackupName::new([cluster; 16], Timestamp(second * 1000));
+        let name = |cluster: u8, second: u64| {
+            BackupName::new([cluster; 16], Timestamp::from_unix_ms(second * 1000))
+        };
         let content = || stream::iter([Ok(vec![1, 2]), Ok(vec![3])]);
         let foreign = ["notes.txt".to_owned(), format!("{}.copy", name(1, 1).as_str())];
         let abandoned = format!("{}.partial", name(1, 0).as_str());
@@ -141,7 +142,7 @@ mod tests {
     async fn files_with_later_names_displace_no_backup() {
         let directory = tempfile::tempdir().expect("a directory");
         let store = BackupStore::Directory(directory.path().into());
-        let name = |ms| BackupName::new([1; 16], Timestamp(ms));
+        let name = |ms| BackupName::new([1; 16], Timestamp::from_unix_ms(ms));
         for name in [10, 20, 21, 22, 30, 80, 90, 91].map(name) {
             std::fs::write(directory.path().join(name.as_str()), "").expect("a file");
         }

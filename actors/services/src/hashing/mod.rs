@@ -224,7 +224,7 @@ mod tests {
     const QUICK: Cost = Cost { memory_kib: 32, iterations: 1, parallelism: 1 };
 
     fn stored(phc: String) -> Password {
-        Password::new(phc, 1, Timestamp(0))
+        Password::new(phc, 1, Timestamp::MIN)
     }
 
     #[test]

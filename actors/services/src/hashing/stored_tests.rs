@@ -46,7 +46,7 @@ const SHA1: &str = "$pbkdf2$1000$AAECAwQFBgcICQoLDA0ODw$hxLSdAFBPn.J8jBEXS0rWYTv
 const OURS: Cost = Cost { memory_kib: 32, iterations: 1, parallelism: 1 };
 
 fn stored(text: &str) -> Password {
-    Password::new(text.into(), 1, Timestamp(0))
+    Password::new(text.into(), 1, Timestamp::MIN)
 }
 
 fn shown(password: &str, text: &str) -> PasswordCheck {

@@ -269,7 +269,7 @@ mod tests {
         let id = MessageId::new(1, 2);
         let mail = |to, subject| Mail {
             id,
-            date: Timestamp(0),
+            date: Timestamp::MIN,
             from: "Janua <no-reply@example.com>",
             to,
             subject,

@@ -66,7 +66,7 @@ impl Claims {
             let text = as_text(value)?;
             match text.parse::<f64>() {
                 Ok(seconds) if (0.0..1e12).contains(&seconds) => {
-                    Some(Timestamp(0).after(Duration::from_secs_f64(seconds)))
+                    Some(Timestamp::MIN.after(Duration::from_secs_f64(seconds)))
                 }
                 Ok(_) => None,
                 Err(_) => text.parse().ok(),
@@ -140,7 +140,8 @@ mod tests {
 
     #[test]
     fn times_have_several_forms() {
-        let time = |value: Value| claims(json!({ "exp": value })).time("exp").map(|time| time.0);
+        let time =
+            |value: Value| claims(json!({ "exp": value })).time("exp").map(|time| time.unix_ms());
         assert_eq!(time(json!(1_736_937_000)), Some(1_736_937_000_000));
         assert_eq!(time(json!(1_736_937_000.5)), Some(1_736_937_000_500));
         assert_eq!(time(json!("1736937000")), Some(1_736_937_000_000));

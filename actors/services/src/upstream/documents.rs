@@ -292,7 +292,7 @@ mod tests {
     #[test]
     fn requests_for_unknown_keys_are_limited() {
         let mut slot = Slot::default();
-        let now = Timestamp(1_736_937_000_000);
+        let now = Timestamp::from_unix_ms(1_736_937_000_000);
         let allowed = (0..10).filter(|_| slot.may_refresh(now)).count();
         assert_eq!(allowed, REFRESHES as usize);
         assert!(slot.may_refresh(now.after(REFRESH_WINDOW)));

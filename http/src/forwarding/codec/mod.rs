@@ -220,7 +220,7 @@ fn known(
         out.put_u32(token.key);
         out.put_slice(token.user.as_bytes());
         out.put_slice(token.session.as_bytes());
-        out.put_u64(token.expires.0);
+        out.put_u64(token.expires.unix_ms());
     }
     if let Some(limit_status) = limit_status {
         short(out, limit_status.bucket.as_bytes());
@@ -253,7 +253,7 @@ fn read_token(from: &mut Bytes) -> Option<VerifiedToken> {
         key,
         user: UserId::from_bytes(user),
         session: SessionId::from_bytes(session),
-        expires: Timestamp(from.try_get_u64().ok()?),
+        expires: Timestamp::from_unix_ms(from.try_get_u64().ok()?),
     })
 }
 

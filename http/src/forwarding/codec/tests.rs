@@ -25,7 +25,7 @@ fn token() -> VerifiedToken {
         key: 6,
         user: UserId::new(1, 2),
         session: SessionId::new(3, 4),
-        expires: Timestamp(5),
+        expires: Timestamp::from_unix_ms(5),
     }
 }
 

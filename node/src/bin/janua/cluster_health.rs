@@ -71,6 +71,6 @@ mod tests {
         });
         let expected =
             "degraded: node-3 unreachable for 70 s; tolerates 0 failures\nwarning: a problem\n";
-        assert_eq!(verdict(&status, Timestamp(80_000)), expected);
+        assert_eq!(verdict(&status, Timestamp::from_unix_ms(80_000)), expected);
     }
 }

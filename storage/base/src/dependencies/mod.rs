@@ -50,7 +50,7 @@ pub struct Dependencies {
 impl Dependencies {
     /// True if the computation would have the same result at this time.
     pub fn are_valid_at(&self, now: Timestamp) -> bool {
-        (self.period.start..self.period.end).contains(&now.0) && self.are_unchanged()
+        (self.period.start..self.period.end).contains(&now.unreported_ms()) && self.are_unchanged()
     }
 
     /// True if no record has changed. This is sufficient for a computation that reads no clock.
@@ -60,7 +60,11 @@ impl Dependencies {
 
     /// Adds these dependencies to the running computation, which uses their value.
     pub fn inherit(&self) {
-        end_at(if self.period.is_empty() { Timestamp(0) } else { Timestamp(self.period.end) });
+        end_at(if self.period.is_empty() {
+            Timestamp::MIN
+        } else {
+            Timestamp::from_unix_ms(self.period.end)
+        });
         for watch in &self.watches {
             add_watch(|known| std::ptr::eq(known, &**watch), || watch.clone());
         }
@@ -83,7 +87,7 @@ pub fn record<T>(now: Timestamp, compute: impl FnOnce() -> T) -> (T, Dependencie
         }
     }
 
-    let unlimited = Period { start: now.0, end: u64::MAX };
+    let unlimited = Period { start: now.unreported_ms(), end: u64::MAX };
     let _outer = Outer(PERIOD.replace(Some(unlimited)), WATCHES.replace(Vec::with_capacity(16)));
     let value = compute();
     let period = PERIOD.get().unwrap_or(unlimited);
@@ -92,34 +96,36 @@ pub fn record<T>(now: Timestamp, compute: impl FnOnce() -> T) -> (T, Dependencie
 
 /// The time of the running computation, if there is one.
 pub fn frozen_time() -> Option<Timestamp> {
-    PERIOD.get().map(|period| Timestamp(period.start))
+    PERIOD.get().map(|period| Timestamp::from_unix_ms(period.start))
 }
 
 /// Limits the reuse of the running computation's value to the time before `end`.
 pub fn end_at(end: Timestamp) {
-    PERIOD.set(PERIOD.get().map(|period| Period { end: period.end.min(end.0), ..period }));
+    PERIOD.set(
+        PERIOD.get().map(|period| Period { end: period.end.min(end.unreported_ms()), ..period }),
+    );
 }
 
 /// Forbids the reuse of the running computation's value. It has an effect, or an input that is not recorded.
 pub fn forbid_reuse() {
-    end_at(Timestamp(0));
+    end_at(Timestamp::MIN);
 }
 
 /// Reports a comparison. Its result may change when the present reaches one of the times.
 #[inline]
 pub(crate) fn report_comparison(times: [Timestamp; 2]) {
     let Some(Period { start, .. }) = PERIOD.get() else { return };
-    if times == [Timestamp(start); 2] {
-        end_at(Timestamp(start.saturating_add(1)));
+    if times == [Timestamp::from_unix_ms(start); 2] {
+        end_at(Timestamp::from_unix_ms(start.saturating_add(1)));
     }
-    times.into_iter().filter(|time| time.0 > start).for_each(end_at);
+    times.into_iter().filter(|time| time.unreported_ms() > start).for_each(end_at);
 }
 
 /// Reports a calculation with a time. If that is the present, the result changes with the next millisecond.
 #[inline]
 pub(crate) fn report_calculation(time: Timestamp) {
     if frozen_time() == Some(time) {
-        end_at(Timestamp(time.0.saturating_add(1)));
+        end_at(Timestamp::from_unix_ms(time.unreported_ms().saturating_add(1)));
     }
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::*;
 
-const NOW: Timestamp = Timestamp(1000);
+const NOW: Timestamp = Timestamp::from_unix_ms(1000);
 
 fn write(watches: &Watches, key: &str) {
     watches.change([key.as_bytes().to_vec()].iter(), || {});
@@ -35,21 +35,23 @@ fn a_long_prefix_is_watched() {
 
 #[test]
 fn a_value_ends_at_the_first_future_time_that_it_has_compared() {
-    let (_, read) = record(NOW, || [900, 3000, 2000].map(|time| Timestamp(time) <= NOW));
-    let valid = [999, 1000, 1999, 2000].map(|time| read.are_valid_at(Timestamp(time)));
+    let (_, read) =
+        record(NOW, || [900, 3000, 2000].map(|time| Timestamp::from_unix_ms(time) <= NOW));
+    let valid =
+        [999, 1000, 1999, 2000].map(|time| read.are_valid_at(Timestamp::from_unix_ms(time)));
     assert_eq!(valid, [false, true, true, false]);
 }
 
 #[test]
 fn a_calculation_with_the_present_lasts_one_millisecond() {
     let all = [
-        record(NOW, || NOW.since(Timestamp(1))).1,
-        record(NOW, || Timestamp(5000).since(NOW)).1,
+        record(NOW, || NOW.since(Timestamp::from_unix_ms(1))).1,
+        record(NOW, || Timestamp::from_unix_ms(5000).since(NOW)).1,
         record(NOW, || NOW.after(Duration::from_secs(1))).1,
         record(NOW, || NOW.unix_seconds()).1,
-        record(NOW, || Timestamp(1000) < NOW).1,
+        record(NOW, || Timestamp::from_unix_ms(1000) < NOW).1,
     ];
-    assert!(all.iter().all(|read| read.are_valid_at(NOW) && !read.are_valid_at(Timestamp(1001))));
+    assert!(all.iter().all(|read| read.are_valid_at(NOW) && !read.are_valid_at(Timestamp::from_unix_ms(1001))));
 }
 
 #[test]

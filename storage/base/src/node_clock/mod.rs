@@ -86,7 +86,7 @@ impl NodeClock {
         let (system, uptime) = self.read();
         let mut state = self.state.lock();
         state.correct(system, uptime);
-        Timestamp(uptime.saturating_add(state.offset).max(0).cast_unsigned())
+        Timestamp::from_unix_ms(uptime.saturating_add(state.offset).max(0).cast_unsigned())
     }
 
     /// True if a time is ahead of this node's time.

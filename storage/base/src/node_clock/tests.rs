@@ -25,7 +25,7 @@ impl Machine {
             move || clock.load(Ordering::Relaxed)
         };
         let (up, wrong) = (read(&uptime), read(&error));
-        let system = move || Timestamp((START + up() + wrong()).cast_unsigned());
+        let system = move || Timestamp::from_unix_ms((START + up() + wrong()).cast_unsigned());
         let up = read(&uptime);
         let up = move || Duration::from_millis(up().cast_unsigned());
         let clock = NodeClock::with_uptime(Arc::new(system), Arc::new(up));
@@ -43,7 +43,7 @@ impl Machine {
     /// Error of the time of the node.
     fn error(&self) -> i64 {
         let right = START + self.uptime.load(Ordering::Relaxed);
-        self.clock.now().0.cast_signed() - right
+        self.clock.now().unix_ms().cast_signed() - right
     }
 
     /// Advances the time by a second, in which the clocks of the other nodes are read.
@@ -51,7 +51,7 @@ impl Machine {
         self.pass(SECOND);
         let right = START + self.uptime.load(Ordering::Relaxed);
         for (node, error) in (2..).zip(errors) {
-            let theirs = Timestamp((right + error).cast_unsigned());
+            let theirs = Timestamp::from_unix_ms((right + error).cast_unsigned());
             self.clock.compare(node, theirs, errors.len() + 1);
         }
     }

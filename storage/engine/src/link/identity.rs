@@ -213,7 +213,7 @@ fn issue(
     // Each certificate has the node's own name, and a common one for clients that do not know the
     // node's number.
     let mut leaf = CertificateParams::new(vec![name(node), ANY.to_owned()])?;
-    let now = OffsetDateTime::UNIX_EPOCH + Duration::from_millis(now.0);
+    let now = OffsetDateTime::UNIX_EPOCH + Duration::from_millis(now.unix_ms());
     (leaf.not_before, leaf.not_after) = (now - GOOD_FOR, now + GOOD_FOR);
     leaf.distinguished_name.push(DnType::CommonName, format!("janua node {node}"));
     leaf.extended_key_usages =
@@ -262,7 +262,7 @@ mod tests {
     #[test]
     fn a_certificate_names_only_its_node() {
         let secret = Secret::given("a secret of the cluster's members");
-        let (certificate, _) = issue(&secret, 3, Timestamp(0)).expect("a certificate");
+        let (certificate, _) = issue(&secret, 3, Timestamp::MIN).expect("a certificate");
         assert!(is_of(&certificate, 3));
         assert!(!is_of(&certificate, 4));
     }
@@ -270,11 +270,12 @@ mod tests {
     #[test]
     fn a_certificate_identifies_its_cluster_secret() {
         let issued_with = |secret| {
-            let (certificate, _) = issue(&Secret::given(secret), 3, Timestamp(0)).expect("issued");
+            let (certificate, _) =
+                issue(&Secret::given(secret), 3, Timestamp::MIN).expect("issued");
             Authority::of(&certificate).expect("an authority")
         };
         let secrets = Secrets { own: Secret::given("one"), also: Some(Secret::given("two")) };
-        let identity = Identity::new(&secrets, 3, Timestamp(0)).expect("an identity");
+        let identity = Identity::new(&secrets, 3, Timestamp::MIN).expect("an identity");
         assert!(identity.trusts(&issued_with("one")) && identity.trusts(&issued_with("two")));
         assert!(!identity.trusts(&issued_with("three")));
     }

@@ -30,7 +30,7 @@ pub(super) fn secrets(own: &str, also: Option<&str>) -> Secrets {
 
 pub(super) fn now() -> Timestamp {
     let since = std::time::UNIX_EPOCH.elapsed().expect("a clock");
-    Timestamp(u64::try_from(since.as_millis()).expect("a time"))
+    Timestamp::from_unix_ms(u64::try_from(since.as_millis()).expect("a time"))
 }
 
 pub(super) fn clock() -> Arc<NodeClock> {
@@ -375,8 +375,9 @@ async fn secrets_are_rotated_without_losing_connections() {
 async fn a_certificate_is_valid_for_a_month() {
     let (_one, address) = echo(1).await;
     for (days, good) in [(-40, false), (-20, true), (20, true), (40, false)] {
-        let then = now().0.saturating_add_signed(days * 24 * 3_600_000);
-        let two = Identity::new(&secrets(SECRET, None), 2, Timestamp(then)).expect("an identity");
+        let then = now().unix_ms().saturating_add_signed(days * 24 * 3_600_000);
+        let two = Identity::new(&secrets(SECRET, None), 2, Timestamp::from_unix_ms(then))
+            .expect("an identity");
         let connected = connect(&two, &address, Channel::Control, hello(2, 1)).await;
         assert_eq!(connected.is_ok(), good, "made {days} days from now");
     }

@@ -212,9 +212,9 @@ impl Shard {
     /// Returns the level for a party's proposal of this time: that of this node, or a worse one of the other voters.
     pub fn space_level(&self, party: u32, proposed: Timestamp) -> SpaceLevel {
         let space = self.core.store.space();
-        if space.measured_ms.load(Ordering::Relaxed).abs_diff(proposed.0) > MAX_AGE_MS {
+        if space.measured_ms.load(Ordering::Relaxed).abs_diff(proposed.unix_ms()) > MAX_AGE_MS {
             space.measure();
-            space.measured_ms.store(proposed.0, Ordering::Relaxed);
+            space.measured_ms.store(proposed.unix_ms(), Ordering::Relaxed);
         }
         let of_voters = self.voter_level().map_or(0, |level| level.load(Ordering::Relaxed));
         let of_voters = SpaceLevel::ALL[usize::from(of_voters)];

@@ -71,7 +71,7 @@ impl Shares {
 
     /// Returns the level that applies to a party at a time.
     pub fn level_of(&mut self, party: u32, now: Timestamp) -> SpaceLevel {
-        if now.0.abs_diff(self.since.0) > PERIOD_MS {
+        if now.unix_ms().abs_diff(self.since.unix_ms()) > PERIOD_MS {
             (self.since, self.parties) = (now, BTreeMap::new());
         }
         let steps = self.parties.get(&party).map_or(0, |share| share.halvings(self.left) as usize);
@@ -86,7 +86,7 @@ mod tests {
     use super::*;
     use crate::MIB;
 
-    const NOW: Timestamp = Timestamp(PERIOD_MS);
+    const NOW: Timestamp = Timestamp::from_unix_ms(PERIOD_MS);
 
     /// A disk below its reserve, with 64 MiB for logins.
     struct Disk(Shares, u64);
@@ -158,6 +158,6 @@ mod tests {
         disk.fill(1, Low);
         disk.leave(64 * MIB);
         assert_eq!(disk.fill(1, Low), 32);
-        assert_eq!(disk.0.level_of(1, Timestamp(3 * PERIOD_MS)), Low);
+        assert_eq!(disk.0.level_of(1, Timestamp::from_unix_ms(3 * PERIOD_MS)), Low);
     }
 }

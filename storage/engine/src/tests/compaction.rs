@@ -26,7 +26,7 @@ impl Logic for LastEntry {
     }
 
     fn next_expiry(&self, records: &dyn Records) -> Result<Option<Timestamp>, StorageError> {
-        Ok((records.get(KEY)? == Some(OLD.into())).then_some(Timestamp(DAY)))
+        Ok((records.get(KEY)? == Some(OLD.into())).then_some(Timestamp::from_unix_ms(DAY)))
     }
 }
 
@@ -42,7 +42,7 @@ async fn set(shards: &Shards, day: u64, value: &'static str) {
 }
 
 async fn check(shards: &Shards, day: u64) {
-    let now = Timestamp(day * DAY);
+    let now = Timestamp::from_unix_ms(day * DAY);
     Schedule::open(shards.compactor.clone(), WEEK, now).check(now).await.expect("a check");
 }
 

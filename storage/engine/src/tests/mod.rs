@@ -73,7 +73,11 @@ fn proposal(number: u64) -> Payload {
 fn large_proposal(number: u64, bytes: usize) -> Payload {
     let mut content = number.to_be_bytes().to_vec();
     content.resize(bytes, b'x');
-    Payload { proposed: Timestamp(number), data_version: version::OLDEST, content: content.into() }
+    Payload {
+        proposed: Timestamp::from_unix_ms(number),
+        data_version: version::OLDEST,
+        content: content.into(),
+    }
 }
 
 fn number_of(entry: &[u8]) -> u64 {

@@ -115,7 +115,7 @@ impl Schedule {
         let (connection, number, tenant) = (self.connection, self.newest + 1, context.tenant);
         let run = Run {
             id: RunId::new(
-                context.now.0,
+                context.now.unix_ms(),
                 u128::from_be_bytes(*connection.as_bytes()) ^ u128::from(number),
             ),
             connection,

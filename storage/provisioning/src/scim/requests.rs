@@ -78,7 +78,7 @@ impl Command for RecordRequest {
         let mut requests = earlier.map(|earlier| earlier.requests).unwrap_or_default();
         requests.drain(..(requests.len() + 1).saturating_sub(KEPT));
         requests.push(ScimClientRequest { time: context.now, request, status, reason });
-        let expires = Timestamp(context.now.0.saturating_add(KEPT_MS));
+        let expires = context.now.after_ms(KEPT_MS);
         context
             .put::<ScimClientRequests>(organization, &ScimClientRequests { requests, expires })?;
         Ok(())

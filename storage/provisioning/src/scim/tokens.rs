@@ -157,7 +157,7 @@ impl Command for IssueToken {
             let token = context.get::<ScimToken>(present.current)?;
             present.revoke(context);
             if let Some(token) = token.filter(|_| self.grace_ms > 0) {
-                let expires = Timestamp(context.now.0.saturating_add(self.grace_ms));
+                let expires = context.now.after_ms(self.grace_ms);
                 let token = ScimToken { expires: Some(expires), ..token };
                 context.put::<ScimToken>(present.current, &token)?;
                 replaced_until = Some(expires);

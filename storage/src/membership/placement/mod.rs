@@ -178,7 +178,7 @@ pub(super) mod tests {
             state,
             version: Version { protocol: 1, data: 1, program: [0, 1, 0] },
             incarnation: 1,
-            joined: Timestamp(0),
+            joined: Timestamp::MIN,
             ticket: None,
         }
     }

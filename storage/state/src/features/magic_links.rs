@@ -104,7 +104,7 @@ impl Send {
     ) -> Result<MailRequested, ApplyError> {
         let level = self.limit.take(context, &self.email)?;
         outbox::require_space(context)?;
-        let expires = Timestamp(context.now.0.saturating_add(self.mail.mail.ttl_ms));
+        let expires = context.now.after_ms(self.mail.mail.ttl_ms);
         let user = context.view().user_by_email(&self.email)?;
         let is_accepted = match &user {
             Some(user) => user.status != Status::Suspended && user.ldap.is_none(),

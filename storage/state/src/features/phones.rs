@@ -139,7 +139,7 @@ impl Command for SendCode {
         }
         count(context, &self.number, self.rate)?;
         count(context, &profile.id.to_string(), self.rate.times(NUMBERS_OF_USER))?;
-        let expires = Timestamp(context.now.0.saturating_add(self.message.ttl_ms));
+        let expires = context.now.after_ms(self.message.ttl_ms);
         let state = CodeState::Pending { guesses: 0 };
         let code = PhoneCode { number: self.number, code: self.code, state, expires };
         context.put::<PhoneCode>(profile.id, &code)?;

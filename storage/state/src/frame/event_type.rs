@@ -119,7 +119,7 @@ impl EventType {
 
     /// An event of the type with typical values, for the documents.
     pub fn example(&self) -> Event {
-        const TIME: Timestamp = Timestamp(1_736_937_000_000);
+        const TIME: Timestamp = Timestamp::from_unix_ms(1_736_937_000_000);
         let details = self.details.iter().map(|detail| (detail.name.into(), detail.example()));
         Event {
             id: EventId::new(TIME.0, 1),

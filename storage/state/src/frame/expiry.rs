@@ -79,7 +79,7 @@ fn entry_key(at: Timestamp, key: &[u8]) -> Vec<u8> {
 
 /// The time of the first entry, if there is one.
 pub fn earliest(records: &dyn Records) -> Result<Option<Timestamp>, StorageError> {
-    let first = due_entries(records, Timestamp(u64::MAX), 1, |_, _| false)?;
+    let first = due_entries(records, Timestamp::MAX, 1, |_, _| false)?;
     Ok(first.first().map(|(at, _)| *at))
 }
 
@@ -96,7 +96,7 @@ pub fn due_entries(
         let Some((time, key)) = entry[index.len()..].split_first_chunk() else {
             return ControlFlow::Continue(());
         };
-        let at = Timestamp(u64::from_be_bytes(*time));
+        let at = Timestamp::from_unix_ms(u64::from_be_bytes(*time));
         if at > now || due.len() >= max {
             return ControlFlow::Break(());
         }

@@ -60,7 +60,7 @@ impl Record for Counter {
 impl Counter {
     /// Time at which the whole burst is available.
     pub const fn full_at(self) -> Timestamp {
-        Timestamp(self.full_at.div_ceil(1000))
+        Timestamp::from_unix_ms(self.full_at.div_ceil(1000))
     }
 }
 
@@ -134,7 +134,7 @@ impl<B: Copy> ActionLimit<B> {
     /// The level without remaining quota, if the next action is permitted at `until`.
     fn exhausted(&self, until: Timestamp) -> Level<B> {
         let spent = self.interval() * u64::from(self.rate.count().saturating_sub(1));
-        let full_at = Timestamp(until.0 + spent.div_ceil(1000));
+        let full_at = until.after_ms(spent.div_ceil(1000));
         Level { bucket: self.bucket, limit: self.rate.count(), remaining: 0, full_at }
     }
 
@@ -144,15 +144,19 @@ impl<B: Copy> ActionLimit<B> {
     /// A recovery never takes longer than a full burst. Counts from before the clock was set back
     /// therefore have no effect.
     fn after_one_more(&self, full_at: u64, now: Timestamp) -> Result<u64, Timestamp> {
-        let now = now.0.saturating_mul(1000);
+        let now = now.unix_ms().saturating_mul(1000);
         let burst = self.interval() * u64::from(self.rate.count());
         let next = Some(full_at).filter(|at| (now..=now + burst).contains(at)).unwrap_or(now);
         let next = next + self.interval();
-        if next - now <= burst { Ok(next) } else { Err(Timestamp((next - burst).div_ceil(1000))) }
+        if next - now <= burst {
+            Ok(next)
+        } else {
+            Err(Timestamp::from_unix_ms((next - burst).div_ceil(1000)))
+        }
     }
 
     fn level(&self, counter: Counter, now: Timestamp) -> Level<B> {
-        let owed = counter.full_at.saturating_sub(now.0.saturating_mul(1000));
+        let owed = counter.full_at.saturating_sub(now.unix_ms().saturating_mul(1000));
         let used = u32::try_from(owed.div_ceil(self.interval())).unwrap_or(u32::MAX);
         let remaining = self.rate.count().saturating_sub(used);
         Level {
@@ -174,7 +178,7 @@ impl<B: Copy> ActionLimit<B> {
 mod tests {
     use super::*;
 
-    const NOW: Timestamp = Timestamp(1_736_937_000_000);
+    const NOW: Timestamp = Timestamp::from_unix_ms(1_736_937_000_000);
     const HOUR: Duration = Duration::from_secs(3600);
 
     #[test]

@@ -102,7 +102,7 @@ impl OneTimeToken {
         if context.contains::<Self>(hash)? {
             return Err(Rejection::AlreadyExists.into());
         }
-        let expires = Timestamp(context.now.0.saturating_add(ttl_ms));
+        let expires = context.now.after_ms(ttl_ms);
         if let Some(subject) = payload.subject() {
             subject_index::add::<Self>(context, subject, hash, expires)?;
         }

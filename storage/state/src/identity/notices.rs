@@ -94,7 +94,8 @@ impl Notice {
     fn write(self, context: &mut ApplyContext<'_, '_>, urgency: Urgency) -> Result<(), ApplyError> {
         // Each cause has an event, and each notice adds changes. The id is therefore unique.
         let position = (u128::from(context.last_sequence()?) << 16) | context.cost() as u128;
-        let id = MessageId::new(context.now.0, (position << 32) | u128::from(context.tenant.0));
+        let id =
+            MessageId::new(context.now.unix_ms(), (position << 32) | u128::from(context.tenant.0));
         let (to, channel) = (self.to.clone(), context.mail_channel);
         outbox::add(
             context,

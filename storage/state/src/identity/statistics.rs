@@ -85,7 +85,7 @@ fn change_day(
     context: &mut ApplyContext<'_, '_>,
     change: fn(&mut DayCounts),
 ) -> Result<(), StorageError> {
-    let today = context.now.0 / DAY_MS;
+    let today = context.now.unix_ms() / DAY_MS;
     let mut counts = context.view().day_counts(today)?;
     change(&mut counts);
     context.put::<DayCounts>(today % KEPT_DAYS, &counts)
@@ -112,13 +112,13 @@ impl View<'_> {
 
     /// The counts of the last days up to that of `now`, oldest first.
     pub fn last_days(&self, now: Timestamp, days: u64) -> Result<Vec<DayCounts>, StorageError> {
-        let end = now.0 / DAY_MS + 1;
+        let end = now.unix_ms() / DAY_MS + 1;
         (end.saturating_sub(days)..end).map(|day| self.day_counts(day)).collect()
     }
 
     /// The counts of a day, by its number since 1970.
     fn day_counts(&self, day: u64) -> Result<DayCounts, StorageError> {
-        let start = Timestamp(day * DAY_MS);
+        let start = Timestamp::from_unix_ms(day * DAY_MS);
         let stored = self.get::<DayCounts>(day % KEPT_DAYS)?;
         let empty = DayCounts { start, ..DayCounts::default() };
         Ok(stored.filter(|counts| counts.start == start).unwrap_or(empty))

@@ -13,7 +13,7 @@ use crate::identity::sessions::{LoginOutcome, NewCookie, NewSession, RevokeOther
 use crate::identity::users::{NewUser, Registration};
 
 pub const TENANT: TenantNumber = TenantNumber(1);
-pub const START: Timestamp = Timestamp(1_736_937_000_000);
+pub const START: Timestamp = Timestamp::from_unix_ms(1_736_937_000_000);
 pub const HOUR: Duration = Duration::from_secs(3600);
 pub const DAY: Duration = Duration::from_secs(24 * 3600);
 pub const WEEK_MS: u64 = 7 * 24 * 3_600_000;

@@ -6,7 +6,7 @@ use serde_json::json;
 use super::*;
 use crate::upstream::{ConnectionOptions, ConnectionSettings, DeploymentProvider, TokenPolicy};
 
-const NOW: Timestamp = Timestamp(1_736_937_000_000);
+const NOW: Timestamp = Timestamp::from_unix_ms(1_736_937_000_000);
 const ISSUER: &str = "https://issuer.example";
 
 fn provider(policy: TokenPolicy) -> Provider {

@@ -232,7 +232,7 @@ pub fn embedded_json(value: &Value) -> Value {
 
 /// Converts Unix milliseconds to RFC 3339. Any other text stays as it is.
 pub fn time(value: &Value) -> Option<String> {
-    text(value).map(|text| text.parse().map_or(text, |ms| Timestamp(ms).to_string()))
+    text(value).map(|text| text.parse().map_or(text, |ms| Timestamp::from_unix_ms(ms).to_string()))
 }
 
 /// The elements of a value that may be an array.

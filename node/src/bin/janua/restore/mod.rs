@@ -297,7 +297,7 @@ mod tests {
             program: "0.1.0".into(),
             shards: 16,
             key: [2; 32],
-            begun: Timestamp(0),
+            begun: Timestamp::MIN,
         };
         let contents = ArchiveSummary { cluster, shards: Vec::new(), bytes: 1 };
         let text = |removed| {
@@ -310,7 +310,10 @@ mod tests {
 
     #[test]
     fn an_earlier_state_is_a_time_or_positions() {
-        assert_eq!(cut("1970-01-01T00:00:01Z"), Ok(RestorePoint::Time(Timestamp(1000))));
+        assert_eq!(
+            cut("1970-01-01T00:00:01Z"),
+            Ok(RestorePoint::Time(Timestamp::from_unix_ms(1000)))
+        );
         let positions = BTreeMap::from([(ShardId(1), 5), (ShardId(2), 7)]);
         assert_eq!(cut("1:5, 2:7"), Ok(RestorePoint::Positions(positions)));
         for wrong in ["yesterday", "1:", "5", "1:5;2:7"] {

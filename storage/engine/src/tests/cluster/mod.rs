@@ -53,7 +53,9 @@ async fn linked_on(disk: &Arc<dyn Disk>, id: u64, others: &[&Linked]) -> Linked 
     let error = ahead_ms.clone();
     let system = move || {
         let since = UNIX_EPOCH.elapsed().expect("a clock").as_millis();
-        Timestamp(u64::try_from(since).expect("a time") + error.load(Ordering::Relaxed))
+        Timestamp::from_unix_ms(
+            u64::try_from(since).expect("a time") + error.load(Ordering::Relaxed),
+        )
     };
     let cluster = ClusterListener {
         listener,

@@ -143,7 +143,7 @@ async fn a_stopped_node_reports_its_last_entry_and_its_vote() {
     for node in [&third, &second] {
         let survived = survived(node).await.expect("a replica");
         assert_eq!(Some(survived.last.index), last);
-        assert_eq!((survived.time, survived.held), (Timestamp(19), None));
+        assert_eq!((survived.time, survived.held), (Timestamp::from_unix_ms(19), None));
         assert!(survived.has_voter(1) && !survived.has_voter(3));
     }
 }

@@ -90,7 +90,7 @@ pub fn register(records: &dyn Records, key: u64) -> Result<Option<u64>, StorageE
 
 /// Returns the latest time of an applied entry.
 pub fn shard_time(records: &dyn Records) -> Result<Timestamp, StorageError> {
-    Ok(Timestamp(number(records, TIME)?.unwrap_or_default()))
+    Ok(Timestamp::from_unix_ms(number(records, TIME)?.unwrap_or_default()))
 }
 
 fn key_of(prefix: &[u8], number: u64) -> Vec<u8> {

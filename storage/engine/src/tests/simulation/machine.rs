@@ -36,7 +36,7 @@ pub const SHARD: ShardId = ShardId(0);
 
 /// Returns the true time, in milliseconds after the start.
 pub fn time(now: u64) -> Timestamp {
-    Timestamp(BEGIN + now)
+    Timestamp::from_unix_ms(BEGIN + now)
 }
 
 /// Running node.
@@ -281,7 +281,9 @@ impl Machine {
         let (time, ahead) = (self.environment.time.clone(), self.ahead_ms.clone());
         let system = move || {
             let now = self::time(time.load(Ordering::Relaxed));
-            Timestamp(now.0.saturating_add_signed(ahead.load(Ordering::Relaxed)))
+            Timestamp::from_unix_ms(
+                now.unix_ms().saturating_add_signed(ahead.load(Ordering::Relaxed)),
+            )
         };
         let time = self.environment.time.clone();
         let uptime = move || Duration::from_millis(time.load(Ordering::Relaxed));

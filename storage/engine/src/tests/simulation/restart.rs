@@ -61,7 +61,7 @@ fn the_next_instance_waits_for_what_the_last_one_has_appended() {
     let last = shard.core.log.last();
     alone.machine.host.slow_ms.store(4_000, Ordering::Relaxed);
     let (writer, remover) = (shard.clone(), shard.clone());
-    node.handle.spawn(async move { writer.write(filler(Timestamp(1), 0)).await });
+    node.handle.spawn(async move { writer.write(filler(Timestamp::from_unix_ms(1), 0)).await });
     alone.run_until(|shard| shard.core.log.last() > last);
     node.handle.spawn(async move { remover.remove_replica(async { false }.boxed()).await });
     alone.run_until(|shard| shard.running().is_none());

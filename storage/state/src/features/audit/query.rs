@@ -191,7 +191,7 @@ impl View<'_> {
         };
         let start = from.map_or(Ok(first), first_since)?;
         // Times in requests and responses have whole seconds.
-        let end = to.map(|to| Timestamp((to.unix_seconds() + 1) * 1000));
+        let end = to.map(|to| Timestamp::from_unix_ms((to.unix_seconds() + 1) * 1000));
         let end = end.map_or(Ok(last + 1), first_since)?;
         Ok(start..end.max(start))
     }

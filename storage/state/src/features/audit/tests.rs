@@ -17,7 +17,7 @@ fn an_event_is_found_by_its_id() {
     for event in view.events_after(0, 20).expect("events") {
         assert_eq!(view.event_by_id(event.id).expect("a read"), Some(event));
     }
-    assert_eq!(view.event_by_id(EventId::new(START.0 + 3000, 5)).expect("a read"), None);
+    assert_eq!(view.event_by_id(EventId::new(START.unix_ms() + 3000, 5)).expect("a read"), None);
 }
 
 fn page(memory: &Memory, filter: &EventFilter, request: &PageRequest) -> Page<u64> {
@@ -30,7 +30,7 @@ fn page(memory: &Memory, filter: &EventFilter, request: &PageRequest) -> Page<u6
 fn all_filters_combine() {
     let memory = chain_of(60);
     let all = View::new(&memory, TENANT).events_after(0, 60).expect("events");
-    let times = [None, Some(Timestamp(START.0 + 20_000)), Some(Timestamp(START.0 + 45_999))];
+    let times = [None, Some(START.after_ms(20_000)), Some(START.after_ms(45_999))];
     let types: [Vec<EventType>; 3] = [vec![], vec![LOGGED_IN], vec![LOGGED_IN, LOGGED_OUT]];
     for user in [None, Some(user(1)), Some(user(7))] {
         for types in &types {
@@ -77,7 +77,7 @@ fn pages_by_cursor_repeat_no_event_while_others_arrive() {
                 break;
             }
             let newer = PendingEvent::new(LOGGED_IN, user(1));
-            append_to(&mut memory, Timestamp(START.0 + 60_000), vec![newer]);
+            append_to(&mut memory, START.after_ms(60_000), vec![newer]);
         }
         assert_eq!(found, all.items, "{filter:?}");
     }

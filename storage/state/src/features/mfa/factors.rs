@@ -109,7 +109,7 @@ mod tests {
     #[test]
     fn a_code_is_taken_once_also_after_the_time_was_set_back() {
         let seed = Key::new([1; 32]).encrypt([2; 12], b"", b"seed").expect("encryption");
-        let mut app = Totp { generation: 1, seed, enrolled: Timestamp(0), last_step: 0 };
+        let mut app = Totp { generation: 1, seed, enrolled: Timestamp::MIN, last_step: 0 };
         let day = 24 * 120;
         for step in [100, 101, 101 + day, 102] {
             assert!(app.take(1, step), "{step}");

@@ -42,7 +42,7 @@ pub const CAPABILITY: Capability = Capability {
     events: &[REGISTERED, REMOVED],
     hooks: Hooks {
         erase_user: Some(erase),
-        revoke_access: Some(|context, user| remove_since(context, user, Timestamp(0))),
+        revoke_access: Some(|context, user| remove_since(context, user, Timestamp::MIN)),
         remove_login_methods: Some(remove_since),
         ..Hooks::NONE
     },

@@ -283,7 +283,7 @@ pub(crate) fn add(
         ttl_ms
     };
     let (key, created) = ((channel, id), context.now);
-    let expires = Timestamp(created.0.saturating_add(ttl_ms));
+    let expires = created.after_ms(ttl_ms);
     subject_index::add::<Message>(context, to, key, expires)?;
     let payer = MessagePayer::of(context);
     let message =

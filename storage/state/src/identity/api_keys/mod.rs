@@ -342,7 +342,7 @@ impl Command for Rotate {
         }
         claim_secret(context, self.id, self.hash)?;
         Ceiling::save(context, self.id)?;
-        let end = Timestamp(context.now.0.saturating_add(self.grace_ms));
+        let end = context.now.after_ms(self.grace_ms);
         let end = key.expires.map_or(end, |expires| expires.min(end));
         if self.grace_ms == 0 {
             Generation::advance(context, key.id)?;

@@ -159,7 +159,7 @@ fn link(
     }
     let own = audience.iter().find(|(_, visibility)| *visibility != Visibility::Guest);
     let mut event = Event {
-        id: EventId::new(context.now.0, id),
+        id: EventId::new(context.now.unix_ms(), id),
         sequence,
         epoch: context.view().audit_epoch()?.number,
         name: pending.event_type.audit_name.into(),
@@ -192,7 +192,7 @@ fn salt_and_id(tenant: TenantNumber, sequence: u64, seed: &[u8; 32]) -> ([u8; 16
 
 /// True if the proposal with this seed has written the event.
 pub fn has_seed(tenant: TenantNumber, event: &Event, seed: &[u8; 32]) -> bool {
-    event.id == EventId::new(event.time.0, salt_and_id(tenant, event.sequence, seed).1)
+    event.id == EventId::new(event.time.unix_ms(), salt_and_id(tenant, event.sequence, seed).1)
 }
 
 /// True if a server is responsible for the copy of a field in an event. Users write their `metadata` themselves, and

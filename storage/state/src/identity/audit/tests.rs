@@ -14,7 +14,7 @@ use crate::identity::users;
 
 pub(crate) type Memory = BTreeMap<Vec<u8>, Vec<u8>>;
 pub(crate) const TENANT: TenantNumber = TenantNumber(1);
-pub(crate) const START: Timestamp = Timestamp(1_736_937_000_000);
+pub(crate) const START: Timestamp = Timestamp::from_unix_ms(1_736_937_000_000);
 
 pub(crate) fn user(number: u64) -> UserId {
     UserId::new(1, number.into())
@@ -47,7 +47,7 @@ pub(crate) fn chain_of(length: u64) -> Memory {
     for number in 1..=length {
         let event_type = if number.is_multiple_of(2) { LOGGED_IN } else { LOGGED_OUT };
         let event = PendingEvent::new(event_type, user(number % 3));
-        append_to(&mut memory, Timestamp(START.0 + number * 1000), vec![event]);
+        append_to(&mut memory, START.after_ms(number * 1000), vec![event]);
     }
     memory
 }

@@ -76,7 +76,7 @@ pub struct Debt {
 impl Debt {
     /// Time until the end, in microseconds.
     fn remaining(&self, now: Timestamp) -> u64 {
-        self.ends.saturating_sub(now.0.saturating_mul(1000))
+        self.ends.saturating_sub(now.unix_ms().saturating_mul(1000))
     }
 }
 
@@ -88,7 +88,7 @@ impl Record for Debt {
 
     /// The record remains for another minute, so that a series of changes needs one removal.
     fn expires(&self) -> Option<Timestamp> {
-        Some(Timestamp(self.ends / 1000).after(Duration::from_secs(60)))
+        Some(Timestamp::from_unix_ms(self.ends / 1000).after(Duration::from_secs(60)))
     }
 }
 
@@ -216,7 +216,7 @@ impl<'p> Budget<'p> {
             second.charge(context, bytes)?;
         }
         let debt = (self.debt(context)? + self.cost(bytes)).min(MAX_DEBT * self.window());
-        let ends = context.now.0.saturating_mul(1000).saturating_add(debt);
+        let ends = context.now.unix_ms().saturating_mul(1000).saturating_add(debt);
         context.put::<Debt>(self.key(), &Debt { ends })
     }
 

@@ -72,7 +72,8 @@ impl ShardTime {
         }
         // The slowdown starts again if the proposer's clock is far behind the time at which it
         // started.
-        let ahead = self.ahead.filter(|ahead| ahead.proposed.0 <= proposed.0 + TOLERANCE);
+        let ahead =
+            self.ahead.filter(|ahead| ahead.proposed.unix_ms() <= proposed.unix_ms() + TOLERANCE);
         let ahead = ahead.unwrap_or(SlowdownStart { proposed, now: self.now });
         let slowed = ahead.now.after(proposed.since(ahead.proposed) / 2);
         Self { now: self.now.max(slowed), ahead: Some(ahead) }
@@ -85,14 +86,14 @@ mod tests {
 
     use super::*;
 
-    const START: Timestamp = Timestamp(1_736_937_000_000);
+    const START: Timestamp = Timestamp::from_unix_ms(1_736_937_000_000);
     const HOUR: Duration = Duration::from_secs(3600);
 
     #[test]
     fn a_shard_follows_its_proposers_and_never_goes_back() {
         let time = ShardTime::default().advance(START);
         assert_eq!(time, ShardTime::at(START));
-        assert_eq!(time.advance(Timestamp(START.0 - 700)).now, START);
+        assert_eq!(time.advance(Timestamp::from_unix_ms(START.unix_ms() - 700)).now, START);
         assert_eq!(time.advance(START.after(HOUR)).now, START.after(HOUR));
     }
 
@@ -103,7 +104,7 @@ mod tests {
             let proposed = START.after(HOUR / 60 * minute);
             // Proposals of the same time do not arrive in the order of their clocks.
             for late_ms in [0, 300, 150] {
-                time = time.advance(Timestamp(proposed.0 - late_ms));
+                time = time.advance(Timestamp::from_unix_ms(proposed.unix_ms() - late_ms));
             }
             let slowed = START.after(HOUR + HOUR / 120 * minute);
             assert_eq!(time.now, slowed, "after {minute} minutes");

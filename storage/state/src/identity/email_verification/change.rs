@@ -69,7 +69,7 @@ impl Command for RequestChange {
         self.limit.take(context, &self.email)?;
         decisions::admit_address(context, &user, &self.email)?;
         outbox::require_space(context)?;
-        let expires = Timestamp(context.now.0.saturating_add(self.mail.mail.ttl_ms));
+        let expires = context.now.after_ms(self.mail.mail.ttl_ms);
         if context.contains::<EmailOwner>(&self.email)? {
             self.notice.send(context, &self.email)?;
         } else {

@@ -30,7 +30,7 @@ pub const CAPABILITY: Capability = Capability {
     events: &[LINKED, UNLINKED],
     hooks: Hooks {
         erase_user: Some(erase),
-        revoke_access: Some(|context, user| unlink_since(context, user, Timestamp(0))),
+        revoke_access: Some(|context, user| unlink_since(context, user, Timestamp::MIN)),
         remove_login_methods: Some(unlink_since),
         ..Hooks::NONE
     },

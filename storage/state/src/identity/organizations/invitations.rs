@@ -174,7 +174,7 @@ impl Invitation {
             email: self.email.clone(),
         };
         self.token = mail.token;
-        self.expires = Timestamp(context.now.0.saturating_add(mail.mail.ttl_ms));
+        self.expires = context.now.after_ms(mail.mail.ttl_ms);
         let (key, subject) = ((self.organization, self.id), Subject::Invitee(&self.email));
         mail.send_to(context, subject, &payload, Urgency::Ordinary)?;
         subject_index::add::<Self>(context, subject, key, self.expires)?;

@@ -36,11 +36,11 @@ impl<Text> Settings<Text> {
     /// The `idle_cutoff` after a change of the timeout at `now`.
     pub(super) fn idle_cutoff_at(&self, now: Timestamp) -> Option<Timestamp> {
         let Some(duration_ms) = self.timeout_ms() else { return self.idle_cutoff };
-        let mut cutoff = now.0.saturating_sub(with_tolerance(duration_ms));
-        if self.session_timeout_changed.is_some_and(|changed| changed.0 > cutoff) {
+        let mut cutoff = now.unix_ms().saturating_sub(with_tolerance(duration_ms));
+        if self.session_timeout_changed.is_some_and(|changed| changed.unix_ms() > cutoff) {
             cutoff = cutoff.saturating_sub(MAX_RESOLUTION);
         }
-        self.idle_cutoff.max(Some(Timestamp(cutoff)))
+        self.idle_cutoff.max(Some(Timestamp::from_unix_ms(cutoff)))
     }
 }
 
@@ -106,15 +106,16 @@ impl Timeout {
         if let Some(cutoff) = self.cutoff.filter(|cutoff| session.last_active <= *cutoff) {
             return cutoff;
         }
-        let recorded = session.last_active.0;
-        let latest = self.since.0.clamp(recorded, recorded.saturating_add(MAX_RESOLUTION));
-        Timestamp(latest.saturating_add(with_tolerance(self.duration_ms)))
+        let recorded = session.last_active.unix_ms();
+        let latest = self.since.unix_ms().clamp(recorded, recorded.saturating_add(MAX_RESOLUTION));
+        Timestamp::from_unix_ms(latest.saturating_add(with_tolerance(self.duration_ms)))
     }
 
     /// True if the recorded activity alone delays the deadline by a full timeout from `now`.
     fn allows_lost_activity(&self, session: &Session, now: Timestamp) -> bool {
         let deadline = self.deadline(session).0;
-        deadline == u64::MAX || now <= Timestamp(deadline.saturating_sub(self.duration_ms))
+        deadline == u64::MAX
+            || now <= Timestamp::from_unix_ms(deadline.saturating_sub(self.duration_ms))
     }
 
     fn has_elapsed(&self, session: &Session, now: Timestamp) -> bool {

@@ -270,7 +270,7 @@ impl Command for RecordVisit {
             browser.visited = now;
         }
         let timeouts = Timeouts::of(&context.view(), visited.user)?;
-        let expires = Timestamp(now.0.saturating_add(self.sliding_ttl_ms.unwrap_or_default()));
+        let expires = now.after_ms(self.sliding_ttl_ms.unwrap_or_default());
         let applications = visited.applications(&context.view())?;
         for mut session in [visited].into_iter().chain(applications) {
             if session.extend(&timeouts, now, expires) {

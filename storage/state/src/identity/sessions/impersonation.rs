@@ -146,7 +146,7 @@ fn authority_end(
         }
         _ => None,
     };
-    Ok(is_allowed.then_some(expires.unwrap_or(Timestamp(u64::MAX))))
+    Ok(is_allowed.then_some(expires.unwrap_or(Timestamp::MAX)))
 }
 
 /// The payload of a link.
@@ -221,7 +221,7 @@ impl Command for RequestImpersonation {
             context,
             self.token,
             &self.link,
-            open.expires.0.saturating_sub(expires.0),
+            open.expires.unix_ms().saturating_sub(expires.unix_ms()),
         )?;
         context.record(self.link.event(REQUESTED));
         context.record_author::<Impersonation>(session, Ending::Impersonation)

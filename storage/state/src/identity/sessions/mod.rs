@@ -347,7 +347,7 @@ impl Session {
         ttl_ms: Option<u64>,
     ) -> Result<(), StorageError> {
         if let Some(ttl) = ttl_ms.filter(|_| !self.is_impersonated()) {
-            self.expires = self.expires.max(Timestamp(context.now.0.saturating_add(ttl)));
+            self.expires = self.expires.max(context.now.after_ms(ttl));
         }
         let timeouts = Timeouts::of(&context.view(), self.user)?;
         self.save_activity(context, &timeouts, context.now)
@@ -385,7 +385,7 @@ impl Claims {
             methods: session.methods.clone(),
             authenticated: session.auth_time,
             issued: now,
-            expires: Timestamp(now.0.saturating_add(grant.ttl_ms)).min(session.expires),
+            expires: now.after_ms(grant.ttl_ms).min(session.expires),
             token_id: grant.token_id,
         })
     }

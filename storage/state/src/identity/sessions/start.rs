@@ -68,7 +68,7 @@ impl NewSession {
             authenticated: now,
             auth_time: now,
             last_active: now,
-            expires: Timestamp(now.0.saturating_add(self.ttl_ms)),
+            expires: now.after_ms(self.ttl_ms),
             token: self.token,
             rotation: None,
         }

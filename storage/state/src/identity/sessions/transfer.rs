@@ -125,7 +125,7 @@ impl SessionTransfer {
             id: new.session,
             holder: Holder::Application { browser: parent.id },
             created: now,
-            expires: Timestamp(now.0.saturating_add(new.ttl_ms)).min(parent.expires),
+            expires: now.after_ms(new.ttl_ms).min(parent.expires),
             token: new.token,
             rotation: None,
             methods: self.methods,

@@ -45,7 +45,7 @@ impl Record for TestLogin {
     type Key<'a> = (OrganizationId, (ConnectionId, Timestamp));
 
     fn expires(&self) -> Option<Timestamp> {
-        Some(Timestamp(self.time.0.saturating_add(KEPT_MS)))
+        Some(self.time.after_ms(KEPT_MS))
     }
 }
 

@@ -339,7 +339,7 @@ impl Command for RotateSigningKey {
             return Err(Rejection::Stale.into());
         }
         if let Some(mut old) = context.get::<SigningKey>(tenant.signing_key)? {
-            old.retires = Some(Timestamp(context.now.0.saturating_add(self.max_ttl_ms)));
+            old.retires = Some(context.now.after_ms(self.max_ttl_ms));
             context.put::<SigningKey>(old.number, &old)?;
         }
         tenant.signing_key = self.key.number;

@@ -179,7 +179,7 @@ fn a_scheduled_backup_starts_once_in_each_interval() {
     let mut world = World::new();
     assert_eq!(world.start_backup(1, Some(HOUR)), Ok(()));
     assert_eq!(world.start_backup(1, Some(HOUR)), Ok(()), "a repeated proposal");
-    world.now.0 += 2 * HOUR;
+    world.now = world.now.after_ms(2 * HOUR);
     assert_eq!(
         world.start_backup(2, Some(HOUR)),
         Err(Rejection::Stale),
@@ -187,19 +187,19 @@ fn a_scheduled_backup_starts_once_in_each_interval() {
     );
     world.finish_backup(1, false);
     assert_eq!(world.start_backup(2, Some(HOUR)), Err(Rejection::Stale));
-    world.now.0 += 60_000;
+    world.now = world.now.after_ms(60_000);
     assert_eq!(world.start_backup(2, Some(HOUR)), Ok(()), "a failure is repeated after a minute");
     // The leader has not reached the node, which completes its backup nevertheless.
     for is_complete in [false, true, false] {
         world.finish_backup(2, is_complete);
     }
-    world.now.0 += HOUR / 2;
+    world.now = world.now.after_ms(HOUR / 2);
     assert_eq!(world.start_backup(3, Some(HOUR)), Err(Rejection::Stale));
     assert_eq!(
         world.cluster_events("backup."),
         ["started", "failed", "started", "failed", "completed"]
     );
-    world.now.0 += HOUR / 2;
+    world.now = world.now.after_ms(HOUR / 2);
     assert_eq!(world.start_backup(3, Some(HOUR)), Ok(()));
     (4..60).for_each(|id| assert_eq!(world.start_backup(id, None), Ok(())));
     let history =

@@ -23,7 +23,7 @@ fn totp(time_step: u64) -> Proof {
 
 fn passkey(number: u8) -> Passkey {
     Passkey {
-        id: CredentialId::new(START.0, u128::from(number)),
+        id: CredentialId::new(START.unix_ms(), u128::from(number)),
         user: user(1),
         credential: vec![number; 32],
         name: "Passkey".into(),
@@ -268,7 +268,7 @@ fn a_credential_belongs_to_one_account() {
     let mut world = World::new();
     world.register(1).expect("a session");
     assert!(world.register_passkey(1).is_ok());
-    let same = Passkey { id: CredentialId::new(START.0, 50), ..passkey(1) };
+    let same = Passkey { id: CredentialId::new(START.unix_ms(), 50), ..passkey(1) };
     assert_eq!(world.register_passkey_as(50, same), Err(Rejection::CredentialExists));
 }
 

@@ -125,7 +125,7 @@ fn one_of_two_simultaneous_rotations_succeeds() {
 fn a_key_shortens_its_own_life_and_never_extends_it() {
     let end = START.after(DAY);
     let mut world = World::with_keys([key(1, Some(end))]);
-    for later in [None, Some(Timestamp(end.0 + 1))] {
+    for later in [None, Some(end.after_ms(1))] {
         assert_eq!(world.by_secret(1, expire(1, later)), Err(Rejection::ExceedsOwnKey));
     }
     assert_eq!(world.by_secret(1, rotate(1, 11, DAY)), Ok(()));
@@ -142,7 +142,7 @@ fn no_key_expires_after_the_keys_that_led_to_it() {
     let end = START.after(DAY);
     let mut world = World::with_keys([key(1, Some(end))]);
     for (maker, made) in [(1, 2), (2, 3), (3, 4)] {
-        let later = Some(Timestamp(end.0 + 1));
+        let later = Some(end.after_ms(1));
         let refused = world.by_secret(maker, create(key(made, later)));
         assert_eq!(refused, Err(Rejection::ExceedsOwnKey));
         assert_eq!(world.by_secret(maker, create(key(made, None))), Ok(()));

@@ -33,7 +33,7 @@ impl World {
 fn the_time_of_a_shard_never_decreases() {
     let mut world = World::new();
     world.register(1).expect("a session");
-    world.now = Timestamp(START.0 - 1000);
+    world.now = Timestamp::from_unix_ms(START.unix_ms() - 1000);
     assert_eq!(world.register(2).expect("a session").profile.created, START);
 }
 

@@ -37,8 +37,10 @@ impl Record for CertificateReminder {
     type Key<'a> = ConnectionId;
 
     fn expires(&self) -> Option<Timestamp> {
-        let lead = Timestamp(0).after(self.lead);
-        Some(Timestamp(self.certificate_expires.0.saturating_sub(lead.0)))
+        let lead = Timestamp::MIN.after(self.lead);
+        Some(Timestamp::from_unix_ms(
+            self.certificate_expires.unix_ms().saturating_sub(lead.unix_ms()),
+        ))
     }
 
     fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
