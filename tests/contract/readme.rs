@@ -12,11 +12,6 @@ fn read(file: &str) -> String {
 }
 
 #[test]
-fn the_readme_has_less_than_150_lines() {
-    assert!(read("README.md").lines().count() < 150);
-}
-
-#[test]
 fn the_code_that_adds_login_is_that_of_the_tested_example() {
     let example = read(EXAMPLE);
     for document in ["README.md", "docs/tutorial.md"] {

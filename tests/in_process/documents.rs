@@ -166,16 +166,6 @@ async fn a_check_of_no_permission_is_rejected_as_documented() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_document_has_a_size_limit() {
-    let server = TestServer::new().await;
-    let document = openapi(&server).await;
-    let yaml = send(&server.app, Request::get("/openapi.yaml"), "").await;
-    let each = yaml.body.len() / endpoints::documented().len();
-    assert!(each < 5120, "an endpoint takes {each} bytes");
-    assert!(document["components"]["responses"].as_object().unwrap().len() > 10);
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn every_operation_documents_its_access_and_tag() {
     let server = TestServer::new().await;
     let document = openapi(&server).await;

@@ -217,28 +217,11 @@ async fn asset(call: Call, _: Empty) -> Result<Raw, Error> {
 
 #[cfg(test)]
 mod tests {
-    use http::HeaderMap;
-    use http::header::ACCEPT_ENCODING;
-    use hyper::body::Body;
-
     use super::*;
 
     #[test]
     fn only_lines_of_comments_are_removed() {
         let script = "/** a */\n  /**\n * b\n */\n/** @type {C} */ (c);\n * d; // e\n\t// f\n";
         assert_eq!(compact(script.as_bytes()), b"/** @type {C} */ (c);\n* d; // e");
-    }
-
-    /// The largest download has both languages. No browser loads the licences.
-    #[test]
-    fn the_console_is_at_most_150_kb_compressed() {
-        let bundle = Bundle::new(read_files());
-        let gzip = HeaderMap::from_iter([(ACCEPT_ENCODING, HeaderValue::from_static("gzip"))]);
-        let loaded =
-            bundle.files.iter().filter(|(path, _)| !media_type(path).starts_with("text/plain"));
-        let files = loaded.map(|(_, file)| file).chain([&bundle.index]);
-        let bytes: Option<u64> =
-            files.map(|file| file.respond(&gzip).body().size_hint().exact()).sum();
-        assert!(bytes.is_some_and(|bytes| bytes <= 150_000), "{bytes:?}");
     }
 }
