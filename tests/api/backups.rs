@@ -159,7 +159,7 @@ async fn a_restored_copy_sends_nothing_until_it_is_resumed_and_has_a_new_epoch()
     let (receiver, server) =
         (WebhookReceiver::start().await, MailServer::start(&smtp::Setup::default()).await);
     let setup = || {
-        Node::with("webhooks.allow_private_addresses", true).with("mail.smtp_url", server.url(""))
+        Node::with("outbound.allow_private_addresses", true).with("mail.smtp_url", server.url(""))
     };
     let original = setup().start().await;
     let keys = original.keys();

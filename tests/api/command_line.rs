@@ -150,7 +150,7 @@ async fn a_list_contains_all_pages_and_no_control_characters() {
 
 #[tokio::test]
 async fn the_list_of_webhooks_shows_their_status_and_no_secret() {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     assert!(text(&node, "webhook list").await.contains("no webhooks"));
     let body = json!({ "url": "http://127.0.0.1:9/hook", "events": ["user.deleted"] });
     let created = answer(node.server(Method::POST, "/webhooks").json(&body)).await.expect_ok(201);
@@ -164,7 +164,7 @@ async fn the_list_of_webhooks_shows_their_status_and_no_secret() {
 
 #[tokio::test]
 async fn groups_organizations_clients_and_hooks_are_managed_by_their_names() {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     let ada = json!({ "email": "ada@example.com", "emailVerified": true });
     node.manage(Method::POST, "/users", ada).await.expect_ok(201);
     node.manage(Method::POST, "/users", json!({ "email": "eve@example.com" })).await.expect_ok(201);

@@ -12,7 +12,7 @@ const PATH: &str = "/tenant/configuration";
 const KEY: &str = "jsk_given-by-the-document-0123456789";
 
 async fn start() -> (Node, WebhookReceiver, Value) {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     let receiver = WebhookReceiver::start().await;
     let document = json!({
         "source": "git",

@@ -123,7 +123,7 @@ async fn only_the_owner_of_a_directory_receives_its_id_as_the_external_id() {
 
 #[tokio::test]
 async fn an_event_that_waits_behind_a_failed_delivery_arrives_without_erased_values() {
-    let setup = Node::with("webhooks.allow_private_addresses", true);
+    let setup = Node::with("outbound.allow_private_addresses", true);
     let node = setup.with("webhooks.retries", "5s").start().await;
     let receiver = WebhookReceiver::start().await;
     receiver.will_answer(&[500]);
@@ -141,7 +141,7 @@ async fn an_event_that_waits_behind_a_failed_delivery_arrives_without_erased_val
 
 #[tokio::test]
 async fn a_response_that_quotes_an_erased_event_is_not_shown() {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     let receiver = WebhookReceiver::start().await;
     receiver.will_quote();
     let webhook = json!({ "url": receiver.url(), "events": ["user.created"] });
@@ -211,7 +211,7 @@ async fn the_events_of_an_organization_contain_its_resources() {
 
 #[tokio::test]
 async fn the_events_of_a_tenant_contain_its_resources_without_secrets() {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     let key =
         json!({ "name": "CRM", "type": "secret", "scopes": ["users:read"], "rateLimit": "5/min" });
     let webhook = json!({

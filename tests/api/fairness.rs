@@ -64,7 +64,7 @@ async fn silent_webhooks_of_many_organizations_delay_no_other_delivery() {
 
 #[tokio::test]
 async fn an_organization_has_a_limited_number_of_webhooks() {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     let (owner, url) = (node.register("alice").await.session, "http://127.0.0.1:9/");
     let full = owner.creates_webhooks(url, WEBHOOKS_PER_ORGANIZATION).await.remove(0);
     let rejected = owner.creates_webhook(&full, url).await.expect_error(400, "validation_error");

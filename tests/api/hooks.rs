@@ -20,7 +20,7 @@ struct Scene {
 impl Scene {
     async fn start() -> Self {
         let (issuer, backend) = (Issuer::start().await, WebhookReceiver::start().await);
-        let setup = Node::with("webhooks.allow_private_addresses", true);
+        let setup = Node::with("outbound.allow_private_addresses", true);
         let node = issuer.known_as("acme", setup).start().await;
         node.configure(json!({ "redirectUrls": [PAGE], "magicLinkSignup": true })).await;
         Self { node, backend, issuer }

@@ -21,7 +21,7 @@ async fn test_mail(node: &Node) -> Value {
 #[tokio::test]
 async fn a_mail_webhook_is_signed_and_retried() {
     let receiver = WebhookReceiver::start().await;
-    let node = Node::with("webhooks.allowed_networks", "127.0.0.1/32").start().await;
+    let node = Node::with("outbound.allowed_networks", "127.0.0.1/32").start().await;
     let url = receiver.url();
     for mail in [
         json!({ "webhookUrl": url }),
@@ -55,7 +55,7 @@ async fn the_mail_server_of_a_tenant_replaces_that_of_the_cluster() {
     let own = MailServer::start(&setup).await;
     let node = Node::with("mail.smtp_url", shared.url(""))
         .with("mail.smtp_ca", own.certificate().display())
-        .with("webhooks.allowed_networks", "127.0.0.1/32");
+        .with("outbound.allowed_networks", "127.0.0.1/32");
     let node = node.start().await;
     let set = async |mail: Value| {
         let body = json!({ "settings": { "mail": mail } });
@@ -88,7 +88,7 @@ async fn an_endless_reply_of_a_mail_server_ends_the_connection() {
         let (mut stream, _) = listener.accept().await.unwrap();
         stream.write_all(&vec![b'2'; 1 << 20]).await
     });
-    let node = Node::with("webhooks.allowed_networks", "127.0.0.1/32").start().await;
+    let node = Node::with("outbound.allowed_networks", "127.0.0.1/32").start().await;
     node.configure(json!({ "mail": { "smtpUrl": url } })).await;
     let result = test_mail(&node).await.to_string();
     assert!(result.contains("the replies are too long"), "{result}");

@@ -11,7 +11,7 @@ use janua_tests::{Browser, Node, Response, Setup, WebhookReceiver};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-const SETTING: &str = "webhooks.allowed_networks";
+const SETTING: &str = "outbound.allowed_networks";
 const TOKEN: &str = "token-of-the-receiver";
 const PAGE: &str = "https://app.example.com/auth/callback";
 

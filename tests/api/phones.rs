@@ -10,7 +10,7 @@ const SECRET: &str = "whsec_of-the-text-messages";
 const NUMBER: &str = "+9876543210";
 
 async fn start_with_webhook(receiver: &WebhookReceiver) -> Node {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     configure_sms(&node, receiver).await;
     node
 }
@@ -177,7 +177,7 @@ async fn a_repeated_request_sends_one_message() {
 #[tokio::test]
 async fn codes_need_a_number_and_a_webhook() {
     let receiver = WebhookReceiver::start().await;
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     let alice = node.register("alice").await;
     let send = async || alice.session.post("/users/me/verify-phone/send", json!({})).await;
     let refused = send().await.expect_error(403, "insufficient_permissions");

@@ -26,7 +26,7 @@ fn address(way: &str) -> String {
 impl Scene {
     async fn start() -> Self {
         let issuer = Issuer::start().await;
-        let setup = Node::with("webhooks.allow_private_addresses", true);
+        let setup = Node::with("outbound.allow_private_addresses", true);
         let node = issuer.known_as("acme", setup).start().await;
         node.configure(json!({ "redirectUrls": [PAGE], "magicLinkSignup": true })).await;
         let corp = Customer::create(&node, "corp").await;

@@ -110,7 +110,7 @@ async fn the_organization_of_a_stranger_learns_nothing_about_the_owner_of_an_add
 
 #[tokio::test]
 async fn the_webhook_of_an_organization_receives_only_listed_changes_of_a_guest() {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     let receiver = WebhookReceiver::start().await;
     let (mallory, alice) = (node.register("mallory").await, node.register("alice").await);
     let id = mallory.session.creates_organization("Acme").await;

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 async fn the_backlog_counts_the_events_that_wait_behind_a_failed_one() {
     let receiver = WebhookReceiver::start().await;
     receiver.will_answer(&[500]);
-    let setup = Node::with("webhooks.allow_private_addresses", true).with("webhooks.retries", "1h");
+    let setup = Node::with("outbound.allow_private_addresses", true).with("webhooks.retries", "1h");
     let node = setup.start().await;
     let webhook = json!({ "url": receiver.url(), "events": ["user.created", "user.deleted"] });
     let created =

@@ -13,7 +13,7 @@ fn all_time() -> Value {
 }
 
 async fn start() -> (Node, WebhookReceiver) {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     (node, WebhookReceiver::start().await)
 }
 

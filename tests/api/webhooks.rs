@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 const RETRIES: &str = "100ms,200ms,300ms";
 
 fn local() -> Setup {
-    Node::with("webhooks.allow_private_addresses", true).with("webhooks.retries", RETRIES)
+    Node::with("outbound.allow_private_addresses", true).with("webhooks.retries", RETRIES)
 }
 
 /// Requests of the tenant's server.

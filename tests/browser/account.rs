@@ -43,7 +43,7 @@ fn codes(visitor: &Visitor) -> Vec<String> {
 #[tokio::test]
 async fn a_user_changes_names_phone_number_and_address() {
     let receiver = WebhookReceiver::start().await;
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     node.configure(json!({ "sms": { "webhookUrl": receiver.url() } })).await;
     let alice = node.register("alice").await;
     let mut visitor = sign_in(&node, &alice.email).await;

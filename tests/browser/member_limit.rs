@@ -23,7 +23,7 @@ fn expect_full(visitor: &Visitor) {
 
 #[tokio::test]
 async fn nobody_joins_a_full_organization() {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     node.configure(json!({ "redirectUrls": [BACK] })).await;
     let (acme, bob) = (Customer::create(&node, "acme").await, node.register("bob").await);
     node.verifies_domain(&acme.id, &acme.domain).await;

@@ -21,7 +21,7 @@ async fn sign_in_at_provider(browser: &Browser, choice: &str) {
 #[tokio::test]
 async fn a_real_provider_is_connected_by_a_link_and_signs_an_employee_in() {
     let port = free_port();
-    let node = Node::with("webhooks.allow_private_addresses", true)
+    let node = Node::with("outbound.allow_private_addresses", true)
         .with("http.listen", format!("127.0.0.1:{port}"))
         .with("http.public_url", format!("http://localhost:{port}"))
         .start()

@@ -8,7 +8,7 @@ use serde_json::json;
 
 #[tokio::test]
 async fn a_new_leader_repeats_the_call_of_a_hook_with_its_id() {
-    let cluster = Cluster::with(3, &[("webhooks.allow_private_addresses", "true")]).await;
+    let cluster = Cluster::with(3, &[("outbound.allow_private_addresses", "true")]).await;
     let leader = cluster.leader_of_the_default_tenant().await;
     let (node, backend) = (cluster.other_than(&[leader]), WebhookReceiver::start().await);
     backend.will_answer(&[NO_RESPONSE]);

@@ -79,7 +79,7 @@ async fn a_code_is_accepted_once_and_a_revocation_is_true_at_every_node() {
 
 #[tokio::test]
 async fn a_logout_token_arrives_although_the_leader_dies() {
-    let cluster = Cluster::with(3, &[("webhooks.allow_private_addresses", "true")]).await;
+    let cluster = Cluster::with(3, &[("outbound.allow_private_addresses", "true")]).await;
     let leader = cluster.leader_of_the_default_tenant().await;
     let (node, receiver) = (cluster.other_than(&[leader]), WebhookReceiver::start().await);
     receiver.will_answer(&[NO_RESPONSE]);

@@ -56,7 +56,7 @@ impl Attempt {
 
 #[tokio::test]
 async fn an_assertion_posted_64_times_gives_one_session_even_across_a_failover() {
-    let cluster = Cluster::with(3, &[("webhooks.allow_private_addresses", "true")]).await;
+    let cluster = Cluster::with(3, &[("outbound.allow_private_addresses", "true")]).await;
     let (first, provider) = (cluster.node(1), Provider::start().await);
     first.configure(json!({ "redirectUrls": [APPLICATION] })).await;
     let acme = Customer::create(first, "acme").await;

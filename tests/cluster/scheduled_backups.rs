@@ -125,7 +125,7 @@ async fn a_destroyed_cluster_is_restored_from_its_bucket_as_the_guide_says() {
         ("backup.interval", "1s"),
         ("backup.keep", "3"),
     ]);
-    settings.push(("webhooks.allow_private_addresses", "true"));
+    settings.push(("outbound.allow_private_addresses", "true"));
     let cluster = Cluster::with(3, &settings).await;
     let (first, second) = (cluster.node(1), cluster.node(2));
     let operator_at = |address: &str| {

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 const TRACE: &str = "4bf92f3577b34da6a3ce929d0e0e4736";
 const PARENT: &str = "00f067aa0ba902b7";
-const PRIVATE: (&str, &str) = ("webhooks.allow_private_addresses", "true");
+const PRIVATE: (&str, &str) = ("outbound.allow_private_addresses", "true");
 
 async fn subscribe(node: &Node) -> WebhookReceiver {
     let receiver = WebhookReceiver::start().await;

@@ -10,7 +10,7 @@ use serde_json::json;
 async fn the_backlog_is_counted_once_across_a_change_of_leader_until_its_webhook_is_deleted() {
     let receiver = WebhookReceiver::start().await;
     receiver.will_answer(&[500; 10]);
-    let settings = [("webhooks.allow_private_addresses", "true"), ("webhooks.retries", "0s,1h")];
+    let settings = [("outbound.allow_private_addresses", "true"), ("webhooks.retries", "0s,1h")];
     let cluster = Cluster::with(3, &settings).await;
     let first = &cluster.nodes()[0];
     let webhook = json!({ "url": receiver.url(), "events": ["user.created"] });

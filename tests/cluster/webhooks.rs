@@ -17,7 +17,7 @@ const USERS: usize = 15;
 
 #[tokio::test]
 async fn each_endpoint_receives_every_event_in_order_across_fail_over() {
-    let settings = [("webhooks.allow_private_addresses", "true"), ("limits.webhook_delivery", "0")];
+    let settings = [("outbound.allow_private_addresses", "true"), ("limits.webhook_delivery", "0")];
     let cluster = Cluster::with(3, &settings).await;
     let receiver = WebhookReceiver::start().await;
     let closed = "http://127.0.0.1:9/".to_owned();

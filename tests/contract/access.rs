@@ -118,7 +118,7 @@ fn admitted(access: Access) -> &'static [Party] {
 
 #[tokio::test]
 async fn each_party_reaches_exactly_what_the_declarations_say() {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     // Without a webhook, nobody may send text messages.
     let sms = json!({ "webhookUrl": "http://127.0.0.1:9/sms", "secret": "whsec_text-messages" });
     node.configure(json!({ "sms": sms })).await;
@@ -208,12 +208,12 @@ async fn check_roles(node: &Node, has_recent_login: bool) {
 
 #[tokio::test]
 async fn each_role_of_administrators_reaches_exactly_what_the_declarations_say() {
-    check_roles(&Node::with("webhooks.allow_private_addresses", true).start().await, true).await;
+    check_roles(&Node::with("outbound.allow_private_addresses", true).start().await, true).await;
 }
 
 #[tokio::test]
 async fn an_administrator_without_a_recent_login_makes_no_sensitive_change() {
-    let setup = Node::with("webhooks.allow_private_addresses", true).with("console.fresh", "1ms");
+    let setup = Node::with("outbound.allow_private_addresses", true).with("console.fresh", "1ms");
     check_roles(&setup.start().await, false).await;
     for endpoint in endpoints::all().into_iter().filter(|one| one.access.allows_administrators()) {
         let deletes = endpoint.method.as_str() == "DELETE" && endpoint.path != "/admin/me/session";

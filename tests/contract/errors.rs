@@ -224,7 +224,7 @@ async fn of_breaches() -> Vec<(u16, String)> {
 }
 
 async fn of_hooks() -> Vec<(u16, String)> {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     let backend = janua_tests::WebhookReceiver::start().await;
     node.manage(Method::PUT, "/hooks/registration", json!({ "url": backend.url() })).await;
     let failed = met(node.api.registration("eve@example.com", PASSWORD).await);

@@ -101,7 +101,7 @@ impl Fixture {
         eprintln!("fixture {}", self.directory.display());
         Node::with("storage.key_secret", &self.wrapping_key)
             .with(OPERATOR, &self.operator_token)
-            .with("webhooks.allow_private_addresses", true)
+            .with("outbound.allow_private_addresses", true)
     }
 
     /// Prepares a node with a copy of the data directory.

@@ -11,7 +11,7 @@ use janua_tests::node::Keys;
 
 /// Runs the tests of an SDK against a node.
 async fn pass_with_node(tests: Command) {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     pass(tests, &[&node], node.keys()).await;
 }
 

@@ -20,7 +20,7 @@ pub struct Customer {
 
 /// Prepares a node that calls identity providers and the name server of the test.
 pub fn prepare(dns: &DnsServer) -> Setup {
-    Node::with("dns.server", dns.address).with("webhooks.allow_private_addresses", true)
+    Node::with("dns.server", dns.address).with("outbound.allow_private_addresses", true)
 }
 
 impl Customer {

@@ -54,7 +54,7 @@ impl From<records::Ordering> for WebhookOrdering {
     "description": "Updates the CRM",
 })))]
 pub struct CreateWebhookRequest {
-    /// URL of the endpoint: `https` with a public address. A server may also set one in `webhooks.allowed_networks`.
+    /// URL of the endpoint: `https` with a public address. A server may also set one in `outbound.allowed_networks`.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]

@@ -282,7 +282,6 @@ pub fn warnings(config: &Config, inputs: &[Input]) -> Vec<String> {
         let url = config.http.public_url.as_str();
         warnings.push(format!("requests without a key are accepted for the tenant {tenant}, although {url} is not a loopback address: clear tenancy.default_tenant to reject them"));
     }
-    // Decision: the default URL does not follow the port, because all nodes of a cluster need the same issuer.
     let port = config.http.listen.port();
     if config.http.public_url.as_str() == "http://localhost:3000"
         && ![0, 3000].contains(&port)
@@ -297,11 +296,11 @@ pub fn warnings(config: &Config, inputs: &[Input]) -> Vec<String> {
     if config.mail.smtp_url.is_none() && !config.http.public_url.is_loopback() {
         warnings.push("mail delivery is off: mails are only kept for GET /admin/outbox until mail.smtp_url is set".into());
     }
-    if config.webhooks.allow_private_addresses && !config.http.public_url.is_loopback() {
-        warnings.push("webhooks.allow_private_addresses opens every internal address to every registered user: list the networks of the receivers in webhooks.allowed_networks instead".into());
+    if config.outbound.allow_private_addresses && !config.http.public_url.is_loopback() {
+        warnings.push("outbound.allow_private_addresses opens every internal address to every registered user: list the networks of the receivers in outbound.allowed_networks instead".into());
     }
-    if config.webhooks.allowed_networks.iter().any(|network| network.contains(&METADATA_SERVICE)) {
-        warnings.push(format!("webhooks.allowed_networks contains {METADATA_SERVICE}, the metadata service of cloud providers: the secret keys and administrators of every tenant can send requests to it"));
+    if config.outbound.allowed_networks.iter().any(|network| network.contains(&METADATA_SERVICE)) {
+        warnings.push(format!("outbound.allowed_networks contains {METADATA_SERVICE}, the metadata service of cloud providers: the secret keys and administrators of every tenant can send requests to it"));
     }
     warnings.extend(backup::warning(config));
     warnings.extend(expired_certificate(config));

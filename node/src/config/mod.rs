@@ -200,14 +200,8 @@ sections! {
     }
     /// Webhooks.
     webhooks: Webhooks {
-        allowed_networks: Vec<IpNet>,
-        allow_private_addresses: bool,
         retries: Vec<SpanOrZero>,
         per_organization: Number<1, 1000>,
-    }
-    /// LDAP directories.
-    ldap: Ldap {
-        allowed_networks: Vec<IpNet>,
     }
     /// The OpenID provider.
     openid: Openid {
@@ -216,8 +210,11 @@ sections! {
         grants_per_user: Number<1, 500>,
         logout_retries: Vec<SpanOrZero>,
     }
-    /// Outgoing HTTP calls.
+    /// Outgoing calls.
     outbound: Outbound {
+        allowed_networks: Vec<IpNet>,
+        ldap_networks: Vec<IpNet>,
+        allow_private_addresses: bool,
         proxy: Option<Secret>,
     }
     /// Locations of IP addresses.
@@ -256,6 +253,15 @@ sections! {
 }
 
 impl Config {
+    /// Returns the default public URL with the port of the listener.
+    ///
+    /// Decision: a node with `cluster.join` or `cluster.secret` has none, because all nodes need the same issuer.
+    fn url_of_port(&self) -> Option<WebUrl> {
+        let port = self.http.listen.port();
+        let is_alone = self.cluster.join.is_empty() && self.cluster.secret.is_none();
+        WebUrl::parse(&format!("http://localhost:{port}")).filter(|_| is_alone && port != 0)
+    }
+
     /// Returns the domain of the public URL; `localhost` if its host is an IP address.
     pub fn public_domain(&self) -> String {
         self.http.public_url.domain()
@@ -349,7 +355,12 @@ fn read(inputs: &[Input]) -> (Config, Layers) {
         }
     }
     backup::add_aws_variables(inputs, &mut layers);
-    let config = Config::read(&mut layers);
+    let mut config = Config::read(&mut layers);
+    if !layers.is_given("http.public_url")
+        && let Some(url) = config.url_of_port()
+    {
+        config.http.public_url = url;
+    }
     check::combinations(&config, &mut layers);
     (config, layers)
 }

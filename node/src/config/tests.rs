@@ -135,7 +135,7 @@ fn a_variable_holds_lists_numbers_switches_and_providers() {
         &[
             ("JANUA_HTTP__TRUSTED_PROXIES", "10.0.0.0/8, fd00::/8"),
             ("JANUA_CLUSTER__SHARDS", "4"),
-            ("JANUA_WEBHOOKS__ALLOW_PRIVATE_ADDRESSES", "true"),
+            ("JANUA_OUTBOUND__ALLOW_PRIVATE_ADDRESSES", "true"),
             ("JANUA_OAUTH__GOOGLE__CLIENT_ID", "id"),
             ("JANUA_OAUTH__GOOGLE__CLIENT_SECRET", "secret"),
             ("JANUA_URL", "another command's"),
@@ -145,25 +145,47 @@ fn a_variable_holds_lists_numbers_switches_and_providers() {
     let config = config.unwrap();
     assert_eq!(config.http.trusted_proxies.len(), 2);
     assert_eq!(config.cluster.shards.0, 4);
-    assert!(config.webhooks.allow_private_addresses);
+    assert!(config.outbound.allow_private_addresses);
     assert_eq!(config.oauth["google"].client_id.as_deref(), Some("id"));
 }
 
 #[test]
 fn networks_and_the_proxy_are_checked_without_showing_a_password() {
-    let text = problem("[webhooks]\nallowed_networks = [\"intranet\"]");
-    assert!(text.contains("webhooks.allowed_networks") && text.contains("CIDR"), "{text}");
+    let text = problem("[outbound]\nallowed_networks = [\"intranet\"]");
+    assert!(text.contains("outbound.allowed_networks") && text.contains("CIDR"), "{text}");
     for url in ["me:hidden@proxy:3128", "socks5://me:hidden@proxy", "http://me:hidden@proxy/x"] {
         let text = problem(&format!("[outbound]\nproxy = \"{url}\""));
         assert!(text.starts_with("outbound.proxy") && !text.contains("hidden"), "{text}");
     }
     let variables = [
         ("JANUA_OUTBOUND__PROXY", "http://me:hidden@proxy:3128"),
-        ("JANUA_WEBHOOKS__ALLOWED_NETWORKS", "10.1.0.0/16, 169.254.0.0/16"),
+        ("JANUA_OUTBOUND__ALLOWED_NETWORKS", "10.1.0.0/16, 169.254.0.0/16"),
     ];
     let config = load_text("", &variables, &[]).unwrap();
     assert!(!format!("{config:?} {}", serde_json::json!(config)).contains("hidden"));
     assert!(warnings(&config, &[]).iter().any(|warning| warning.contains("169.254.169.254")));
+}
+
+#[test]
+fn the_former_names_of_the_outbound_keys_still_work() {
+    let file = "[webhooks]\nallowed_networks = [\"10.1.0.0/16\"]\n[ldap]\nallowed_networks = [\"10.2.0.0/16\"]";
+    let variables = [("JANUA_WEBHOOKS__ALLOW_PRIVATE_ADDRESSES", "true")];
+    let outbound = load_text(file, &variables, &[]).unwrap().outbound;
+    assert_eq!(outbound.allowed_networks, ["10.1.0.0/16".parse().unwrap()]);
+    assert_eq!(outbound.ldap_networks, ["10.2.0.0/16".parse().unwrap()]);
+    assert!(outbound.allow_private_addresses);
+    let flags = [("--set", "outbound.allow_private_addresses", "false")];
+    assert!(!load_text("[ldap]", &variables, &flags).unwrap().outbound.allow_private_addresses);
+}
+
+#[test]
+fn the_default_public_url_follows_the_port_outside_a_cluster() {
+    let url = |text: &str| load_text(text, &[], &[]).unwrap().http.public_url.as_str().to_owned();
+    let listen = "[http]\nlisten = \"127.0.0.1:3100\"\n";
+    assert_eq!(url(listen), "http://localhost:3100");
+    for other in ["public_url = \"http://localhost:3000\"", "[cluster]\njoin = [\"a:7000\"]"] {
+        assert_eq!(url(&format!("{listen}{other}")), "http://localhost:3000");
+    }
 }
 
 #[test]

@@ -186,8 +186,8 @@ fn console(config: &Config) -> ConsoleOptions {
 fn outbound(config: &Config) -> Result<OutboundSettings, Error> {
     let proxy = config.outbound.proxy.as_ref().map(|url| url.expose().parse::<Proxy>());
     Ok(OutboundSettings {
-        allows_private_addresses: config.webhooks.allow_private_addresses,
-        allowed_networks: config.webhooks.allowed_networks.clone(),
+        allows_private_addresses: config.outbound.allow_private_addresses,
+        allowed_networks: config.outbound.allowed_networks.clone(),
         proxy: proxy.transpose().map_err(|error| failed(format!("outbound.proxy {error}")))?,
     })
 }
@@ -197,8 +197,8 @@ fn extension_options(config: &Config, hooks: Handlers) -> ExtensionOptions {
         console: console(config),
         hooks,
         ldap: janua_ldap_actors::Networks {
-            allows_private_addresses: config.webhooks.allow_private_addresses,
-            allowed: config.ldap.allowed_networks.clone(),
+            allows_private_addresses: config.outbound.allow_private_addresses,
+            allowed: config.outbound.ldap_networks.clone(),
         },
         webhooks: DeliveryOptions {
             rate: config.limits.webhook_delivery,

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 #[tokio::test]
 async fn a_connection_has_valid_settings_and_keeps_its_password_to_itself() {
-    let node = Node::with("ldap.allowed_networks", "127.0.0.0/8").start().await;
+    let node = Node::with("outbound.ldap_networks", "127.0.0.0/8").start().await;
     let directory = ScriptedDirectory::start().await;
     let path = format!("/ldap-connections/{}", ldap::connect(&node, directory.connection()).await);
     for (change, field) in [

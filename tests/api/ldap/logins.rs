@@ -130,7 +130,7 @@ async fn a_rejection_after_the_timeout_counts_in_the_lockout() {
 async fn the_account_of_a_directory_has_no_other_way_in() {
     let issuer = Issuer::start().await;
     let node =
-        issuer.known_as("acme", Node::with("webhooks.allow_private_addresses", true)).start().await;
+        issuer.known_as("acme", Node::with("outbound.allow_private_addresses", true)).start().await;
     node.configure(json!({ "redirectUrls": [PAGE] })).await;
     let (_directory, _) = connect(&node).await;
     let (ada, email, new) = (session(&node, "ada").await, "ada@corp.example", "A-second-river-41!");

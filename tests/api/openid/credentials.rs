@@ -103,7 +103,7 @@ async fn an_assertion_is_checked_and_accepted_once() {
 
 #[tokio::test]
 async fn an_unknown_key_reloads_the_jwks_uri_once_a_minute() {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/", listener.local_addr().unwrap());
     let published = Arc::new(Mutex::new(Value::Null));

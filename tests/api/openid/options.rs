@@ -74,7 +74,7 @@ async fn a_reused_client_id_inherits_nothing() {
 
 #[tokio::test]
 async fn tokens_follow_the_options_of_their_client() {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     let (receiver, alice) = (WebhookReceiver::start().await, node.register("alice").await);
     let fields = json!({
         "subject": "externalId", "defaultScopes": ["email", "groups"], "audienceIncludesClient": true,

@@ -36,7 +36,7 @@ async fn a_request_cannot_choose_its_rate_limit() {
 
 #[tokio::test]
 async fn a_fetch_of_keys_outlives_the_request_that_has_caused_it() {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/", listener.local_addr().unwrap());
     create_api(&node).await;

@@ -102,7 +102,7 @@ async fn a_device_polls_at_its_pace() {
 
 #[tokio::test]
 async fn the_end_of_a_browser_session_is_delivered_until_the_client_accepts_it() {
-    let setup = Node::with("webhooks.allow_private_addresses", true);
+    let setup = Node::with("outbound.allow_private_addresses", true);
     let node = setup.with("openid.logout_retries", "50ms,100ms").start().await;
     let receiver = WebhookReceiver::start().await;
     receiver.will_answer(&[500, 302]);

@@ -68,7 +68,7 @@ async fn a_workload_authenticates_with_exactly_its_claims_until_its_issuer_is_de
 
 #[tokio::test]
 async fn the_keys_of_a_workload_come_from_a_url_or_from_the_document_of_its_own_issuer() {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     create_api(&node).await;
     let (platform, key) = (WebhookReceiver::start().await, ClientKey::generate("a"));
     let [own, other, keys] = ["own", "other", "keys"].map(|name| platform.url_of(name));

@@ -61,7 +61,7 @@ async fn a_refused_user_sees_a_page_and_the_client_an_error() {
 
 #[tokio::test]
 async fn a_lost_membership_is_announced_and_its_return_restores_no_token() {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     let (receiver, alice) = (WebhookReceiver::start().await, node.register("alice").await);
     let organization = node.register("owner").await.session.creates_organization("acme").await;
     let group =

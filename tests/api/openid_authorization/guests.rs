@@ -49,7 +49,7 @@ struct Scene {
 
 impl Scene {
     async fn new() -> Self {
-        let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+        let node = Node::with("outbound.allow_private_addresses", true).start().await;
         let (acme, issuer) = (Customer::create(&node, "acme").await, Issuer::start().await);
         node.verifies_domain(&acme.id, &acme.domain).await;
         acme.connect(&issuer, json!({})).await;

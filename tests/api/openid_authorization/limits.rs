@@ -88,7 +88,7 @@ async fn a_registration_brings_no_allowance_and_a_large_push_costs_more() {
 
 #[tokio::test]
 async fn silent_documents_use_only_the_share_of_their_sender() {
-    let setup = Node::with("webhooks.allow_private_addresses", true);
+    let setup = Node::with("outbound.allow_private_addresses", true);
     let node = setup.with("http.trusted_proxies", "127.0.0.0/8").start().await;
     node.configure(json!({ "openidProvider": { "clientMetadataDocuments": true } })).await;
     let ask = |server: &TcpListener, number: usize, sender: &str| {

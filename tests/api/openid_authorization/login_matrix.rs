@@ -33,7 +33,7 @@ impl Scene {
     pub async fn start() -> Self {
         let issuer = Issuer::start().await;
         let node = issuer
-            .known_as("acme", Node::with("webhooks.allow_private_addresses", true))
+            .known_as("acme", Node::with("outbound.allow_private_addresses", true))
             .start()
             .await;
         node.configure(json!({ "redirectUrls": [CALLBACK] })).await;

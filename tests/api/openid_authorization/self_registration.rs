@@ -86,7 +86,7 @@ async fn a_self_registered_client_learns_no_membership_before_consent() {
 
 #[tokio::test]
 async fn a_consent_ends_with_a_password_reset_and_with_the_domain_of_its_connection() {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     let (agent, alice) =
         (Application::register(&node).await, node.register_verified("alice").await);
     let consents = async |mut tab: Tab| {
@@ -177,7 +177,7 @@ async fn documents(fetches: Arc<AtomicUsize>) -> Server {
 async fn a_client_is_described_by_the_document_at_its_id() {
     let fetches = Arc::new(AtomicUsize::new(0));
     let server = documents(fetches.clone()).await;
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     let at = |path: &str| Application {
         api: node.api.clone(),
         id: format!("{}{path}", server.base),

@@ -14,7 +14,7 @@ const SETTINGS: &str = "/ui/organization/settings";
 const CLOSED: &str = "http://127.0.0.1:1/";
 
 async fn start() -> (Node, Customer) {
-    let setup = Node::prepare().as_shipped().with("webhooks.allow_private_addresses", true);
+    let setup = Node::prepare().as_shipped().with("outbound.allow_private_addresses", true);
     let node = setup.start().await;
     let acme = Customer::create(&node, "acme").await;
     (node, acme)

@@ -80,7 +80,7 @@ async fn an_application_receives_the_login_after_the_steps_of_the_organization()
 
 #[tokio::test]
 async fn a_hosted_form_refuses_a_rule_that_would_lock_out_its_author() {
-    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
     let acme = Customer::create(&node, "acme").await;
     let mut visitor = node.signed_in(&acme.owner).await;
     visitor.go_to(SETTINGS).await;

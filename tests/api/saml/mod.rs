@@ -22,7 +22,7 @@ const ALICE: &str = "alice@acme.example";
 
 /// Prepares a node that calls the providers of a test.
 fn prepare() -> Setup {
-    Node::with("webhooks.allow_private_addresses", true)
+    Node::with("outbound.allow_private_addresses", true)
 }
 
 /// The organization `acme`, with a verified domain and a connection by `metadataUrl`.

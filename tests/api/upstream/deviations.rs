@@ -54,7 +54,7 @@ async fn claims_that_are_used_may_have_several_forms() {
 async fn deviations_with_a_risk_need_a_setting() {
     let issuer = Issuer::start().await;
     // The tenant's provider is on loopback, which only the operator may allow.
-    let node = Node::with("webhooks.allow_private_addresses", "true").start().await;
+    let node = Node::with("outbound.allow_private_addresses", "true").start().await;
     let settings = |more: Value| {
         let mut provider = json!({
             "clientId": janua_tests::issuer::CLIENT, "clientSecret": janua_tests::issuer::SECRET,

@@ -20,7 +20,7 @@ const EVENTS: usize = 50_000;
 
 /// Enables webhooks to this machine, without a limit.
 pub fn with_local_webhooks(setup: Setup) -> Setup {
-    setup.with("webhooks.allow_private_addresses", true).with("limits.webhook_delivery", 0)
+    setup.with("outbound.allow_private_addresses", true).with("limits.webhook_delivery", 0)
 }
 
 /// A delivery of the node, which the reference repeats.

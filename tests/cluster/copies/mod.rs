@@ -58,7 +58,7 @@ fn id(resource: &Value) -> String {
 
 #[tokio::test]
 async fn a_receiver_keeps_a_copy_across_random_changes_and_a_failover() {
-    let settings = [("webhooks.allow_private_addresses", "true"), ("limits.webhook_delivery", "0")];
+    let settings = [("outbound.allow_private_addresses", "true"), ("limits.webhook_delivery", "0")];
     let cluster = Cluster::with(3, &settings).await;
     let leader = cluster.leader_of_the_default_tenant().await;
     let receiver = WebhookReceiver::start().await;

@@ -175,7 +175,7 @@ async fn a_provider_callback_works_at_another_node() {
 #[tokio::test]
 async fn a_code_that_was_sent_to_a_phone_is_known_to_every_node() {
     let receiver = WebhookReceiver::start().await;
-    let scene = Scene::with(|| Node::with("webhooks.allow_private_addresses", true)).await;
+    let scene = Scene::with(|| Node::with("outbound.allow_private_addresses", true)).await;
     scene
         .configure(json!({ "sms": { "webhookUrl": receiver.url(), "secret": "whsec_of-texts" } }))
         .await;

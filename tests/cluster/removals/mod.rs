@@ -120,7 +120,7 @@ async fn one_removal_ends_everything_that_the_published_matrix_says() {
     let issuer = Issuer::start().await;
     let base = issuer.base().to_owned();
     let setup = move || {
-        Issuer::known_at(&base, "acme", Node::with("webhooks.allow_private_addresses", true))
+        Issuer::known_at(&base, "acme", Node::with("outbound.allow_private_addresses", true))
     };
     let cluster = Cluster::with_setup(4, 2, Box::new(setup)).await;
     let founder = cluster.node(1).register("founder").await;

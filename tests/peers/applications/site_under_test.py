@@ -96,7 +96,7 @@ class Site:
             bootstrap.secret_key = "{key}"
             bootstrap.operator_token = "{os.environ["JANUA_OPERATOR_TOKEN"]}"
             limits.authentication = "0"
-            webhooks.allow_private_addresses = true
+            outbound.allow_private_addresses = true
         """)
         with running("janua", f"exec '{program}' serve --config janua.toml", responds(f"{self.url}/health/ready")):
             self.create_users()

@@ -25,7 +25,7 @@ const TEST_SETTINGS = {
   'limits.authentication': 0,
   'limits.api': 0,
   'limits.webhook_delivery': 0,
-  'webhooks.allow_private_addresses': true,
+  'outbound.allow_private_addresses': true,
 };
 
 /** Returns the first truthy result of `check`. An exception counts as "not yet". */

@@ -62,7 +62,7 @@ class Node:
                 cluster.shards = 1
                 bootstrap.operator_token = "{OPERATOR}"
                 limits = {{ authentication = "0", api = "0" }}
-                ldap.allowed_networks = ["{ADDRESS}/32", "127.0.0.1/32"]
+                outbound.ldap_networks = ["{ADDRESS}/32", "127.0.0.1/32"]
             """)
         self.process = start(processes, self.name, [program, "serve", "--config", file.name])
         wait_until(lambda: self.api("GET", "/users"))

@@ -40,7 +40,7 @@ fn connection(preset: &str, port: u16) -> Value {
 
 /// Starts a node that may reach directories on this machine.
 pub async fn start_node() -> Node {
-    Node::with("webhooks.allow_private_addresses", true).start().await
+    Node::with("outbound.allow_private_addresses", true).start().await
 }
 
 /// Creates a connection, and returns its id after the first run.

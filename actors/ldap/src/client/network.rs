@@ -16,14 +16,15 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use url::Url;
 
-const NOT_PERMITTED: &str = "must have a public IP address, or one in ldap.allowed_networks";
+const NOT_PERMITTED: &str = "must have a public IP address. For a private one, add its network to \
+    outbound.ldap_networks in the configuration file of each node";
 
 /// The IP addresses that directories may have, besides the public ones.
 #[derive(Debug, Clone, Default)]
 pub struct Networks {
     /// True if every address is permitted.
     pub allows_private_addresses: bool,
-    /// The setting `ldap.allowed_networks`.
+    /// The setting `outbound.ldap_networks`.
     pub allowed: Vec<IpNet>,
 }
 

@@ -187,7 +187,7 @@ mod tests {
         let settings = DeliverySettings { pool: "test", slow_pool: "slow_test" };
         let client = DeliveryClient::new(&outbound, settings).expect("a client");
         let refused = client.deliver(request).await.expect_err("a private address");
-        assert!(refused.to_string().contains("webhooks.allowed_networks"), "{refused}");
+        assert!(refused.to_string().contains("outbound.allowed_networks"), "{refused}");
     }
 
     #[tokio::test]
@@ -201,7 +201,7 @@ mod tests {
         let request =
             DeliveryRequest { url, source: UrlSource::Server, headers, body: "{}".into() };
         let refused = client.deliver(request).await.unwrap_err();
-        assert!(refused.to_string().contains("webhooks.allowed_networks"), "{refused}");
+        assert!(refused.to_string().contains("outbound.allowed_networks"), "{refused}");
     }
 
     #[tokio::test]

@@ -15,8 +15,8 @@ use crate::smtp::{Mail, Relay, SmtpError};
 /// Time limit of a whole delivery.
 const DELIVERY: Duration = Duration::from_secs(30);
 
-const RULE: &str =
-    "must require TLS and have a public address, or have an address in webhooks.allowed_networks";
+const RULE: &str = "must require TLS and have a public IP address. For any other server, add its network to \
+    outbound.allowed_networks in the configuration file of each node";
 
 impl Outbound {
     /// Checks the present addresses of a tenant's mail server.
@@ -35,7 +35,10 @@ impl Outbound {
             let sending = async {
                 let addresses = self.addresses_of(relay).await.unwrap_or_default();
                 if addresses.is_empty() {
-                    let reason = format!("{} has no address that may be called", relay.host());
+                    let reason = format!(
+                        "{} has no public IP address, and none in outbound.allowed_networks in the configuration file of the node",
+                        relay.host()
+                    );
                     return Err(SmtpError::Temporary(reason));
                 }
                 relay.send_once(&addresses, mail).await

@@ -29,11 +29,13 @@ const PRIVATE_DOMAINS: &str = "arpa cluster consul corp docker domain home inter
     localdomain localhost localnet mshome novalocal openstacklocal pod priv private svc";
 
 /// The rule that a rejected URL breaks.
-const RULE: &str = "must be an https URL with a public address; a secret key or an administrator \
-    may also set an address in webhooks.allowed_networks";
+const RULE: &str = "must be an https URL with a public IP address. A secret key or an administrator may \
+    also set a private one, once the operator has added its network to outbound.allowed_networks in the \
+    configuration file of each node";
 
 /// The reason for a connection that was not opened.
-const NO_ADDRESS: &str = "the name has no public address for https, and none that webhooks.allowed_networks opens for this URL";
+const NO_ADDRESS: &str = "the name has no public address for https, and none that outbound.allowed_networks \
+    in the configuration file of the node allows for this URL";
 
 /// Settings of outgoing calls.
 #[derive(Debug, Clone, Default)]

@@ -167,9 +167,8 @@ pub enum ConfigCommand {
 #[command(next_help_heading = "Configuration")]
 pub struct Settings {
     /// The configuration file [default: /etc/janua/janua.toml, if it is readable]
-    #[arg(long, value_name = "FILE", hide_default_value = true)]
-    #[arg(default_value = File::open(INSTALLED_CONFIG).is_ok().then_some(INSTALLED_CONFIG))]
-    pub config: Option<PathBuf>,
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
     /// The data directory [node.data_dir; default: data]
     #[arg(long, value_name = "DIR")]
     data_dir: Option<String>,
@@ -179,10 +178,13 @@ pub struct Settings {
     /// Address and port of the API [http.listen; default: 127.0.0.1:3000]
     #[arg(long, value_name = "ADDR")]
     listen: Option<String>,
+    /// Short for --listen 127.0.0.1:PORT
+    #[arg(long, value_name = "PORT", conflicts_with = "listen")]
+    port: Option<u16>,
     /// Address and port of the console, /admin and /metrics [http.admin_listen; default: as --listen]
     #[arg(long, value_name = "ADDR")]
     admin_listen: Option<String>,
-    /// Public URL of the cluster [http.public_url; default: http://localhost:3000]
+    /// Public URL of the cluster [http.public_url; default: http://localhost, with the port of --listen]
     #[arg(long, value_name = "URL")]
     public_url: Option<String>,
     /// Log level [log.level; default: info]
@@ -202,9 +204,26 @@ impl Settings {
         config::load(&self.inputs()).map_err(Failure::Configuration)
     }
 
+    /// Returns the given file, or else that of the packaged service.
+    pub fn file(&self) -> Option<PathBuf> {
+        let installed = || File::open(INSTALLED_CONFIG).is_ok().then(|| INSTALLED_CONFIG.into());
+        self.config.clone().or_else(installed)
+    }
+
     /// Returns the file, the environment and the flags, in this order.
     pub fn inputs(&self) -> Vec<Input> {
+        self.inputs_with(self.file())
+    }
+
+    /// Returns the same without the default file.
+    pub fn given_inputs(&self) -> Vec<Input> {
+        self.inputs_with(self.config.clone())
+    }
+
+    fn inputs_with(&self, file: Option<PathBuf>) -> Vec<Input> {
+        let port = self.port.map(|port| format!("127.0.0.1:{port}"));
         let named = [
+            ("--port", "http.listen", &port),
             ("--data-dir", "node.data_dir", &self.data_dir),
             ("--name", "node.name", &self.name),
             ("--listen", "http.listen", &self.listen),
@@ -220,9 +239,20 @@ impl Settings {
         let named = named
             .into_iter()
             .filter_map(|(name, key, value)| Some(flag(name, key, value.as_ref()?)));
-        let file = self.config.clone().map(Input::File);
+        let file = file.map(Input::File);
         file.into_iter().chain([Input::environment()]).chain(set).chain(named).collect()
     }
+}
+
+/// Returns the failure for a subcommand that other servers have, with the name that it has here.
+pub fn suggest_command(given: &str) -> Option<Failure> {
+    let meant = match given {
+        "start" | "start-dev" | "run" => "`janua serve`, or `janua serve --dev` for a trial",
+        "status" => "`janua cluster status`, or `janua health` for one node",
+        "version" => "`janua --version`",
+        _ => return None,
+    };
+    Some(Failure::Usage(format!("there is no command `{given}`; use {meant}")))
 }
 
 /// Reduces an error of `clap` to one line, without the usage text.

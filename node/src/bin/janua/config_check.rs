@@ -44,7 +44,7 @@ fn check_document(config: &Config) -> Vec<String> {
 }
 
 fn report(warnings: &[String], settings: &Settings) -> String {
-    let source = match &settings.config {
+    let source = match settings.file() {
         Some(file) => file.display().to_string(),
         None => "the defaults".into(),
     };

@@ -60,10 +60,13 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 fn main() -> ExitCode {
     janua::register_extensions();
     let as_json = std::env::args_os().skip(1).any(|argument| argument == "--json");
-    let is_apply = std::env::args_os().nth(1).is_some_and(|argument| argument == "apply");
+    let name = std::env::args_os().nth(1).unwrap_or_default();
+    if let Some(failure) = cli::suggest_command(&name.to_string_lossy()) {
+        return failure.report(as_json);
+    }
     let command = match Cli::try_parse() {
         Ok(cli) => cli.command,
-        Err(error) if is_apply && error.use_stderr() => {
+        Err(error) if name == "apply" && error.use_stderr() => {
             return apply::report(&cli::usage_failure(&error), as_json);
         }
         Err(error) if as_json && error.use_stderr() => {

@@ -572,7 +572,7 @@ class CreateWebhookRequest(TypedDict):
     secret: NotRequired[str | None]
     """The secret that signs deliveries: 8 to 256 printable characters. If it is absent, one is generated."""
     url: str
-    """URL of the endpoint: `https` with a public address. A server may also set one in `webhooks.allowed_networks`."""
+    """URL of the endpoint: `https` with a public address. A server may also set one in `outbound.allowed_networks`."""
 
 
 class CustomClaim(TypedDict):

@@ -1973,7 +1973,7 @@ export type CreateWebhookRequest = {
      */
     secret?: string | null;
     /**
-     * URL of the endpoint: `https` with a public address. A server may also set one in `webhooks.allowed_networks`.
+     * URL of the endpoint: `https` with a public address. A server may also set one in `outbound.allowed_networks`.
      */
     url: string;
 };
