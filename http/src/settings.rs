@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use ipnet::IpNet;
 use janua_base::ids::TenantId;
+use janua_base::secret::SecretHash;
 
 use crate::limits::rate::Rate;
 
@@ -37,6 +38,8 @@ pub struct Settings {
     pub connections: Connections,
     /// Maximum memory for the responses to token checks, in bytes.
     pub check_cache_bytes: usize,
+    /// Hash of the token in the link that opens the console of a trial; `None` on every other node.
+    pub trial_token: Option<SecretHash>,
 }
 
 impl Default for Settings {
@@ -54,6 +57,7 @@ impl Default for Settings {
             timeouts: Timeouts::default(),
             connections: Connections::default(),
             check_cache_bytes: 160 << 20,
+            trial_token: None,
         }
     }
 }

@@ -4,6 +4,7 @@ use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use janua_base::secret::SecretHash;
 use janua_hooks_actors::{Failure, Handlers, Point, Request, Response};
 
 use crate::config::{self, Config, Input, Source};
@@ -26,6 +27,7 @@ pub struct Builder {
     pub(crate) replaces: bool,
     pub(crate) metrics: Option<RenderMetrics>,
     pub(crate) hooks: Handlers,
+    pub(crate) trial_token: Option<SecretHash>,
 }
 
 impl Builder {
@@ -113,6 +115,12 @@ impl Builder {
     pub fn inputs(mut self, inputs: impl IntoIterator<Item = Input>) -> Self {
         self.inputs.extend(inputs);
         self
+    }
+
+    /// Makes the node a trial, whose console opens with the token that has this hash.
+    #[doc(hidden)]
+    pub fn trial(self, token: SecretHash) -> Self {
+        Self { trial_token: Some(token), ..self }
     }
 
     /// First step of `start`. The program sets up its log before the next one.

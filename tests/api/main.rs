@@ -52,6 +52,7 @@ mod tenant_slugs;
 mod tenants;
 mod texts;
 mod tls;
+mod trial;
 mod upstream;
 mod users;
 mod verified_email;

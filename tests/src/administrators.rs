@@ -110,9 +110,9 @@ impl Administrator {
     }
 }
 
-/// Returns path and query of a setup link.
+/// Returns path and query of a link to the console.
 pub fn path_of(link: &str) -> &str {
-    &link[link.find("/console/setup?").expect("a setup link")..]
+    &link[link.find("/console/").expect("a link to the console")..]
 }
 
 /// Returns the app for the `otpauth://` link of a page.

@@ -20,6 +20,7 @@ use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_console_state::{
     Account, IssueFirstLink, IssueLink, Link, LoginMethod, NewLink, Operators, Redeem,
+    StartTrialSession,
 };
 use janua_identity::mfa::{Enrolment, Mfa};
 use janua_identity::passkeys;
@@ -256,6 +257,17 @@ impl Console {
             Ok((email, name, LoginMethod::Password { hash, seed, time_step }))
         })
         .await
+    }
+
+    /// Starts a session of the trial's administrator. The caller has verified the link of the trial.
+    pub async fn start_trial_session(&self, context: &Context) -> Result<LoggedIn, RequestError> {
+        let started = self.tenant.propose_with(context, async {
+            let (session, seed) = self.tenant.new_session(context, &DeviceInfo::default()).await?;
+            let start = StartTrialSession { id: new_administrator_id(self.tenant.node()), session };
+            Ok(PreparedCommand::new(&start)?.with_secrets(seed))
+        });
+        let (started, seed) = started.await?.with_secrets()?;
+        self.tenant.login_response(context, started, seed).await
     }
 
     async fn decrypt(&self, token: &Secret, state: &str) -> Result<PendingState, RequestError> {

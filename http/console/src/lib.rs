@@ -14,6 +14,7 @@ mod preview;
 mod protocol;
 mod setup;
 mod sign_in;
+pub mod trial;
 
 use janua_http::capability::Capability;
 

@@ -48,6 +48,7 @@ struct SignIn<'a> {
     email: &'a str,
     /// True if a change needs a recent login.
     is_repeated: bool,
+    is_trial: bool,
 }
 
 #[derive(Template)]
@@ -172,5 +173,6 @@ fn session_of(result: LoginResult) -> Result<LoggedIn, Error> {
 
 fn render(page: &Page, call: &Call, status: StatusCode, email: &str) -> Result<Raw, Error> {
     let is_repeated = parameter(&call.query, "reauthenticate").is_some();
-    page.show(call, status, &SignIn { page, email, is_repeated })
+    let is_trial = call.app.settings.trial_token.is_some();
+    page.show(call, status, &SignIn { page, email, is_repeated, is_trial })
 }

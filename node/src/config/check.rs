@@ -17,6 +17,7 @@ use url::Url;
 
 use super::layers::Layers;
 use super::{Config, Input, Secret, WebUrl, backup};
+use crate::serve::data_dir;
 
 /// Minimum length of a secret, in characters.
 const SECRET_LENGTH: usize = 32;
@@ -289,7 +290,8 @@ pub fn warnings(config: &Config, inputs: &[Input]) -> Vec<String> {
     {
         warnings.push(format!("links and tokens name http://localhost:3000, but the node listens on port {port}: set http.public_url, such as --public-url http://localhost:{port}"));
     }
-    if config.storage.key_file.is_none() && config.storage.key_secret.is_none() {
+    let is_encrypted = config.storage.key_file.is_some() || config.storage.key_secret.is_some();
+    if !is_encrypted && !data_dir::is_trial(&config.node.data_dir) {
         let directory = config.node.data_dir.display();
         warnings.push(format!("the cluster key is stored unencrypted in the data directory ({directory}): anyone who copies the directory can read every secret, and can join the cluster if its secret was generated; set storage.key_file or storage.key_secret to encrypt both"));
     }

@@ -332,6 +332,11 @@ impl Input {
     }
 }
 
+/// Returns the names of all keys, such as `http.listen`, without those of providers.
+pub fn keys() -> Vec<String> {
+    Layers::new().keys().cloned().collect()
+}
+
 /// Loads and checks the configuration, and reports all problems at once. Later inputs override earlier ones.
 pub fn load(inputs: &[Input]) -> Result<Config, Vec<Problem>> {
     let (config, layers) = read(inputs);

@@ -17,6 +17,13 @@ pub const PERMISSION: &str = "create-cluster";
 pub const INCOMPLETE: &str = ".unfinished";
 /// Subdirectory that keeps the files that a recovery has replaced.
 pub const REPLACED_FILES: &str = "before-recovery";
+/// File with the keys of a trial. It marks the directory as that of a trial.
+pub const TRIAL: &str = "trial.json";
+
+/// Checks whether `janua serve --dev` has created the directory.
+pub fn is_trial(directory: &Path) -> bool {
+    directory.join(TRIAL).exists()
+}
 
 /// Creates the data directory, if it is missing, with access for this user only.
 pub fn make_private(directory: &Path) -> Result<(), Error> {

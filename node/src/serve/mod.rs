@@ -49,7 +49,8 @@ const AGREEMENT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Starts a node. Its requests wait until `Node::admit_requests` is called.
 pub(crate) async fn start(builder: Builder, config: Config) -> Result<Node, Error> {
-    let settings = wiring::http_settings(&config)?;
+    let mut settings = wiring::http_settings(&config)?;
+    settings.trial_token = builder.trial_token;
     // Bind the ports first: a second process must fail before it touches the data directory.
     let (public, http_address) =
         listen(Some(config.http.listen).filter(|_| builder.listens)).await?;
@@ -66,7 +67,7 @@ pub(crate) async fn start(builder: Builder, config: Config) -> Result<Node, Erro
     // The server reports liveness from here on.
     let server = RunningServer::start(app.clone(), public, admin)
         .map_err(|error| failed(format!("the listener cannot be served: {error}")))?;
-    let claim = claim(&config, &builder.inputs)?;
+    let claim = claim(&config, &builder.inputs, builder.trial_token.is_some())?;
     let wrapping = wiring::wrapping_keys(&config)?;
     let identity = port.identify(&config, &wrapping, &clock).await?;
 
@@ -109,12 +110,19 @@ fn capabilities(builder: &Builder) -> Vec<Capability> {
         }
     }
     capabilities.push(crate::sessions::capability());
+    capabilities.extend(builder.trial_token.map(|_| janua_console::trial::capability()));
     capabilities
 }
 
 /// Locks the data directory, and creates it if it is missing.
-fn claim(config: &Config, inputs: &[Input]) -> Result<Claim, Error> {
+fn claim(config: &Config, inputs: &[Input], is_trial: bool) -> Result<Claim, Error> {
     let directory = &config.node.data_dir;
+    if !is_trial && data_dir::is_trial(directory) {
+        let directory = directory.display();
+        return Err(failed(format!(
+            "{directory} belongs to a trial, and has its keys in plain text: start it with `janua serve --dev`, or choose another --data-dir"
+        )));
+    }
     data_dir::make_private(directory)?;
     let claim = Claim::take(&RealDisk, directory).map_err(failed)?;
     // Warnings are logged only now, so that an earlier failure prints nothing but its error.

@@ -350,6 +350,7 @@ pub fn http_settings(config: &Config) -> Result<Http, Error> {
         check_cache_bytes: usize::try_from(config.storage.cache_bytes.0 / 4)
             .unwrap_or(usize::MAX)
             .min(saturate(config.storage.check_cache_bytes)),
+        trial_token: None,
         connections: Connections {
             total: saturate(http.max_connections),
             per_address: saturate(http.max_connections_per_address),

@@ -9,6 +9,7 @@ mod links;
 mod role_losses;
 #[cfg(test)]
 mod tests;
+mod trial;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -35,6 +36,7 @@ pub use self::accounts::{Invite, InvitedAccount, Remove, Update};
 pub use self::grants::{MAX_GRANTS, Manager, RequestedGrant};
 pub use self::links::{IssueFirstLink, IssueLink, Link, LoginMethod, NewLink, Redeem};
 pub use self::role_losses::{AuthorshipStep, CompleteRoleLoss, EndAuthorship, RoleLoss};
+pub use self::trial::StartTrialSession;
 
 /// Registration of the extension.
 pub static CAPABILITY: Capability = Capability {
@@ -48,6 +50,7 @@ pub static CAPABILITY: Capability = Capability {
         CommandType::of::<IssueFirstLink>(),
         CommandType::of::<Redeem>(),
         CommandType::of::<ExpireSession>(),
+        CommandType::of::<StartTrialSession>(),
     ],
     records: &[
         RecordType::of::<Administrator>(),

@@ -16,7 +16,7 @@ use janua_state::testing::{
 
 use crate::{
     CAPABILITY, CompleteRoleLoss, EndAuthorship, ExpireSession, Invite, IssueFirstLink, IssueLink,
-    LoginMethod, NewLink, Redeem, Remove, RequestedGrant, RoleLoss, Update,
+    LoginMethod, NewLink, Redeem, Remove, RequestedGrant, RoleLoss, StartTrialSession, Update,
 };
 
 const CONSOLE: TenantNumber = TenantNumber::CLUSTER;
@@ -98,6 +98,17 @@ fn of_two_first_links_only_one_creates_an_operator() {
     assert_eq!(world.redeem(2), Ok(()));
     assert_eq!(world.redeem(1), Err(Rejection::InvalidToken));
     assert!(world.redeem(2).is_err());
+}
+
+#[test]
+fn all_sessions_of_a_trial_belong_to_one_operator() {
+    let mut world = new_world();
+    for number in [1, 2] {
+        let start = StartTrialSession { id: id(number), session: new_session(number) };
+        world.administer(Principal::Anonymous, start).expect("a session");
+    }
+    let all = View::new(&world.records, CONSOLE).list::<crate::Administrator>(()).expect("a list");
+    assert!(matches!(&all[..], [one] if one.id == id(1) && one.roles().is_operator()), "{all:?}");
 }
 
 #[test]

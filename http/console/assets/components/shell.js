@@ -81,7 +81,7 @@ export function Shell({ navigation, tenant, children }) {
       </header>
       <${Sidebar} groups=${groups} current=${page} onClick=${() => setMenuOpen(false)} />
       <main ref=${main} tabindex="-1">
-        <${OutageBanner} hasData />
+        <${TrialBanner} /><${OutageBanner} hasData />
         <div class="content ${isOutage ? 'outdated' : ''}">${children}</div>
       </main>
     </div>`;
@@ -175,6 +175,17 @@ function useShortcut(search) {
     addEventListener('keydown', onKeyDown);
     return () => removeEventListener('keydown', onKeyDown);
   });
+}
+
+function TrialBanner() {
+  if (!session.administrator?.trial) return null;
+  const guide = html`<${ExternalLink} href="docs/guides/trial.md" kind="plain small">${t('About the trial')}<//>`;
+  return html`
+    <div class="trial">
+      <${Notice} tone="warn" action=${guide}>
+        <p>${t('This is a trial: rate limits are off, and private addresses are allowed. Do not use it in production.')}</p>
+      <//>
+    </div>`;
 }
 
 /** @param {{ hasData?: boolean }} props */

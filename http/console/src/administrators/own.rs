@@ -36,7 +36,9 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 
 async fn show(call: Call, _: Empty) -> Result<Data<Administrator>, Error> {
     let console = Console::of(call.app.runtime()?).await?;
-    Ok(Data(console.account(call.administrator()?.id).await?.into()))
+    let mut me = Administrator::from(console.account(call.administrator()?.id).await?);
+    me.trial = call.app.settings.trial_token.map(|_| true);
+    Ok(Data(me))
 }
 
 async fn log_out(call: Call, _: Empty) -> Result<WithCookies<Done>, Error> {

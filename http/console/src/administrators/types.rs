@@ -120,6 +120,10 @@ pub struct Administrator {
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     last_login_at: Option<Timestamp>,
+    /// True in `GET /admin/me` of a node that runs with `janua serve --dev`. Absent otherwise.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub(super) trial: Option<bool>,
 }
 
 impl From<Account> for Administrator {
@@ -133,6 +137,7 @@ impl From<Account> for Administrator {
             methods: account.methods.into_iter().map(|method| method.name()).collect(),
             created_at: account.created,
             last_login_at: account.last_login,
+            trial: None,
         }
     }
 }

@@ -37,11 +37,10 @@ const INSTALLED_CONFIG: &str = "/etc/janua/janua.toml";
 /// An identity server in one program: registration, login and sessions for many tenants.
 #[derive(Debug, Parser)]
 #[command(name = "janua", version, propagate_version = true, max_term_width = 100)]
-#[command(
-    after_help = "`janua serve` alone starts a node on 127.0.0.1:3000 with its data in ./data.\n\
+#[command(after_help = "`janua serve --dev` starts a trial with sample data.\n\
+    `janua serve` alone starts a node on 127.0.0.1:3000 with its data in ./data.\n\
     Exit codes: 0 success, 1 failure, 2 invalid command line or configuration, 3 cluster not healthy, \
-    130 second signal."
-)]
+    130 second signal.")]
 pub struct Cli {
     /// The subcommand.
     #[command(subcommand)]
@@ -134,6 +133,12 @@ pub struct Serve {
     /// Sources of the configuration.
     #[command(flatten)]
     pub settings: Settings,
+    /// Start a trial: sample data in ./data-dev, a link that opens the console signed in, no rate limits
+    #[arg(long, conflicts_with = "replace")]
+    pub dev: bool,
+    /// Create the trial without sample data
+    #[arg(long, requires = "dev")]
+    pub empty: bool,
     /// Print one JSON object per event instead of text
     #[arg(long)]
     pub json: bool,

@@ -43,6 +43,7 @@ mod systemd;
 mod table;
 mod telemetry;
 mod tenant;
+mod trial;
 mod trusted_issuer;
 mod users;
 mod webhook;

@@ -104,6 +104,17 @@ impl Output {
         }
     }
 
+    /// Prints a result with secrets, as one JSON object or as text.
+    pub fn print_secrets(&self, object: &Value, text: &str) -> Result<(), Failure> {
+        let shown = match self.format {
+            Format::Text => self.write_secret(text),
+            Format::Json => self.write_secret(&line(object)),
+        };
+        shown.map_err(|error| {
+            failed(format!("{} cannot be written: {error}", self.secrets_destination()))
+        })
+    }
+
     /// Prints the public URL and the listening addresses. A write error is only logged, because the node can serve.
     pub fn print_addresses(
         &self,

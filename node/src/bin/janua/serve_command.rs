@@ -12,14 +12,20 @@ use crate::collector::Collector;
 use crate::failure::{Failure, failed};
 use crate::output::{GeneratedKeys, Output};
 use crate::ownership::become_owner;
+use crate::trial::{self, Trial};
 use crate::{descriptors, first_link, shutdown, systemd, telemetry};
 
 /// Runs a node until a signal stops it.
 pub fn run(command: &Serve) -> Result<(), Failure> {
-    let builder =
-        Node::builder().inputs(command.settings.inputs()).listen(true).replace(command.replace);
+    let inputs = if command.dev { trial::inputs(command) } else { command.settings.inputs() };
+    let mut builder = Node::builder().inputs(inputs).listen(true).replace(command.replace);
     let mut config = builder.load()?;
     become_owner(&config.node.data_dir)?;
+    let trial = command.dev.then(|| Trial::open(&config, command.empty)).transpose()?;
+    if let Some(trial) = &trial {
+        builder = trial.configure(builder);
+        config = builder.load()?;
+    }
     let output = Output::of(command);
     if command.attached {
         shutdown::end_with_standard_input();
@@ -35,12 +41,17 @@ pub fn run(command: &Serve) -> Result<(), Failure> {
         .map_err(|error| failed(format!("threads cannot be started: {error}")))?;
     executor.spawn(telemetry::keep_up(metrics.clone()));
     let served =
-        executor.block_on(serve(builder.metrics(move || metrics.render()), &config, output));
+        executor.block_on(serve(builder.metrics(move || metrics.render()), &config, output, trial));
     executor.shutdown_timeout(shutdown::THREADS_TIMEOUT);
     served
 }
 
-async fn serve(builder: Builder, config: &Config, output: Output) -> Result<(), Failure> {
+async fn serve(
+    builder: Builder,
+    config: &Config,
+    output: Output,
+    trial: Option<Trial>,
+) -> Result<(), Failure> {
     let (stop, sighups) = (shutdown::watch_signals(config)?, shutdown::watch_sighup()?);
     systemd::notify("STATUS=opening the data directory, or waiting for a cluster; see the log");
     let node = tokio::select! {
@@ -48,15 +59,19 @@ async fn serve(builder: Builder, config: &Config, output: Output) -> Result<(), 
         node = builder.open(config.clone()) => node?,
         () = shutdown::requested(stop.clone()) => return Ok(()),
     };
-    if let Some(keys) = node.keys()
-        && let Err(failure) = output.print_keys(&generated(config, keys))
-    {
-        node.shutdown().await?;
-        return Err(failure);
+    // A trial prints its keys and its own link at each start.
+    let mut _first_link = None;
+    if trial.is_none() {
+        if let Some(keys) = node.keys()
+            && let Err(failure) = output.print_keys(&generated(config, keys))
+        {
+            node.shutdown().await?;
+            return Err(failure);
+        }
+        let is_founded = node.keys().is_some();
+        _first_link =
+            first_link::offer(config, node.runtime().clone(), is_founded, output.clone()).await;
     }
-    let _first_link =
-        first_link::offer(config, node.runtime().clone(), node.keys().is_some(), output.clone())
-            .await;
     tokio::select! {
         biased;
         () = node.admit_requests() => {}
@@ -70,6 +85,12 @@ async fn serve(builder: Builder, config: &Config, output: Output) -> Result<(), 
         public_url.as_str(),
         console_url.as_ref().unwrap_or(public_url).as_str(),
     );
+    if let Some(trial) = trial
+        && let Err(failure) = trial.present(&node, config, &output).await
+    {
+        node.shutdown().await?;
+        return Err(failure);
+    }
     tokio::select! {
         stopped = node.run_until(shutdown::requested(stop)) => Ok(stopped?),
         never = systemd::report_readiness(&node) => match never {},

@@ -1,0 +1,186 @@
+//! Sample data of a trial. It is created through the REST API, as a backend would create it.
+
+use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use http::header::{CONTENT_TYPE, HOST, USER_AGENT};
+use http::request::Builder;
+use http::{Method, Request};
+use http_body_util::{BodyExt, Full};
+use janua::{Node, Service};
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
+use janua_services::clock::{Clock, SystemClock};
+use janua_services::hashing::{Cost, Memory, Plaintext};
+use serde_json::{Value, json};
+use tower_service::Service as _;
+
+/// Origin of the sample application.
+pub const ORIGIN: &str = "http://localhost:4000";
+
+/// The user that a start prints: the first of `NAMES`.
+pub const EMAIL: &str = "ada.moreau@acme.example";
+
+/// Names of the users. Their position determines their company, their groups and their state.
+const NAMES: &str = "Ada Moreau,Noah Berg,Mei Tanaka,Lucas Ferreira,Amara Okafor,Jonas Weber,Priya Nair,\
+    Elena Rossi,Omar Haddad,Sofia Marquez,Liam Walsh,Hana Novak,Mateo Silva,Ingrid Larsen,Kwame Mensah,\
+    Yuki Sato,Chloe Martin,Ravi Patel,Leila Karimi,Tomas Horak,Zoe Adams,Emeka Obi,Maja Nowak,Diego Torres,\
+    Aisha Khan,Felix Bauer,Nora Lind,Minh Tran,Clara Vidal,Ivan Petrov,Grace Kim,Samir Aziz,Freya Olsen,\
+    Paolo Conti,Nia Williams,Jin Chen,Eva Janssen,Arjun Rao,Lena Fischer,Kofi Boateng,Ines Costa,Owen Hughes,\
+    Sana Malik,Hugo Lambert,Talia Cohen,Erik Nilsson,Rosa Ortega,Deniz Kaya,Maya Singh,Theo Clarke";
+
+/// Organizations. Every fourth user belongs to none.
+const COMPANIES: [&str; 3] = ["Acme", "Globex", "Initech"];
+
+/// Groups, each with its description and the distance between its members in `NAMES`.
+const GROUPS: [(&str, &str, usize); 3] = [
+    ("admins", "People who manage the applications", 16),
+    ("engineering", "Developers and testers", 3),
+    ("support", "People who answer customers", 7),
+];
+
+/// The browsers from which the first users sign in, each twice.
+const BROWSERS: [&str; 4] = [
+    "Mozilla/5.0 (Macintosh; Intel Mac OS X 14_5) AppleWebKit/605.1.15 Version/17.5 Safari/605.1.15",
+    "Mozilla/5.0 (Windows NT 10.0; Win64; x64) AppleWebKit/537.36 Chrome/140.0.0.0 Safari/537.36",
+    "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0",
+    "Mozilla/5.0 (iPhone; CPU iPhone OS 18_5 like Mac OS X) AppleWebKit/605.1.15 Version/18.5 Mobile Safari/604.1",
+];
+
+/// Secret of the authenticator apps. The guide names it, so that readers can sign in as these users.
+const TOTP_SECRET: &str = "JANUASAMPLEUSERS";
+
+/// Time between the registrations of two users.
+const REGISTRATION_INTERVAL: Duration = Duration::from_secs(13 * 3600);
+
+/// Creates users, organizations, groups and an application. Returns the key of that application.
+pub async fn create(node: &Node, secret_key: &str, password: &str) -> Result<String, String> {
+    let api = Api { service: node.service::<Arc<SocketAddr>>(), secret_key };
+    let users = import_users(&api, password).await?;
+    for (first, name) in COMPANIES.into_iter().enumerate() {
+        let mut members = users.iter().skip(first).step_by(COMPANIES.len() + 1);
+        let body = json!({ "name": name, "slug": name.to_lowercase(), "ownerId": members.next() });
+        let id = id_of(&api.call(Method::POST, "/organizations", body).await?);
+        for (index, user) in members.enumerate() {
+            let member =
+                json!({ "userId": user, "role": if index == 0 { "admin" } else { "member" } });
+            api.call(Method::POST, &format!("/organizations/{id}/members"), member).await?;
+        }
+    }
+    for (name, description, distance) in GROUPS {
+        let body = json!({ "name": name, "description": description });
+        let id = id_of(&api.call(Method::POST, "/groups", body).await?);
+        for user in users.iter().step_by(distance) {
+            api.call(Method::PUT, &format!("/groups/{id}/members/{user}"), json!({})).await?;
+        }
+    }
+    for (index, browser) in BROWSERS.repeat(2).into_iter().enumerate() {
+        let login = json!({ "email": person(index).email, "password": password });
+        let request = Request::post("/auth/login").header(USER_AGENT, browser);
+        api.send(request.header(CONTENT_TYPE, "application/json"), login.to_string()).await?;
+    }
+    add_application(&api).await
+}
+
+struct Person {
+    first_name: &'static str,
+    last_name: &'static str,
+    email: String,
+}
+
+fn person(index: usize) -> Person {
+    let name = NAMES.split(',').nth(index).and_then(|name| name.split_once(' '));
+    let (first_name, last_name) = name.unwrap_or_default();
+    let company = COMPANIES.get(index % (COMPANIES.len() + 1)).unwrap_or(&"mail");
+    let email = format!("{first_name}.{last_name}@{company}.example").to_lowercase();
+    Person { first_name, last_name, email }
+}
+
+/// Imports all users with the same password, and returns their ids in the order of `NAMES`.
+async fn import_users(api: &Api<'_>, password: &str) -> Result<Vec<String>, String> {
+    let (now, password) = (SystemClock::default().now(), Plaintext::new(password));
+    let password = password.ok_or("the password is invalid")?;
+    let hash = Cost::default().hash(&password, &super::random(), &mut Memory::default());
+    let hash = hash.map_err(|error| error.to_string())?;
+    let (mut ids, mut lines) = (Vec::new(), String::new());
+    for index in 0..NAMES.split(',').count() {
+        let Person { first_name, last_name, email } = person(index);
+        let age = REGISTRATION_INTERVAL.as_millis() as u64 * index as u64;
+        let created = Timestamp::from_unix_ms(now.unix_ms().saturating_sub(age));
+        let id = UserId::new(created.unix_ms(), u128::from_be_bytes(super::random())).to_string();
+        let line = json!({
+            "id": id,
+            "email": email,
+            "emailVerified": index % 12 != 11,
+            "firstName": first_name,
+            "lastName": last_name,
+            "createdAt": created.to_string(),
+            "passwordHash": hash,
+            "totpSecret": (index >= 8 && index % 5 == 3).then_some(TOTP_SECRET),
+            "suspended": index % 15 == 9,
+        });
+        lines += &format!("{line}\n");
+        ids.push(id);
+    }
+    let import = Request::post("/users/import").header(CONTENT_TYPE, "application/x-ndjson");
+    api.send(import, lines).await?;
+    Ok(ids)
+}
+
+/// Allows the callback of the SDKs at `ORIGIN`, and returns a key for their middleware.
+async fn add_application(api: &Api<'_>) -> Result<String, String> {
+    let tenant = api.call(Method::GET, "/tenant", Value::Null).await?;
+    let with = |list: &str, url: String| {
+        let present = tenant["settings"][list].as_array().into_iter().flatten().cloned();
+        Value::from_iter(present.filter(|known| *known != url).chain([url.as_str().into()]))
+    };
+    let settings = json!({
+        "redirectUrls": with("redirectUrls", format!("{ORIGIN}/auth/callback")),
+        "allowedOrigins": with("allowedOrigins", ORIGIN.into()),
+    });
+    api.call(Method::PATCH, "/tenant", json!({ "settings": settings })).await?;
+    let key =
+        json!({ "name": "Sample application", "type": "secret", "scopes": ["access_keys:read"] });
+    let created = api.call(Method::POST, "/api-keys", key).await?;
+    Ok(created["key"].as_str().ok_or("the new key is missing")?.into())
+}
+
+fn id_of(created: &Value) -> String {
+    created["id"].as_str().unwrap_or_default().into()
+}
+
+/// The REST API of this process, with the secret key of the tenant.
+struct Api<'a> {
+    service: Service,
+    secret_key: &'a str,
+}
+
+impl Api<'_> {
+    async fn call(&self, method: Method, path: &str, body: Value) -> Result<Value, String> {
+        let request =
+            Request::builder().method(method).uri(path).header(CONTENT_TYPE, "application/json");
+        self.send(request, if body.is_null() { String::new() } else { body.to_string() }).await
+    }
+
+    /// Returns `data` of the response, or its error with the path.
+    async fn send(&self, request: Builder, body: String) -> Result<Value, String> {
+        let request = request
+            .header(HOST, "localhost")
+            .header("X-API-Key", self.secret_key)
+            .extension(Arc::new(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))))
+            .body(Full::new(Bytes::from(body)))
+            .map_err(|error| error.to_string())?;
+        let path = request.uri().path().to_owned();
+        let Ok(response) = self.service.clone().call(request).await;
+        let is_success = response.status().is_success();
+        let body = response.into_body().collect().await.map_err(|error| error.to_string())?;
+        let mut answer: Value = serde_json::from_slice(&body.to_bytes()).unwrap_or_default();
+        if is_success {
+            Ok(answer["data"].take())
+        } else {
+            Err(format!("{path} returned {}", answer["error"]))
+        }
+    }
+}

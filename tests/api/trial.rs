@@ -1,0 +1,157 @@
+//! `janua serve --dev`.
+
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+
+use janua_tests::Node;
+use janua_tests::administrators::path_of;
+use janua_tests::command::{Done, Janua};
+use janua_tests::node::{Api, answer};
+use janua_tests::process::Process;
+use janua_tests::response::Response;
+use reqwest::Method;
+use serde_json::{Value, json};
+
+struct Trial {
+    _process: Process,
+    api: Api,
+    ready: Value,
+}
+
+impl Trial {
+    async fn start(directory: &Path, more: &[&str]) -> Self {
+        let arguments = ["serve", "--dev", "--json", "--port", "0"];
+        let mut process = Janua::command(arguments.iter().chain(more)).start(directory);
+        let ready = process.wait_for_event("ready").await;
+        let listening = process.wait_for_event("listening").await;
+        let api = Api::new(listening["publicUrl"].as_str().unwrap());
+        Self { _process: process, api, ready }
+    }
+
+    fn printed(&self, name: &str) -> &str {
+        self.ready[name].as_str().unwrap_or_else(|| panic!("{name} is missing"))
+    }
+
+    async fn get(&self, key: &str, path: &str) -> Response {
+        answer(self.api.request(Method::GET, path).header("X-API-Key", self.printed(key))).await
+    }
+
+    /// Opens a link to the console, and returns the administrator of the session that it has started.
+    async fn open(&self, link: &str) -> Response {
+        let request = self.api.request(Method::GET, path_of(link));
+        let opened = answer(request).await;
+        assert_eq!(opened.status, 303);
+        let cookies = opened.headers.get_all("set-cookie").iter();
+        let cookies: Vec<_> =
+            cookies.filter_map(|one| one.to_str().ok()?.split(';').next()).collect();
+        let me = self.api.request(Method::GET, "/admin/me").header("Cookie", cookies.join("; "));
+        answer(me.header("X-Janua-Console", "1")).await
+    }
+}
+
+async fn refusal(directory: &Path, arguments: &[&str]) -> String {
+    let command = Janua::command(["serve", "--data-dir"]).and(directory);
+    let command = arguments.iter().fold(command, Janua::and);
+    let Done { code, stderr, .. } = command.run().await;
+    assert_ne!(code, Some(0));
+    stderr
+}
+
+#[tokio::test]
+async fn a_trial_has_sample_data_and_a_user_who_can_sign_in() {
+    let directory = tempfile::tempdir().unwrap();
+    let trial = Trial::start(directory.path(), &[]).await;
+    let users = trial.get("secretKey", "/users?limit=100").await.expect_ok(200);
+    let users = users.data()["users"].as_array().unwrap();
+    assert_eq!(users.len(), 50);
+    assert!(users.iter().any(|user| user["status"] == "suspended"));
+    assert!(users.iter().any(|user| user["mfaEnabled"] == true));
+    for list in ["organizations", "groups"] {
+        let found = trial.get("secretKey", &format!("/{list}")).await.expect_ok(200);
+        assert_eq!(found.data()[list].as_array().unwrap().len(), 3);
+    }
+    let tenant = trial.get("secretKey", "/tenant").await;
+    assert_eq!(
+        tenant.data()["settings"]["redirectUrls"],
+        json!(["http://localhost:4000/auth/callback"])
+    );
+    trial.get("sampleAppKey", "/users").await.expect_error(403, "insufficient_permissions");
+
+    // The eleventh login would exceed the usual limit.
+    for _ in 0..11 {
+        let login = trial.api.login(trial.printed("sampleEmail"), trial.printed("samplePassword"));
+        assert!(!login.await.expect_ok(200).text_of("session.accessToken").is_empty());
+    }
+    let webhook = json!({ "url": "http://localhost:4000/events", "events": ["user.created"] });
+    let create = trial.api.request(Method::POST, "/webhooks").json(&webhook);
+    answer(create.header("X-API-Key", trial.printed("secretKey"))).await.expect_ok(201);
+}
+
+#[tokio::test]
+async fn the_keys_of_a_trial_stay_and_its_link_ends_with_the_program() {
+    let directory = tempfile::tempdir().unwrap();
+    let first = Trial::start(directory.path(), &[]).await;
+    let link = first.printed("consoleUrl").to_owned();
+    assert!(link.starts_with(&first.api.base()), "{link}");
+    let me = first.open(&link).await.expect_ok(200);
+    assert_eq!(
+        (&me.data()["trial"], &me.data()["grants"][0]["role"]),
+        (&json!(true), &json!("operator"))
+    );
+    first.open(&link).await.expect_ok(200);
+    let mut printed = first.ready.clone();
+    drop(first);
+
+    let second = Trial::start(directory.path(), &[]).await;
+    printed["consoleUrl"] = second.ready["consoleUrl"].clone();
+    assert_eq!(second.ready, printed);
+    assert_eq!(second.open(&link).await.status, 401);
+    assert_eq!(second.open(second.printed("consoleUrl")).await.text_of("id"), me.text_of("id"));
+    let file = directory.path().join("data-dev/trial.json").metadata().unwrap();
+    assert_eq!(file.permissions().mode() & 0o777, 0o600);
+}
+
+#[tokio::test]
+async fn an_empty_trial_stays_empty() {
+    let directory = tempfile::tempdir().unwrap();
+    for flags in [&["--empty"][..], &[]] {
+        let trial = Trial::start(directory.path(), flags).await;
+        assert_eq!(trial.get("secretKey", "/users").await.data()["users"], json!([]));
+        assert_eq!(trial.ready["sampleEmail"], Value::Null);
+    }
+}
+
+#[tokio::test]
+async fn a_trial_and_a_real_node_refuse_the_directory_of_the_other() {
+    let node = Node::start().await;
+    assert_eq!(node.api.get("/console/trial?token=").await.status, 404);
+    node.stop().await;
+    assert!(refusal(&node.data_dir(), &["--dev"]).await.contains("not the directory of a trial"));
+    node.restart().await;
+
+    drop(Trial::start(node.directory(), &["--empty"]).await);
+    let free_ports = ["--port", "0", "--set", "cluster.listen=127.0.0.1:0"];
+    let refused = refusal(&node.directory().join("data-dev"), &free_ports).await;
+    assert!(refused.contains("belongs to a trial"), "{refused}");
+}
+
+#[tokio::test]
+async fn no_other_machine_reaches_a_trial() {
+    let directory = tempfile::tempdir().unwrap();
+    let data = directory.path().join("trial");
+    for setting in ["http.listen=0.0.0.0:0", "http.admin_listen=[::]:0", "cluster.join=a:7000"] {
+        let refused = refusal(&data, &["--dev", "--set", setting]).await;
+        assert!(refused.contains(setting.split('=').next().unwrap()), "{refused}");
+    }
+    assert!(!data.exists());
+}
+
+#[tokio::test]
+async fn the_commands_of_other_servers_name_the_right_one() {
+    let meant =
+        [("start", "janua serve"), ("status", "janua cluster status"), ("version", "--version")];
+    for (given, meant) in meant {
+        let done = Janua::command([given]).run().await;
+        assert!(done.code == Some(2) && done.stderr.contains(meant), "{done:?}");
+    }
+}
