@@ -20,7 +20,7 @@ jobs:
             command: tests/long/simulate
           - name: chaos
             # Each night has new seeds.
-            command: tests/requirements/provide namespaces && tests/long/chaos --seed "$((GITHUB_RUN_NUMBER * 20))" --runs 20
+            command: tests/peers/provide namespaces && tests/long/chaos --seed "$((GITHUB_RUN_NUMBER * 20))" --runs 20
           - name: fuzzing
             command: tests/long/fuzz
           - name: soak

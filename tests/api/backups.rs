@@ -155,6 +155,7 @@ async fn the_content_and_not_the_name_makes_a_backup_the_latest() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python"]
 async fn a_restored_copy_sends_nothing_until_it_is_resumed_and_has_a_new_epoch() {
     let (receiver, server) =
         (WebhookReceiver::start().await, MailServer::start(&smtp::Setup::default()).await);

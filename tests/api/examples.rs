@@ -139,6 +139,7 @@ async fn try_example(section: &Section) -> Vec<String> {
 }
 
 #[tokio::test]
+#[ignore = "needs curl"]
 async fn every_example_of_the_reference_is_answered_as_documented() {
     let declared = endpoints::all();
     let mut tried = 0;
@@ -163,6 +164,7 @@ async fn every_example_of_the_reference_is_answered_as_documented() {
 }
 
 #[tokio::test]
+#[ignore = "needs curl"]
 async fn the_curl_examples_of_the_reference_work_as_pasted() {
     let node = Node::start().await;
     let text = include_str!("../contract/reference.md");

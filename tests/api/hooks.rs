@@ -211,6 +211,7 @@ async fn only_a_valid_response_in_time_decides() {
 }
 
 #[tokio::test]
+#[ignore = "needs Node.js and Python"]
 async fn calls_are_signed_and_only_strong_keys_manage_hooks() {
     let scene = Scene::start().await;
     let (node, created) = (&scene.node, scene.set("login", json!({})).await.expect_ok(200));

@@ -7,6 +7,7 @@ use reqwest::Method;
 use serde_json::json;
 
 #[tokio::test]
+#[ignore = "needs Python"]
 async fn the_operator_tests_the_mail_server_and_sees_its_state() {
     let setup =
         smtp::Setup { refusals: 1, refusal: "451 4.3.0 Try later", ..smtp::Setup::default() };
@@ -35,6 +36,7 @@ async fn the_operator_tests_the_mail_server_and_sees_its_state() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python"]
 async fn the_sender_of_a_tenant_needs_the_operator_and_is_no_failure_of_the_server() {
     let refusal = "550 5.7.1 Sender address rejected";
     let setup = smtp::Setup { refusals: 1000, refusal, ..smtp::Setup::default() };
@@ -56,6 +58,7 @@ async fn the_sender_of_a_tenant_needs_the_operator_and_is_no_failure_of_the_serv
 }
 
 #[tokio::test]
+#[ignore = "needs Python"]
 async fn support_sends_a_verification_until_the_owner_is_verified() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
@@ -67,6 +70,7 @@ async fn support_sends_a_verification_until_the_owner_is_verified() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python"]
 async fn the_page_of_a_magic_link_names_the_host_that_receives_the_login() {
     let node = Node::start().await;
     let target = "https://other.example/callback";

@@ -19,6 +19,7 @@ async fn test_mail(node: &Node) -> Value {
 }
 
 #[tokio::test]
+#[ignore = "needs Node.js and Python"]
 async fn a_mail_webhook_is_signed_and_retried() {
     let receiver = WebhookReceiver::start().await;
     let node = Node::with("outbound.allowed_networks", "127.0.0.1/32").start().await;
@@ -49,6 +50,7 @@ async fn a_mail_webhook_is_signed_and_retried() {
 }
 
 #[tokio::test]
+#[ignore = "needs Node.js and Python"]
 async fn the_mail_server_of_a_tenant_replaces_that_of_the_cluster() {
     let shared = MailServer::start(&smtp::Setup::default()).await;
     let setup = smtp::Setup { login: Some(("acme", "hush@1")), ..smtp::Setup::with_tls() };
@@ -80,6 +82,7 @@ async fn the_mail_server_of_a_tenant_replaces_that_of_the_cluster() {
 }
 
 #[tokio::test]
+#[ignore = "needs Node.js and Python"]
 async fn an_endless_reply_of_a_mail_server_ends_the_connection() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("smtp://{}", listener.local_addr().unwrap());
@@ -95,6 +98,7 @@ async fn an_endless_reply_of_a_mail_server_ends_the_connection() {
 }
 
 #[tokio::test]
+#[ignore = "needs Node.js and Python"]
 async fn xoauth2_reuses_its_token_and_replaces_a_rejected_one() {
     let requests = Arc::new(AtomicUsize::new(0));
     let counted = requests.clone();

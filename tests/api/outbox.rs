@@ -140,6 +140,7 @@ async fn a_name_can_neither_add_a_header_nor_markup_nor_a_link() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python"]
 async fn a_mail_server_gets_each_mail_once_and_no_operator_reads_it() {
     let server = MailServer::start(&smtp::Setup::default()).await;
     let node = Node::with("mail.smtp_url", server.url("")).start().await;
@@ -167,6 +168,7 @@ async fn a_mail_server_gets_each_mail_once_and_no_operator_reads_it() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python"]
 async fn mail_is_sent_over_tls_with_authentication() {
     let setup = smtp::Setup { login: Some(("janua", "p@ss:word")), ..smtp::Setup::with_tls() };
     let server = MailServer::start(&setup).await;
@@ -182,6 +184,7 @@ async fn mail_is_sent_over_tls_with_authentication() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python"]
 async fn a_password_is_not_shown_to_a_server_without_tls_or_with_a_foreign_certificate() {
     let plain = MailServer::start(&smtp::Setup::default()).await;
     let foreign = MailServer::start(&smtp::Setup::with_tls()).await;
@@ -195,6 +198,7 @@ async fn a_password_is_not_shown_to_a_server_without_tls_or_with_a_foreign_certi
 }
 
 #[tokio::test]
+#[ignore = "needs Python"]
 async fn a_mail_to_a_deleted_user_is_not_sent() {
     let port = janua_tests::ports::free_port();
     let node = Node::with("mail.smtp_url", format!("smtp://127.0.0.1:{port}")).start().await;
@@ -237,6 +241,7 @@ async fn stored_mails_of_a_deleted_user_are_deleted() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python"]
 async fn a_mail_is_retried_after_a_kill_and_blocks_no_request() {
     let port = janua_tests::ports::free_port();
     let node = Node::with("mail.smtp_url", format!("smtp://127.0.0.1:{port}")).start().await;
@@ -253,6 +258,7 @@ async fn a_mail_is_retried_after_a_kill_and_blocks_no_request() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python"]
 async fn a_mail_survives_a_server_that_rejects_its_sender() {
     let refusal = "550 5.7.1 Relaying denied";
     let setup = smtp::Setup { refusals: 2, refusal, ..smtp::Setup::default() };

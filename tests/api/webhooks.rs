@@ -64,6 +64,7 @@ async fn received(receiver: &WebhookReceiver, count: usize) -> Vec<Received> {
 }
 
 #[tokio::test]
+#[ignore = "needs Node.js and Python"]
 async fn an_event_arrives_with_signatures_that_all_libraries_accept() {
     let receiver = WebhookReceiver::start().await;
     let node = local().start().await;
@@ -103,6 +104,7 @@ async fn an_event_arrives_with_signatures_that_all_libraries_accept() {
 }
 
 #[tokio::test]
+#[ignore = "needs Node.js and Python"]
 async fn during_a_rotation_both_secrets_are_valid() {
     let receiver = WebhookReceiver::start().await;
     let node = local().start().await;

@@ -17,6 +17,7 @@ pub async fn has_no_barriers(browser: &Browser, page: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium and Node.js"]
 async fn the_pages_have_no_accessibility_violations() {
     let node = Node::start().await;
     node.configure(json!({ "branding": { "primaryColor": "#ffcc00" } })).await;

@@ -247,6 +247,7 @@ async fn a_user_downloads_all_data_and_deletes_the_account() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium and Node.js"]
 async fn the_account_pages_work_in_a_browser_and_have_no_accessibility_violations() {
     let (node, _issuer) = providers::scene().await;
     let browser = Browser::visiting(&node).await;

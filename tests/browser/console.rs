@@ -10,48 +10,57 @@ fn pass(file: &str) {
 }
 
 #[test]
+#[ignore = "needs Chromium and Node.js"]
 fn the_sources_are_typed_translated_and_small() {
     pass("sources.test.mjs");
 }
 
 #[test]
+#[ignore = "needs Chromium and Node.js"]
 fn a_newcomer_reaches_a_working_login() {
     pass("journey.test.mjs");
 }
 
 #[test]
+#[ignore = "needs Chromium and Node.js"]
 fn every_page_is_accessible_in_every_state() {
     pass("pages.test.mjs");
 }
 
 #[test]
+#[ignore = "needs Chromium, curl and Node.js"]
 fn forms_keep_their_input_and_take_effect_once() {
     require(Requirement::Curl);
     pass("forms.test.mjs");
 }
 
 #[test]
+#[ignore = "needs Chromium and Node.js"]
 fn every_page_performs_its_actions() {
     pass("actions.test.mjs");
 }
 
 #[test]
+#[ignore = "needs Chromium and Node.js"]
 fn an_administrator_sets_the_policy_by_clicking() {
     pass("policy.test.mjs");
 }
 
 #[test]
+#[ignore = "needs Chromium and Node.js"]
 fn managed_resources_and_settings_name_their_source() {
     pass("managed.test.mjs");
 }
 
 #[test]
+#[ignore = "needs Chromium, Node.js and Python"]
 fn mail_and_texts_are_set_up_by_clicking() {
     require(Requirement::Pip);
     pass("mail.test.mjs");
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium, Node.js and slapd"]
 async fn ldap_is_connected_by_clicking_and_signs_a_user_in() {
     require(Requirement::Chromium);
     let slapd = Slapd::start().await;
@@ -62,6 +71,7 @@ async fn ldap_is_connected_by_clicking_and_signs_a_user_in() {
 }
 
 #[test]
+#[ignore = "needs Chromium and Node.js"]
 fn the_console_reports_lost_nodes_and_recovers() {
     pass("cluster.test.mjs");
 }

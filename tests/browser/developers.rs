@@ -35,6 +35,7 @@ async fn page_and_log_name_an_unlisted_address_and_its_setting() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium"]
 async fn a_passkey_at_an_unlisted_origin_names_it_and_its_setting() {
     let node = Node::start().await;
     let browser = Browser::visiting(&node).await;

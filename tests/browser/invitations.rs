@@ -19,6 +19,7 @@ fn next_page(visitor: &Visitor) -> Option<String> {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium and Node.js"]
 async fn a_user_accepts_invitations_on_the_account_page() {
     let node = Node::start().await;
     let (alice, bob) = (node.register("alice").await, node.register_verified("bob").await);

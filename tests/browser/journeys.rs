@@ -8,6 +8,7 @@ use serde_json::json;
 use crate::mail::link_to;
 
 #[tokio::test]
+#[ignore = "needs Chromium"]
 async fn a_user_signs_up_signs_out_and_signs_in() {
     let node = Node::start().await;
     let browser = Browser::visiting(&node).await;
@@ -49,6 +50,7 @@ async fn a_user_signs_up_signs_out_and_signs_in() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium"]
 async fn all_pages_work_with_a_keyboard() {
     let node = Node::start().await;
     node.register("alice").await;
@@ -77,6 +79,7 @@ async fn all_pages_work_with_a_keyboard() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium"]
 async fn mailed_links_work_and_leave_no_token_in_the_url() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
@@ -115,6 +118,7 @@ async fn mailed_links_work_and_leave_no_token_in_the_url() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium"]
 async fn the_pages_speak_spanish_and_need_no_scripts() {
     let node = Node::start().await;
     let browser = Browser::speaking("es", &node).await;
@@ -136,6 +140,7 @@ async fn the_pages_speak_spanish_and_need_no_scripts() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium"]
 async fn pages_solve_their_challenges_and_a_mailed_code_signs_in() {
     let node = Node::start().await;
     node.configure(json!({ "botProtection": "always" })).await;

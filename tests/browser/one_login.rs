@@ -42,6 +42,7 @@ async fn session_of(node: &Node, browser: &Browser, application: &Server) -> Ses
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium"]
 async fn one_login_and_one_logout_serve_two_applications_and_the_account_page() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
@@ -68,6 +69,7 @@ async fn one_login_and_one_logout_serve_two_applications_and_the_account_page() 
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium"]
 async fn an_owner_with_110_permissions_stays_signed_in() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
@@ -90,6 +92,7 @@ async fn an_owner_with_110_permissions_stays_signed_in() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium"]
 async fn a_change_of_the_password_ends_a_copied_cookie() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
@@ -106,6 +109,7 @@ async fn a_change_of_the_password_ends_a_copied_cookie() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium"]
 async fn a_link_to_the_callback_yields_no_code() {
     let node = Node::start().await;
     let alice = node.register("alice").await;

@@ -29,6 +29,7 @@ async fn has_role(node: &Node, email: &str, role: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium and Node.js"]
 async fn a_new_person_registers_on_the_page_of_an_invitation() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
@@ -62,6 +63,7 @@ async fn a_new_person_registers_on_the_page_of_an_invitation() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium and Node.js"]
 async fn a_user_signs_in_and_returns_to_the_invitation() {
     let node = Node::start().await;
     let (alice, bob) = (node.register("alice").await, node.register("bob").await);
@@ -275,6 +277,7 @@ async fn an_owner_changes_roles_and_settings() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium and Node.js"]
 async fn the_pages_of_an_organization_have_no_accessibility_violations() {
     let node = Node::start().await;
     let (alice, bob) = (node.register("alice").await, node.register("bob").await);

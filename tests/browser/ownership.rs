@@ -26,6 +26,7 @@ async fn is_unconfirmed(node: &Node, email: &str) -> bool {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium"]
 async fn an_unverified_user_signs_in_by_link_and_sets_a_new_password() {
     let node = Node::start().await;
     let browser = Browser::visiting(&node).await;

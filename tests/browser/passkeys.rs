@@ -21,6 +21,7 @@ async fn sign_in(browser: &Browser, user: &User) {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium"]
 async fn a_passkey_is_added_and_signs_its_owner_in_without_an_address() {
     let node = Node::start().await;
     let browser = browser_for(&node).await;
@@ -49,6 +50,7 @@ async fn a_passkey_is_added_and_signs_its_owner_in_without_an_address() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium"]
 async fn a_passkey_cannot_be_added_after_the_session_has_ended() {
     let node = Node::start().await;
     let browser = browser_for(&node).await;
@@ -63,6 +65,7 @@ async fn a_passkey_cannot_be_added_after_the_session_has_ended() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium"]
 async fn a_passkey_is_a_second_factor() {
     let node = Node::start().await;
     let browser = browser_for(&node).await;

@@ -19,6 +19,7 @@ async fn sign_in_at_provider(browser: &Browser, choice: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium, Node.js, Python and xmlsec1"]
 async fn a_real_provider_is_connected_by_a_link_and_signs_an_employee_in() {
     let port = free_port();
     let node = Node::with("outbound.allow_private_addresses", true)

@@ -145,6 +145,7 @@ async fn a_failed_test_login_shows_the_reason() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium"]
 async fn the_page_shows_requests_of_the_directory_without_a_reload() {
     let node = Node::start().await;
     let acme = Customer::create(&node, "acme").await;

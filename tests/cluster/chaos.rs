@@ -3,6 +3,7 @@
 use janua_tests::chaos::{Fault, run_faults, run_random_faults};
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn responses_are_linearizable_during_faults() {
     for seed in 1..=2 {
         run_random_faults(seed).await;
@@ -10,6 +11,7 @@ async fn responses_are_linearizable_during_faults() {
 }
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn disk_clock_and_membership_faults_violate_no_guarantee() {
     run_faults(9, async |_, cluster, step| {
         let leader = cluster.leader_of_the_default_tenant().await;
@@ -25,6 +27,7 @@ async fn disk_clock_and_membership_faults_violate_no_guarantee() {
 }
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn mistakes_of_operators_violate_no_guarantee() {
     run_faults(10, async |_, cluster, step| {
         let leader = cluster.leader_of_the_default_tenant().await;

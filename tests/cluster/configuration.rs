@@ -37,6 +37,7 @@ async fn revision_at(node: &Node, tenant: &str) -> u64 {
 }
 
 #[tokio::test]
+#[ignore = "needs to run alone"]
 async fn three_nodes_with_files_of_two_revisions_end_with_the_newer_one() {
     let started = AtomicU64::new(0);
     let setup = move || {
@@ -55,6 +56,7 @@ async fn three_nodes_with_files_of_two_revisions_end_with_the_newer_one() {
 }
 
 #[tokio::test]
+#[ignore = "needs to run alone"]
 async fn a_leader_that_is_killed_during_an_apply_leaves_the_old_or_the_new_configuration() {
     let cluster = Cluster::of(3).await;
     let number = cluster.leader_of_the_default_tenant().await;

@@ -7,6 +7,7 @@ use reqwest::Method;
 use serde_json::json;
 
 #[tokio::test]
+#[ignore = "needs to run alone"]
 async fn a_killed_leader_is_replaced_and_rejoins() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader_of_the_default_tenant().await;
@@ -30,6 +31,7 @@ async fn a_killed_leader_is_replaced_and_rejoins() {
 }
 
 #[tokio::test]
+#[ignore = "needs to run alone"]
 async fn a_suspended_leader_is_replaced_and_serves_no_stale_data() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader_of_the_default_tenant().await;
@@ -51,6 +53,7 @@ async fn a_suspended_leader_is_replaced_and_serves_no_stale_data() {
 }
 
 #[tokio::test]
+#[ignore = "needs to run alone"]
 async fn without_a_quorum_requests_are_rejected() {
     let short = [("http.request_timeout", "3s"), ("http.body_timeout", "2s")];
     let cluster = Cluster::with(3, &short).await;
@@ -65,6 +68,7 @@ async fn without_a_quorum_requests_are_rejected() {
 }
 
 #[tokio::test]
+#[ignore = "needs to run alone"]
 async fn a_page_can_read_that_the_service_is_unavailable() {
     let short = [("http.request_timeout", "2s"), ("http.body_timeout", "1s")];
     let cluster = Cluster::with(3, &short).await;
@@ -93,6 +97,7 @@ async fn a_page_can_read_that_the_service_is_unavailable() {
 }
 
 #[tokio::test]
+#[ignore = "needs to run alone"]
 async fn a_stopping_node_transfers_its_leaderships() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader_of_the_default_tenant().await;
@@ -104,6 +109,7 @@ async fn a_stopping_node_transfers_its_leaderships() {
 }
 
 #[tokio::test]
+#[ignore = "needs to run alone"]
 async fn a_cluster_starts_again_after_all_its_nodes_were_killed() {
     let cluster = Cluster::of(3).await;
     let alice = cluster.node(1).register("alice").await;

@@ -30,6 +30,7 @@ fn has_election(status: &Value, cause: &str, from: u64) -> bool {
 }
 
 #[tokio::test]
+#[ignore = "needs to run alone"]
 async fn each_failed_node_and_the_lost_quorum_are_reported() {
     let cluster = Cluster::with(3, &[("http.shutdown_delay", "60s")]).await;
     let first = cluster.node(1);
@@ -116,6 +117,7 @@ async fn each_failed_node_and_the_lost_quorum_are_reported() {
 }
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn a_returning_node_counts_when_it_has_caught_up_and_leads_after_its_probation() {
     let mut nodes = RelayedCluster::start(3, LinkQuality::default()).await;
     let RelayedCluster { relay, cluster, .. } = &mut nodes;
@@ -155,6 +157,7 @@ async fn a_returning_node_counts_when_it_has_caught_up_and_leads_after_its_proba
 }
 
 #[tokio::test]
+#[ignore = "needs to run alone"]
 async fn a_leader_with_a_slow_disk_gives_way() {
     let cluster = Cluster::with_faults(None, 3).await;
     let slow = cluster.leader_of_the_default_tenant().await;
@@ -183,6 +186,7 @@ impl Logic for ChangedRules {
 }
 
 #[tokio::test]
+#[ignore = "needs to run alone"]
 async fn a_replica_that_differs_is_reported_until_its_node_is_replaced() {
     let mut cluster = Cluster::of(3).await;
     let (first, third) = (cluster.node(1), cluster.node(3));

@@ -32,6 +32,7 @@ async fn log_out(session: &Session) {
 }
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn a_disconnected_leader_serves_no_stale_data() {
     let cluster = three().await;
     let network = cluster.network().expect("hosts");
@@ -57,6 +58,7 @@ async fn a_disconnected_leader_serves_no_stale_data() {
 }
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn a_disconnected_follower_accepts_no_session() {
     let cluster = three().await;
     let network = cluster.network().expect("hosts");
@@ -75,6 +77,7 @@ async fn a_disconnected_follower_accepts_no_session() {
 }
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn a_reconnected_follower_causes_no_election() {
     let cluster = three().await;
     let network = cluster.network().expect("hosts");
@@ -99,6 +102,7 @@ async fn a_reconnected_follower_causes_no_election() {
 }
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn responses_are_linearizable_if_two_nodes_only_reach_a_third() {
     let cluster = three().await;
     let network = cluster.network().expect("hosts");
@@ -113,6 +117,7 @@ async fn responses_are_linearizable_if_two_nodes_only_reach_a_third() {
 }
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn a_leader_that_receives_nothing_steps_down() {
     let cluster = three().await;
     let network = cluster.network().expect("hosts");

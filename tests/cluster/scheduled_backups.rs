@@ -107,6 +107,7 @@ async fn scheduled(node: &Node) -> Vec<Value> {
 }
 
 #[tokio::test]
+#[ignore = "needs SeaweedFS"]
 async fn a_destroyed_cluster_is_restored_from_its_bucket_as_the_guide_says() {
     let (server, receiver) = (SeaweedFs::start().await, WebhookReceiver::start().await);
     let foreign = upload_in_three_parts(&server).await;

@@ -8,6 +8,7 @@ use janua_tests::slow_links::{RelayedCluster, Traffic};
 use janua_tests::wait;
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn distant_nodes_serve_report_their_distance_and_log_in_with_two_round_trips() {
     let round_trip = Duration::from_millis(250);
     let mut nodes = RelayedCluster::start(2, LinkQuality::default()).await;

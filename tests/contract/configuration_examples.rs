@@ -40,6 +40,7 @@ fn errors(directory: &Path, files: &[(String, Value)]) -> Vec<Value> {
 }
 
 #[tokio::test]
+#[ignore = "needs Python"]
 async fn check_jsonschema_accepts_every_example_and_rejects_unknown_fields() {
     require(Requirement::Pip);
     let node = Node::start().await;

@@ -10,6 +10,7 @@ use janua_tests::requirements::{Requirement, require};
 use crate::layout::all_sources;
 
 #[tokio::test]
+#[ignore = "needs Python"]
 async fn the_reference_pages_are_current() {
     require(Requirement::Pip);
     let node = Node::start().await;
@@ -19,6 +20,7 @@ async fn the_reference_pages_are_current() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn each_message_of_the_troubleshooting_page_is_in_the_sources() {
     let mut files = all_sources();
     files.retain(|path| !path.starts_with(workspace().join("tests")));

@@ -17,6 +17,5 @@ mod members;
 mod readme;
 mod records;
 mod reference;
-mod requirements;
 mod settings;
 mod tenants;

@@ -85,6 +85,7 @@ async fn expect_service(user: &User) {
 }
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn a_disk_that_the_data_fills_stops_growth_and_nothing_else() {
     let disk = SmallDisk::of(36);
     let node = Node::prepare().with_data_in(disk.path().join("data")).start().await;
@@ -114,6 +115,7 @@ async fn a_disk_that_the_data_fills_stops_growth_and_nothing_else() {
 }
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn one_tenant_leaves_space_for_the_others_unless_it_has_a_quota() {
     let disk = SmallDisk::of(48);
     let node = Node::prepare().with_data_in(disk.path().join("data")).start().await;
@@ -136,6 +138,7 @@ async fn one_tenant_leaves_space_for_the_others_unless_it_has_a_quota() {
 }
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn the_logins_of_one_tenant_leave_space_for_the_others() {
     let disk = SmallDisk::of(64);
     let setup = Node::prepare().with_data_in(disk.path().join("data"));
@@ -157,6 +160,7 @@ async fn the_logins_of_one_tenant_leave_space_for_the_others() {
 }
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn a_client_beyond_its_share_of_the_reserve_tests_no_password_and_keeps_its_session() {
     let disk = SmallDisk::of(64);
     let setup = Node::prepare().with_data_in(disk.path().join("data"));
@@ -183,6 +187,7 @@ async fn a_client_beyond_its_share_of_the_reserve_tests_no_password_and_keeps_it
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root"]
 async fn a_node_outlasts_a_file_that_takes_the_last_byte() {
     let disk = SmallDisk::of(64);
     let node = Node::prepare().with_data_in(disk.path().join("data")).start().await;
@@ -258,6 +263,7 @@ async fn leave_free(disk: &SmallDisk, node: &Node, user: &User, kilobytes: usize
 }
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn a_reused_refresh_token_ends_its_session_when_refreshes_have_no_space() {
     let disk = SmallDisk::of(64);
     let node = Node::prepare().with_data_in(disk.path().join("data")).start().await;
@@ -270,6 +276,7 @@ async fn a_reused_refresh_token_ends_its_session_when_refreshes_have_no_space() 
 }
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn the_final_space_of_a_disk_belongs_to_the_operator() {
     let disk = SmallDisk::of(64);
     let node = Node::prepare().with_data_in(disk.path().join("data")).start().await;
@@ -282,6 +289,7 @@ async fn the_final_space_of_a_disk_belongs_to_the_operator() {
 }
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn the_last_space_of_a_disk_remains_for_revocations_and_deletions_by_the_tenant() {
     let disk = SmallDisk::of(64);
     let node = Node::prepare().with_data_in(disk.path().join("data")).start().await;
@@ -310,6 +318,7 @@ async fn the_last_space_of_a_disk_remains_for_revocations_and_deletions_by_the_t
 }
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn the_full_disk_of_a_follower_stops_growth_while_it_runs() {
     let disks = [64; 3].map(SmallDisk::of);
     let (paths, next) =
@@ -334,6 +343,7 @@ async fn the_full_disk_of_a_follower_stops_growth_while_it_runs() {
 }
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn a_start_on_a_full_disk_fails_with_one_line() {
     let disk = SmallDisk::of(16);
     disk.fill();

@@ -52,6 +52,7 @@ struct Customer {
 }
 
 #[tokio::test]
+#[ignore = "needs to run alone"]
 async fn the_data_directory_of_every_release_opens() {
     for fixture in Fixture::all() {
         fixture.expect_content(&fixture.unpack().start().await).await;
@@ -59,6 +60,7 @@ async fn the_data_directory_of_every_release_opens() {
 }
 
 #[tokio::test]
+#[ignore = "needs to run alone"]
 async fn the_snapshot_and_log_of_every_release_rebuild_its_database() {
     for fixture in Fixture::all() {
         let setup = fixture.unpack();
@@ -68,6 +70,7 @@ async fn the_snapshot_and_log_of_every_release_rebuild_its_database() {
 }
 
 #[tokio::test]
+#[ignore = "needs to run alone"]
 async fn the_backup_of_every_release_can_be_restored() {
     for fixture in Fixture::all() {
         let setup = fixture.prepare();

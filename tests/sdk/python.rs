@@ -18,11 +18,13 @@ fn pytest(tests: &str) -> Command {
 }
 
 #[tokio::test]
+#[ignore = "needs Python"]
 async fn the_python_sdk_passes_its_tests() {
     pass_with_node(pytest("tests")).await;
 }
 
 #[tokio::test]
+#[ignore = "needs Python"]
 async fn the_python_sdk_loses_no_call_when_a_node_is_killed() {
     pass_with_failing_cluster(pytest("tests/test_failover.py")).await;
 }

@@ -15,6 +15,7 @@ fn command(program: &str, arguments: &[&str]) -> Command {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium, curl and Node.js"]
 async fn the_typescript_sdk_passes_its_tests() {
     require(Requirement::Chromium);
     require(Requirement::Curl);
@@ -23,6 +24,7 @@ async fn the_typescript_sdk_passes_its_tests() {
 
 /// The examples of both SDKs, with their frameworks and Chromium.
 #[tokio::test]
+#[ignore = "needs Chromium, Node.js and Python"]
 async fn the_example_applications_pass_their_tests() {
     require(Requirement::Chromium);
     require(Requirement::Pip);
@@ -30,6 +32,7 @@ async fn the_example_applications_pass_their_tests() {
 }
 
 #[tokio::test]
+#[ignore = "needs Node.js"]
 async fn the_typescript_sdk_loses_no_call_when_a_node_is_killed() {
     pass_with_failing_cluster(command("node", &["--test", "test/cluster/failover.test.js"])).await;
 }

@@ -1,7 +1,7 @@
 //! Tools and privileges that some tests need.
 //!
-//! Invariant: a test without its requirement fails; it never returns early. `tests/run` skips such
-//! a test beforehand, with the list in `tests/requirements/tests.txt`.
+//! Invariant: a test without its requirement fails; it never returns early. Such a test has
+//! `#[ignore = "needs …"]`, so only `tests/run all` runs it.
 
 use std::collections::BTreeSet;
 use std::env;
@@ -10,7 +10,7 @@ use std::sync::{Mutex, PoisonError};
 
 use crate::program::workspace;
 
-/// A tool or privilege that `tests/requirements/provide` checks or installs.
+/// A tool or privilege that `tests/peers/provide` checks or installs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Requirement {
     /// The program `curl`.
@@ -47,28 +47,8 @@ pub enum Requirement {
     Chown,
 }
 
-/// A row of `tests/requirements/tests.txt`.
-pub struct Row {
-    /// Names of the requirements, in lower case.
-    pub requirements: Vec<&'static str>,
-    /// Name of a test binary of this package, or `saml` for that of `janua-saml`.
-    pub binary: &'static str,
-    /// Start of the names of the tests, with their modules.
-    pub start: &'static str,
-}
-
-/// Returns the list of the tests that have requirements.
-pub fn rows() -> impl Iterator<Item = Row> {
-    let lines = include_str!("../requirements/tests.txt").lines();
-    lines.filter(|line| !line.is_empty() && !line.starts_with('#')).map(|line| {
-        let columns: Vec<_> = line.split_whitespace().collect();
-        let [requirements, binary, start] = columns[..] else { panic!("not a row: {line}") };
-        Row { requirements: requirements.split(',').collect(), binary, start }
-    })
-}
-
 /// Installs a requirement if necessary. Fails the test if the requirement stays missing, or if the
-/// list lacks the test.
+/// test is not ignored.
 pub fn require(requirement: Requirement) {
     static PROVIDED: Mutex<BTreeSet<Requirement>> = Mutex::new(BTreeSet::new());
     let mut provided = PROVIDED.lock().unwrap_or_else(PoisonError::into_inner);
@@ -76,21 +56,19 @@ pub fn require(requirement: Requirement) {
         return;
     }
     let name = format!("{requirement:?}").to_lowercase();
-    expect_listed(&name);
-    let mut provide = Command::new(workspace().join("tests/requirements/provide"));
+    expect_ignored(&name);
+    let mut provide = Command::new(workspace().join("tests/peers/provide"));
     let output = provide.arg(&name).stderr(Stdio::inherit()).output().expect("bash runs");
     let remedy = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{name} is missing: {remedy}");
     provided.insert(requirement);
 }
 
-/// Checks that the list names the running test. Only nextest reports that name.
-fn expect_listed(requirement: &str) {
-    if let (Ok(binary), Ok(test)) = (env::var("NEXTEST_BINARY_ID"), env::var("NEXTEST_TEST_NAME")) {
-        let binary = binary.trim_start_matches("janua-tests::");
-        let is_listed = rows()
-            .filter(|row| row.binary == binary && test.starts_with(row.start))
-            .any(|row| row.requirements.contains(&requirement));
-        assert!(is_listed, "tests/requirements/tests.txt lacks: {requirement} {binary} {test}");
-    }
+/// Checks that the running test is ignored by default. Only nextest reports its name.
+fn expect_ignored(requirement: &str) {
+    let Ok(test) = env::var("NEXTEST_TEST_NAME") else { return };
+    let mut list = Command::new(env::current_exe().expect("the path of this executable"));
+    let listed = list.args(["--list", "--ignored", "--exact", &test]).output().expect("a list");
+    let is_ignored = String::from_utf8_lossy(&listed.stdout).contains(&test);
+    assert!(is_ignored, "add #[ignore = \"needs {requirement}\"] to {test}");
 }

@@ -53,6 +53,7 @@ async fn a_connection_has_valid_settings_and_keeps_its_password_to_itself() {
 }
 
 #[tokio::test]
+#[ignore = "needs slapd"]
 async fn each_failed_step_of_a_test_at_slapd_names_what_to_change() {
     let (node, slapd) = tokio::join!(ldap::start_node(), Slapd::start());
     slapd.add_user("ada");

@@ -29,6 +29,7 @@ async fn session(node: &Node, name: &str) -> Session {
 }
 
 #[tokio::test]
+#[ignore = "needs slapd"]
 async fn a_login_at_slapd_creates_and_updates_the_account_of_its_entry() {
     let (node, slapd) = tokio::join!(ldap::start_node(), Slapd::start());
     node.configure(json!({ "registration": "closed" })).await;

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use super::runs::{groups, summary};
 
 #[tokio::test]
+#[ignore = "needs slapd"]
 async fn slapd_is_followed_through_changes_and_failures() {
     let (node, slapd) = (ldap::start_node().await, Slapd::start().await);
     ["ada", "bob", "eve"].into_iter().for_each(|name| slapd.add_user(name));

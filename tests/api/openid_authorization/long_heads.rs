@@ -41,6 +41,7 @@ async fn a_request_that_fits_into_no_head_continues_by_a_page() {
 }
 
 #[tokio::test]
+#[ignore = "needs xmlsec1"]
 async fn a_saml_login_returns_with_the_longest_state() {
     let node = Node::with("outbound.allow_private_addresses", true).start().await;
     let (provider, acme) = (Provider::start().await, Customer::create(&node, "acme").await);

@@ -18,6 +18,7 @@ async fn profile(session: &Session) -> Value {
 }
 
 #[tokio::test]
+#[ignore = "needs xmlsec1"]
 async fn profile_and_role_follow_the_default_or_the_mapped_attributes() {
     let scene = Scene::start().await;
     scene.change(json!({ "defaultRole": "viewer", "roleMapping": { "admins": "admin" } })).await;
@@ -46,6 +47,7 @@ async fn profile_and_role_follow_the_default_or_the_mapped_attributes() {
 }
 
 #[tokio::test]
+#[ignore = "needs xmlsec1"]
 async fn the_subject_is_the_name_id_unless_that_is_transient() {
     let scene = Scene::start().await;
     let sign_in = async |name_id_format, name_id: &str, email: Option<&str>| {

@@ -18,6 +18,7 @@ async fn restart_after(scene: &Scene, time: Duration) {
 }
 
 #[tokio::test]
+#[ignore = "needs xmlsec1"]
 async fn only_signing_certificates_of_the_provider_are_trusted_even_if_expired() {
     let scene = Scene::start().await;
     let (provider, expired) = (&scene.provider, SigningKey::expiring_in(-1));
@@ -41,6 +42,7 @@ async fn only_signing_certificates_of_the_provider_are_trusted_even_if_expired()
 }
 
 #[tokio::test]
+#[ignore = "needs xmlsec1"]
 async fn an_unknown_key_causes_at_most_four_reads_of_the_metadata_in_a_minute() {
     let scene = Scene::start().await;
     let (provider, next) = (&scene.provider, SigningKey::generate());
@@ -57,6 +59,7 @@ async fn an_unknown_key_causes_at_most_four_reads_of_the_metadata_in_a_minute() 
 }
 
 #[tokio::test]
+#[ignore = "needs xmlsec1"]
 async fn the_stored_values_remain_while_the_metadata_is_unavailable_or_foreign() {
     let scene = Scene::start().await;
     let (provider, next) = (&scene.provider, SigningKey::generate());
@@ -80,6 +83,7 @@ async fn the_stored_values_remain_while_the_metadata_is_unavailable_or_foreign()
 }
 
 #[tokio::test]
+#[ignore = "needs xmlsec1"]
 async fn the_metadata_is_read_again_after_six_hours() {
     let scene = Scene::with(prepare().with_fault_injection(), Provider::start().await).await;
     let (provider, next) = (&scene.provider, SigningKey::generate());
@@ -93,6 +97,7 @@ async fn the_metadata_is_read_again_after_six_hours() {
 }
 
 #[tokio::test]
+#[ignore = "needs xmlsec1"]
 async fn the_owners_are_warned_30_and_7_days_before_the_last_certificate_ends() {
     let provider = Provider::with_key(SigningKey::expiring_in(40)).await;
     let scene = Scene::with(prepare().with_fault_injection(), provider).await;
@@ -121,6 +126,7 @@ async fn the_owners_are_warned_30_and_7_days_before_the_last_certificate_ends() 
 }
 
 #[tokio::test]
+#[ignore = "needs xmlsec1"]
 async fn one_of_many_parallel_responses_to_a_flow_is_validated() {
     let scene = Scene::start().await;
     let login = scene.start_login().await;

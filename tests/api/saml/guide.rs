@@ -8,6 +8,7 @@ use serde_json::json;
 use super::{ALICE, prepare};
 
 #[tokio::test]
+#[ignore = "needs curl and xmlsec1"]
 async fn the_commands_of_the_guide_lead_to_a_login() {
     let (node, provider) = (prepare().start().await, Provider::start().await);
     node.configure(json!({ "redirectUrls": [APPLICATION] })).await;

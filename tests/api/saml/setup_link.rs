@@ -32,6 +32,7 @@ async fn test_login(scene: &Scene, visitor: &mut Visitor, to: &Connection, asser
 }
 
 #[tokio::test]
+#[ignore = "needs xmlsec1"]
 async fn an_administrator_sets_up_saml_by_a_link() {
     let scene = Scene::start().await;
     let (provider, bank) = (&scene.provider, Customer::create(&scene.node, "bank").await);
@@ -81,6 +82,7 @@ async fn an_administrator_sets_up_saml_by_a_link() {
 }
 
 #[tokio::test]
+#[ignore = "needs xmlsec1"]
 async fn a_link_that_changes_the_entity_id_removes_the_privileged_roles() {
     let scene = Scene::start().await;
     let mapping = json!({ "bosses": "owner" });

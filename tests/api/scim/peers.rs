@@ -25,6 +25,7 @@ fn text(output: &Output) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs Python"]
 async fn scim2_tester_finds_no_error() {
     let node = Node::with("limits.scim", "0").start().await;
     let headers = format!("Authorization: Bearer {}", node.keys().secret);
@@ -38,6 +39,7 @@ async fn scim2_tester_finds_no_error() {
 }
 
 #[tokio::test]
+#[ignore = "needs Python"]
 async fn scim_sanity_finds_no_failure() {
     let node = Node::with("limits.scim", "0").start().await;
     let url = format!("{}/scim/v2", node.api.base());
@@ -63,12 +65,14 @@ async fn run_script(name: &str, further: &[&str]) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs Node.js and Python"]
 async fn every_difference_from_other_implementations_is_explained() {
     require(Requirement::Npm);
     run_script("compare.py", &[]).await;
 }
 
 #[tokio::test]
+#[ignore = "needs Python"]
 async fn random_requests_cause_no_error_of_the_server() {
     run_script("fuzz.py", &["3", "1"]).await;
 }

@@ -10,6 +10,7 @@ use serde_json::json;
 use super::{PAGE, id, parameter, scene};
 
 #[tokio::test]
+#[ignore = "needs Node.js"]
 async fn two_organizations_of_a_tenant_use_different_issuers() {
     let (node, dns) = scene().await;
     let mut issuers = Vec::new();

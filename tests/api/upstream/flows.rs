@@ -73,6 +73,7 @@ async fn a_browser_is_led_back_to_its_page_with_a_code_that_becomes_the_session(
 }
 
 #[tokio::test]
+#[ignore = "needs Node.js"]
 async fn a_certified_issuer_is_understood() {
     let callback = format!("{HERE}/auth/oauth/acme/callback");
     let page = "http://localhost:5173/callback";

@@ -43,6 +43,7 @@ async fn has_three_voters(node: &Node) {
 }
 
 #[tokio::test]
+#[ignore = "needs root"]
 async fn pods_find_each_other_by_the_name_of_their_service() {
     let mut network = Network::of(3);
     network.set_name(SERVICE);

@@ -16,7 +16,7 @@ SHOP = "https://shop.example.com"
 
 
 def install_keycloak():
-    shell(f"'{REPOSITORY}/tests/requirements/provide' keycloak")
+    shell(f"'{REPOSITORY}/tests/peers/provide' keycloak")
     shell(f"tar xf '{REPOSITORY}/target/peers/keycloak.tar.gz' --one-top-level --strip-components 1")
     os.environ["JAVA_HOME"] = f"{REPOSITORY}/target/peers/java"
     return "keycloak/bin/kc.sh"

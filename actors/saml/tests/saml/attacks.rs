@@ -21,6 +21,7 @@ fn within(name: &str, content: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs xmlsec1"]
 fn wrapping_1_and_2_of_a_signed_response_is_rejected() {
     let original = signed(&response(ASSERTION));
     let (signature, covered) = (original.element("ds:Signature"), original.without("ds:Signature"));
@@ -31,6 +32,7 @@ fn wrapping_1_and_2_of_a_signed_response_is_rejected() {
 }
 
 #[test]
+#[ignore = "needs xmlsec1"]
 fn wrapping_3_to_8_of_a_signed_assertion_is_rejected_also_when_encrypted() {
     let original = signed(ASSERTION);
     let (signature, covered) = (original.element("ds:Signature"), original.without("ds:Signature"));
@@ -54,12 +56,14 @@ fn wrapping_3_to_8_of_a_signed_assertion_is_rejected_also_when_encrypted() {
 }
 
 #[test]
+#[ignore = "needs xmlsec1"]
 fn an_encrypted_assertion_beside_a_signed_one_is_rejected() {
     let content = signed(ASSERTION) + &encrypted(&forged());
     rejected(&response(&content), Structure, "received 2");
 }
 
 #[test]
+#[ignore = "needs xmlsec1"]
 fn a_signed_response_without_an_assertion_covers_no_other_response() {
     let empty = signed(&response(""));
     let outer = response(&forged()).with("_response", "_outer");
@@ -72,6 +76,7 @@ fn a_signed_response_without_an_assertion_covers_no_other_response() {
 }
 
 #[test]
+#[ignore = "needs xmlsec1"]
 fn an_id_in_the_form_of_an_xpointer_covers_no_other_element() {
     let pointer = "xpointer(id('_other'))";
     let content = r#"<samlp:Extensions ID="_other"/>"#.to_owned() + &signature(pointer);
@@ -81,12 +86,14 @@ fn an_id_in_the_form_of_an_xpointer_covers_no_other_element() {
 }
 
 #[test]
+#[ignore = "needs xmlsec1"]
 fn an_assertion_in_the_uncovered_part_of_a_signature_is_rejected() {
     let object = within("ds:Object", &forged());
     rejected(&signed(&response("")).before("</ds:Signature>", &object), Structure, "in Object");
 }
 
 #[test]
+#[ignore = "needs xmlsec1"]
 fn elements_in_the_uncovered_part_of_a_signature_are_not_read() {
     let attribute = r#"<saml:AttributeStatement><saml:Attribute Name="email">
         <saml:AttributeValue>mallory@example.com</saml:AttributeValue>
@@ -97,6 +104,7 @@ fn elements_in_the_uncovered_part_of_a_signature_are_not_read() {
 }
 
 #[test]
+#[ignore = "needs xmlsec1"]
 fn a_name_id_cannot_be_split() {
     let original = response(&signed(&ASSERTION.with("example.com", "example.com.evil.test")));
     let split = original.with(".evil.test", "<![CDATA[.evil]]>&#46;test");
@@ -106,12 +114,14 @@ fn a_name_id_cannot_be_split() {
 }
 
 #[test]
+#[ignore = "needs xmlsec1"]
 fn a_comment_in_a_digest_is_rejected() {
     let original = response(&signed(ASSERTION));
     rejected(&original.with("<ds:DigestValue>", "<ds:DigestValue><!--AAAA-->"), Structure, "AAAA");
 }
 
 #[test]
+#[ignore = "needs xmlsec1"]
 fn a_key_in_key_info_is_not_trusted() {
     let foreign = pem(KeyPair::generate_for(&PKCS_RSA_SHA256));
     for key_info in ["<ds:X509Data/>", "<ds:KeyValue/>"] {
@@ -121,12 +131,14 @@ fn a_key_in_key_info_is_not_trusted() {
 }
 
 #[test]
+#[ignore = "needs xmlsec1"]
 fn the_public_key_is_no_secret_of_a_mac() {
     let xml = response(&signed(ASSERTION)).with("rsa-sha256", "hmac-sha256");
     rejected(&xml, Algorithm, "received http://www.w3.org/2001/04/xmldsig-more#hmac-sha256");
 }
 
 #[test]
+#[ignore = "needs xmlsec1"]
 fn entities_are_rejected() {
     let original = response(&signed(ASSERTION));
     let laughs: String =
@@ -144,6 +156,7 @@ fn entities_are_rejected() {
 }
 
 #[test]
+#[ignore = "needs xmlsec1"]
 fn a_known_name_in_another_namespace_has_no_meaning() {
     let original = response(&signed(ASSERTION));
     let rebind = |xml: &str| xml.replace("urn:oasis:names:tc:SAML:2.0:assertion", "urn:evil");
@@ -163,6 +176,7 @@ fn a_known_name_in_another_namespace_has_no_meaning() {
 }
 
 #[test]
+#[ignore = "needs xmlsec1"]
 fn an_attribute_with_a_prefix_replaces_no_other() {
     let original = response(&signed(ASSERTION));
     let decoy = original.before("Destination=", r#"samlp:Destination="https://evil.test" "#);
@@ -174,6 +188,7 @@ fn an_attribute_with_a_prefix_replaces_no_other() {
 }
 
 #[test]
+#[ignore = "needs xmlsec1"]
 fn a_second_signed_info_is_rejected() {
     let original = response(&signed(ASSERTION));
     let xml = original.before("<ds:SignatureValue>", original.element("ds:SignedInfo"));
@@ -182,6 +197,7 @@ fn a_second_signed_info_is_rejected() {
 
 /// Some libraries digest an empty text if canonicalization fails, as it does for a relative URI.
 #[test]
+#[ignore = "needs xmlsec1"]
 fn a_relative_namespace_does_not_void_the_digest() {
     let xml =
         response(&signed(ASSERTION)).with("<saml:Subject>", r#"<saml:Subject xmlns:a="1" a:b="">"#);
@@ -189,6 +205,7 @@ fn a_relative_namespace_does_not_void_the_digest() {
 }
 
 #[test]
+#[ignore = "needs xmlsec1"]
 fn the_provider_of_another_organization_is_rejected() {
     rejected(&response(&sign(&prepared(&forged()), SP_PEM)), Signature, "with the certificate");
     // Some products have one key for several customers, or one issuer for several applications.

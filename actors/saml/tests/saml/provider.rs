@@ -109,7 +109,7 @@ fn xmlsec1(arguments: &[&str], files: &[(&str, &str)]) -> String {
     // Without this variable, each run would read the system's certificates.
     command.env("SSL_CERT_FILE", "/dev/null").current_dir(&directory);
     let output = command.args(arguments).arg("template").output();
-    let output = output.expect("xmlsec1 is missing: run `tests/requirements/provide xmlsec1`");
+    let output = output.expect("xmlsec1 is missing: run `tests/peers/provide xmlsec1`");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let text = String::from_utf8(output.stdout).expect("UTF-8");
     text.split_once("?>").expect("a declaration").1.trim().to_owned()

@@ -28,6 +28,7 @@ fn request_xml(url: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs xmlsec1"]
 fn the_certificate_in_the_metadata_encrypts_for_the_generated_key() {
     let key = KeyPair::generate(NOW).unwrap();
     let metadata = ServiceProvider { entity_ids: &["urn:a&b"], ..SP }.metadata(&key.certificate);
