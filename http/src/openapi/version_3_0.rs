@@ -15,6 +15,7 @@ fn rewrite(value: &mut Value, schemas: &Value) {
     match value {
         Value::Array(items) => items.iter_mut().for_each(|item| rewrite(item, schemas)),
         Value::Object(members) => {
+            lift_description(members);
             or_null(members, schemas);
             alternatives_or_null(members);
             if members.get("in").is_some_and(|place| place == "query") {
@@ -74,6 +75,19 @@ fn types(schema: &mut Map<String, Value>) {
         if let Some(Value::Array(values)) = schema.get_mut("enum") {
             values.push(Value::Null);
         }
+    }
+}
+
+/// Moves the description of `T` in `oneOf: [T, { type: "null" }]` to the outer schema. utoipa puts
+/// the description of an optional field on `T`, where that of a referenced type would replace it.
+fn lift_description(schema: &mut Map<String, Value>) {
+    let Some(Value::Array(items)) = schema.get_mut("oneOf") else { return };
+    if items.len() != 2 || !items.iter().any(is_null) {
+        return;
+    }
+    let description = items.iter_mut().find_map(|item| item.as_object_mut()?.remove("description"));
+    if let Some(description) = description {
+        schema.entry("description").or_insert(description);
     }
 }
 
@@ -171,6 +185,16 @@ mod tests {
         let either = json!({ "oneOf": [{ "type": "null" }, { "oneOf": [reference, reference] }] });
         let null = json!({ "type": "object", "nullable": true, "enum": [null] });
         assert_eq!(turned(either)["oneOf"][0], null);
+    }
+
+    #[test]
+    fn an_optional_field_keeps_its_own_description() {
+        let place = json!({ "type": "object", "description": "A place" });
+        let reference = json!({ "$ref": "#/components/schemas/Place", "description": "Home" });
+        let schema = json!({ "oneOf": [reference, { "type": "null" }] });
+        let document = json!({ "schema": schema, "components": { "schemas": { "Place": place } } });
+        let expected = json!({ "type": "object", "nullable": true, "description": "Home" });
+        assert_eq!(of(document)["schema"], expected);
     }
 
     #[test]
