@@ -1,7 +1,7 @@
 //! Schema of a tenant's settings, for the API documents and for patches.
 //!
-//! Names and types are derived from `Settings`, so a new setting is documented automatically. This
-//! module adds only constraints that a type does not express.
+//! Names and types are derived from `Settings`. This module adds the descriptions, and the
+//! constraints that a type does not express.
 
 use janua_actors::settings::{
     GroupMapping, MAX_ACCESS_TTL, MAX_REMEMBER_DAYS, Settings, UpstreamProvider,
@@ -20,13 +20,16 @@ const SECRET_EXAMPLE: &str = "MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 
 /// Returns the schema of complete settings, as operators receive them.
 pub fn complete() -> Schema {
-    Shape { is_patch: false }.object("", &fields(&Settings::default()))
+    let schema = Shape { is_patch: false }.object("", &fields(&Settings::default()));
+    described(schema, Some("Values of all tenant settings, without secrets."))
 }
 
 /// Returns the schema of a settings patch. Only the given fields change; `null` restores the
 /// default.
 pub fn patch() -> Schema {
-    Shape { is_patch: true }.object("", &fields(&Settings::default()))
+    let description = "Settings to change, as a JSON merge patch (RFC 7396). Absent settings stay \
+        unchanged, and `null` restores a default.";
+    described(Shape { is_patch: true }.object("", &fields(&Settings::default())), Some(description))
 }
 
 /// Rejects invalid patches.
@@ -155,6 +158,254 @@ fn example(at: &str) -> Option<&'static str> {
     })
 }
 
+/// Description of each setting and section, by path. `*` stands for the name of a provider.
+const DESCRIPTIONS: &[(&str, &str)] = &[
+    ("accessKeys", "Access keys, with which your customers call your API."),
+    (
+        "accessKeys.enabled",
+        "True if users and organizations may have access keys; false by default.",
+    ),
+    (
+        "accessKeys.maxTtl",
+        "Maximum and default lifetime of a new access key, in seconds; 365 days by default.",
+    ),
+    ("allowedOrigins", "Origins of the pages that may call the API from a browser (CORS)."),
+    (
+        "applicationUrl",
+        "Home page of your application, to which the hosted pages lead back; empty for none.",
+    ),
+    (
+        "auditRetentionDays",
+        "Days for which the audit log keeps events; 90 by default. 0 keeps them for ever.",
+    ),
+    (
+        "botProtection",
+        "Proof of work for registrations and anonymous requests for emails; `off` by default. \
+         `adaptive` requires it above 60 such requests a minute.",
+    ),
+    ("branding", "Appearance of the hosted pages and of emails."),
+    ("branding.darkLogoUrl", "HTTPS URL of the logo in dark mode; empty for `logoUrl`."),
+    ("branding.faviconUrl", "HTTPS URL of the icon in the browser's tab; empty for none."),
+    ("branding.logoUrl", "HTTPS URL of the logo on pages and in emails; empty for none."),
+    ("branding.primaryColor", "Colour of buttons and links, as `#rrggbb`; empty for the default."),
+    (
+        "branding.privacyUrl",
+        "URL of your privacy policy, to which the hosted pages link; empty for none.",
+    ),
+    (
+        "branding.termsUrl",
+        "URL of your terms of service, to which the hosted pages link; empty for none.",
+    ),
+    (
+        "hideExistingAccounts",
+        "True if a registration does not reveal whether the email address has an account; false \
+         by default.",
+    ),
+    ("impersonation", "Sessions in which your support staff act as a user."),
+    (
+        "impersonation.enabled",
+        "True if callers with `users:impersonate` may act as users; false by default.",
+    ),
+    ("lockout", "Lockout of accounts after failed logins."),
+    (
+        "lockout.attempts",
+        "Number of failed logins that lock an account; 5 by default. 0 disables the lockout.",
+    ),
+    ("lockout.duration", "Duration of a lockout in seconds; 900 by default."),
+    ("lockout.window", "Time within which failed logins count, in seconds; 900 by default."),
+    ("login", "Methods and second factors of logins."),
+    ("login.methods", "Methods with which users can sign in; all by default."),
+    (
+        "login.mfa",
+        "Rule for second factors; `optional` by default. With `required`, every user needs one.",
+    ),
+    ("login.mfaGroupIds", "Ids of up to 100 groups whose members need a second factor."),
+    (
+        "login.notifyNewDevice",
+        "True if a login on a new device sends the user an email; false by default.",
+    ),
+    (
+        "login.rememberMfaDays",
+        "Days for which a remembered device replaces the second factor; 0 by default.",
+    ),
+    (
+        "magicLinkSignup",
+        "True if a magic link or code for an unknown email address creates an account; false by \
+         default.",
+    ),
+    ("mail", "Sender, language and delivery of emails."),
+    ("mail.brand", "Name of your product, which replaces `Janua` in emails and on pages."),
+    ("mail.from", "Sender of the tenant's emails. The default is that of the deployment."),
+    (
+        "mail.locale",
+        "Default language of emails and hosted pages, as a BCP 47 tag; English by default.",
+    ),
+    ("mail.secret", "Secret that signs the requests to `webhookUrl`. It is never returned."),
+    (
+        "mail.smtpUrl",
+        "URL of the tenant's own mail server, with its credentials. It is never returned.",
+    ),
+    (
+        "mail.webhookUrl",
+        "URL that receives each email, in place of a mail server; empty for none. It needs \
+         `secret`.",
+    ),
+    ("oauth", "External identity providers by name, such as `google`."),
+    ("oauth.*.clientId", "Client id of your application at the provider."),
+    (
+        "oauth.*.clientSecret",
+        "Client secret of your application at the provider. It is never returned.",
+    ),
+    ("oauth.*.enabled", "True if users can sign in with the provider."),
+    (
+        "oauth.*.groupMapping",
+        "Groups of the provider whose members join a group of the tenant. Each login updates \
+         these memberships.",
+    ),
+    (
+        "oauth.*.groupMapping.group",
+        "Name of the group in the provider's claim. It must match exactly.",
+    ),
+    ("oauth.*.groupMapping.groupId", "Id of the tenant's group that the user joins."),
+    (
+        "oauth.*.groupsClaim",
+        "Claim with the user's groups, as a name or a dotted path; empty for `groups` and \
+         `roles`.",
+    ),
+    ("oauth.*.issuer", "Issuer URL for OpenID Connect discovery. A built-in provider needs none."),
+    ("oauth.*.requireNonce", "True if ID tokens must contain `nonce`; true by default."),
+    (
+        "oauth.*.trustEmail",
+        "True if an email address without a verification status counts as verified; false by \
+         default.",
+    ),
+    (
+        "oauth.*.trustMfa",
+        "True if logins at the provider meet the rule for second factors; false by default.",
+    ),
+    (
+        "oauth.*.trustedAudiences",
+        "Audiences that an ID token may have beside the client id; `*` accepts all.",
+    ),
+    ("openidProvider", "Policy for the OAuth clients of the tenant."),
+    (
+        "openidProvider.clientMetadataDocuments",
+        "True if a client may use the URL of its metadata document as its id; false by default.",
+    ),
+    (
+        "openidProvider.dynamicRegistration",
+        "True if clients may register themselves (RFC 7591); false by default.",
+    ),
+    (
+        "openidProvider.offlineTtl",
+        "Lifetime of offline access from its last refresh, in seconds; 30 days by default.",
+    ),
+    ("organizations", "Policy for the organizations of the tenant."),
+    (
+        "organizations.creation",
+        "Callers who may create organizations: `anyone` (the default), or only your backend \
+         (`servers`).",
+    ),
+    ("organizations.selfService", "Features that members of every organization may set up."),
+    (
+        "organizations.storageQuota",
+        "Maximum size of the records of an organization without its own quota, in bytes; 32 MiB \
+         by default.",
+    ),
+    ("passwords", "Requirements for new passwords."),
+    (
+        "passwords.breachCheck",
+        "True if passwords from known breaches are rejected; false by default.",
+    ),
+    ("passwords.minLength", "Minimum number of characters; 8 by default."),
+    ("passwords.minScore", "Minimum strength as a zxcvbn score from 0 to 4; 2 by default."),
+    (
+        "redirectUrls",
+        "URLs of your applications to which Janua may redirect after a login. Wildcards are not \
+         allowed.",
+    ),
+    (
+        "registration",
+        "Rule for new accounts: `open` to everybody (the default), with `approval`, by `invite` \
+         only, or `closed`.",
+    ),
+    (
+        "registrationDomains",
+        "Email domains with which users can sign up. Set either `allow` or `deny`.",
+    ),
+    (
+        "registrationDomains.allow",
+        "The only email domains that are accepted. They do not cover subdomains.",
+    ),
+    ("registrationDomains.deny", "Email domains that are rejected. They do not cover subdomains."),
+    (
+        "requireVerifiedEmail",
+        "True if users must verify their email address before they receive a session; false by \
+         default.",
+    ),
+    ("sms", "Delivery of the text messages that verify phone numbers."),
+    ("sms.secret", "Secret that signs the requests to `webhookUrl`. It is never returned."),
+    ("sms.webhookUrl", "URL to which Janua posts each text message; empty if none can be sent."),
+    ("terms", "Terms of service that users accept when they sign in."),
+    ("terms.version", "Version of the terms that each user must accept; `null` for none."),
+    ("tokens", "Lifetimes, signature and claims of session tokens."),
+    (
+        "tokens.accessTtl",
+        "Lifetime of an access token in seconds. The default is that of the deployment.",
+    ),
+    ("tokens.audience", "The claim `aud` of access tokens; empty for the issuer."),
+    ("tokens.claims", "Custom claims of the access tokens of sessions."),
+    (
+        "tokens.sessionTtl",
+        "Lifetime of a session in seconds. The default is that of the deployment.",
+    ),
+    (
+        "tokens.signingAlgorithm",
+        "Signature algorithm of access tokens. A change replaces the signing key.",
+    ),
+    (
+        "tokens.slidingSession",
+        "True if each refresh, and each visit of a hosted page, extends the session; false by \
+         default.",
+    ),
+    ("usernames", "Usernames, and accounts without an email address."),
+    (
+        "usernames.assignedBy",
+        "Callers who set usernames: only your backend (`servers`, the default), or also `users` \
+         at registration.",
+    ),
+    (
+        "usernames.emailOptional",
+        "True if your backend, imports and LDAP may create accounts without an email address; \
+         false by default.",
+    ),
+    ("webauthn", "Configuration of passkeys."),
+    ("webauthn.origins", "Origins of the pages that may use passkeys."),
+    (
+        "webauthn.rpId",
+        "Domain to which passkeys are bound. Existing passkeys stop working if it changes.",
+    ),
+    (
+        "webauthn.rpName",
+        "Name of the site that authenticators display. `mail.brand` replaces the default.",
+    ),
+];
+
+/// Returns the description of a setting or section.
+fn description(at: &str) -> Option<&'static str> {
+    DESCRIPTIONS.iter().find(|(path, _)| *path == at).map(|(_, text)| *text)
+}
+
+/// Sets the description of a schema.
+fn described(mut schema: Schema, text: Option<&str>) -> Schema {
+    match &mut schema {
+        Schema::Object(object) => object.description = text.map(String::from),
+        Schema::Array(array) => array.description = text.map(String::from),
+        _ => {}
+    }
+    schema
+}
+
 /// Returns the write-only fields of an object, which responses never contain.
 fn secrets(at: &str) -> impl Iterator<Item = &'static str> {
     let names: &[&str] = match at {
@@ -232,15 +483,16 @@ impl Shape {
             .additional_properties(Some(AdditionalProperties::FreeForm(false)));
         for (name, value) in fields {
             let path = if at.is_empty() { name.clone() } else { format!("{at}.{name}") };
-            object = object.property(name, self.of(&path, value));
+            object = object.property(name, described(self.of(&path, value), description(&path)));
             if !self.is_patch && at != "registrationDomains" {
                 object = object.required(name);
             }
         }
         for name in secrets(at).filter(|_| self.is_patch) {
-            let example = example(&format!("{at}.{name}")).unwrap_or(SECRET_EXAMPLE);
+            let path = format!("{at}.{name}");
+            let example = example(&path).unwrap_or(SECRET_EXAMPLE);
             let secret = self.plain(Type::String).write_only(true).examples([example]);
-            object = object.property(name, secret);
+            object = object.property(name, secret.description(description(&path)));
         }
         object.build().into()
     }
