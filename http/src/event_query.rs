@@ -47,9 +47,11 @@ pub struct AuditQuery {
     #[garde(length(max = 100))]
     #[schema(max_length = 100, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     organization_id: Option<String>,
+    /// Maximum number of events on the page; 50 by default.
     #[garde(range(min = 1, max = 1000))]
     #[schema(minimum = 1, maximum = 1000, default = 50)]
     limit: Option<u32>,
+    /// Number of matching events to skip; 0 by default.
     #[garde(skip)]
     #[schema(minimum = 0, maximum = 4294967295_u32, default = 0, format = Int64)]
     offset: Option<u32>,
@@ -92,6 +94,7 @@ impl AuditQuery {
 /// A page of events.
 #[derive(Serialize, ToSchema)]
 pub struct AuditEvents {
+    /// Matching events on this page, newest first.
     pub events: Vec<AuditEvent>,
     /// Present names of the users, actors and organizations of these events, by id. Deleted ones are absent.
     #[schema(example = json!({ "org_01jhmz5ajs9p9tbgc0n4d5x9xq": "Acme" }))]
@@ -104,23 +107,34 @@ pub struct AuditEvents {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct AuditEvent {
+    /// Unique id of the event.
     #[schema(example = "evt_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
     /// Sequence number in the tenant, without a gap.
     #[schema(example = 1042)]
     sequence: u64,
+    /// Type of the event, by its name in the audit log.
     #[schema(example = "user.created")]
     event_type: String,
+    /// Id of the user whom the event is about; `null` if there is none.
     #[schema(example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     pub user_id: Option<String>,
+    /// Id of the organization that the event belongs to; `null` if there is none.
     #[schema(example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     organization_id: Option<String>,
+    /// IP address of the request that caused the event; `null` if it is unknown, withheld or
+    /// erased.
     #[schema(example = "203.0.113.7")]
     ip_address: Option<String>,
+    /// User agent of the request that caused the event; `null` if it is unknown, withheld or
+    /// erased.
     #[schema(example = "Mozilla/5.0 (X11; Linux x86_64) Firefox/140.0")]
     user_agent: Option<String>,
+    /// Time at which the event occurred.
     #[schema(format = DateTime)]
     timestamp: String,
+    /// Further values, which depend on the type. `actor` names a key or an administrator that
+    /// caused the event.
     #[schema(value_type = Object)]
     details: Value,
     /// Hash over this event and all events before it.
@@ -186,5 +200,8 @@ pub fn type_names() -> Object {
     string("user.created,auth.login")
         .schema_type(SchemaType::from_iter([Type::String, Type::Null]))
         .pattern(Some(format!("^{name}(,{name})*$")))
+        .description(Some(
+            "Types of events, or patterns such as `user.*`, separated by commas; all by default.",
+        ))
         .build()
 }

@@ -136,21 +136,40 @@ pub fn payload() -> Object {
     let names = EventType::of_tenants().map(|one| one.name);
     let object =
         ObjectBuilder::new().description(Some("The object that the event is about, with its `id`"));
-    let data = ObjectBuilder::new().property("object", object).required("object");
-    let organization = SchemaType::from_iter([Type::String, Type::Null]);
+    let data = ObjectBuilder::new()
+        .description(Some("Content of the event, which depends on its type."))
+        .property("object", object)
+        .required("object");
+    let id = string("evt_01jhmz5ajs9p9tbgc0n4d5x9xq")
+        .description(Some("Unique id of the event. Use it to ignore duplicates."));
+    let kind = string("user.created")
+        .enum_values(Some(names))
+        .description(Some("Type of the event, which determines the fields of `data.object`."));
+    let organization = string("org_01jhmz5ajs9p9tbgc0n4d5x9xq")
+        .schema_type(SchemaType::from_iter([Type::String, Type::Null]))
+        .description(Some("Id of the organization that the event belongs to; `null` for none."));
+    let timestamp = string("2025-01-15T10:30:00Z")
+        .description(Some("Time at which the event occurred (RFC 3339)."));
+    let version = string("2025-01-15").description(Some("Version of the format of the event."));
+    let sequence = ObjectBuilder::new()
+        .schema_type(Type::Integer)
+        .description(Some("Position among the events of the tenant, starting at 1, without a gap."))
+        .examples([1042]);
+    let epoch = ObjectBuilder::new()
+        .schema_type(Type::Integer)
+        .description(Some("Epoch in which the event was written. A restore begins a new one."))
+        .examples([1]);
     let fields =
         ["id", "type", "data", "organizationId", "timestamp", "apiVersion", "sequence", "epoch"];
     let schema = ObjectBuilder::new()
-        .property("id", string("evt_01jhmz5ajs9p9tbgc0n4d5x9xq"))
-        .property("type", string("user.created").enum_values(Some(names)))
+        .description(Some("An event, as lists, streams and webhooks deliver it."))
+        .property("id", id)
+        .property("type", kind)
         .property("data", data)
-        .property(
-            "organizationId",
-            string("org_01jhmz5ajs9p9tbgc0n4d5x9xq").schema_type(organization),
-        )
-        .property("timestamp", string("2025-01-15T10:30:00Z"))
-        .property("apiVersion", string("2025-01-15"))
-        .property("sequence", ObjectBuilder::new().schema_type(Type::Integer).examples([1042]))
-        .property("epoch", ObjectBuilder::new().schema_type(Type::Integer).examples([1]));
+        .property("organizationId", organization)
+        .property("timestamp", timestamp)
+        .property("apiVersion", version)
+        .property("sequence", sequence)
+        .property("epoch", epoch);
     fields.into_iter().fold(schema, |schema, name| schema.required(name)).build()
 }

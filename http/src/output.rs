@@ -260,16 +260,22 @@ enum Message {
 }
 
 fn enveloped(message: Message, data: Option<RefOr<Schema>>) -> RefOr<Schema> {
-    let mut envelope = ObjectBuilder::new()
-        .property("success", ObjectBuilder::new().schema_type(Type::Boolean))
-        .required("success");
+    let success = ObjectBuilder::new()
+        .schema_type(Type::Boolean)
+        .description(Some("Always true: the request has succeeded."));
+    let mut envelope = ObjectBuilder::new().property("success", success).required("success");
     if message != Message::Never {
-        envelope = envelope.property("message", string("Operation completed successfully"));
+        let text = string("Operation completed successfully")
+            .description(Some("Summary of the outcome, as readable text."));
+        envelope = envelope.property("message", text);
     }
     if message == Message::Always {
         envelope = envelope.required("message");
     }
-    if let Some(data) = data {
+    if let Some(mut data) = data {
+        if let RefOr::Ref(data) = &mut data {
+            data.description = "Result of the request.".into();
+        }
         envelope = envelope.property("data", data).required("data");
     }
     envelope.build().into()

@@ -116,6 +116,7 @@ pub struct PageInfo {
     /// those that were counted so far.
     #[schema(example = 137)]
     total_count: u32,
+    /// True if the list continues. Send `nextCursor` as `cursor` for the next page.
     has_more: bool,
     /// Value of `cursor` for the next page, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]

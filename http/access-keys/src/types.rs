@@ -14,17 +14,21 @@ use utoipa::ToSchema;
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "name": "Laptop" })))]
 pub(crate) struct CreatePersonalKeyRequest {
+    /// Display name of the key.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
     pub name: RequiredName,
-    /// Without it, the key has no permissions.
+    /// Id of the organization in which the key acts. Without it, the key has no permissions.
     #[garde(skip)]
     #[schema(example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     pub organization_id: Option<String>,
+    /// Permissions of the key; none by default. Each counts only while the user holds it in the
+    /// organization.
     #[garde(dive)]
     pub permissions: Option<Permissions>,
-    /// By default, and at most, after `accessKeys.maxTtl`.
+    /// Expiry of the key. The tenant setting `accessKeys.maxTtl` is the default and the maximum
+    /// lifetime.
     #[garde(dive)]
     pub expires_at: Option<Time>,
 }
@@ -34,15 +38,18 @@ pub(crate) struct CreatePersonalKeyRequest {
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "name": "CI", "role": "member" })))]
 pub(crate) struct CreateOrganizationKeyRequest {
+    /// Display name of the key.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
     pub name: RequiredName,
+    /// Role whose current permissions the key grants: a system role, or the id of a custom role.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
     pub role: Role,
-    /// By default, and at most, after `accessKeys.maxTtl`.
+    /// Expiry of the key. The tenant setting `accessKeys.maxTtl` is the default and the maximum
+    /// lifetime.
     #[garde(dive)]
     pub expires_at: Option<Time>,
 }
@@ -53,11 +60,11 @@ pub(crate) struct AccessKey {
     // A request may repeat these fields, but not `permissions` or `role` of the other kind of key.
     #[serde(flatten)]
     fields: AccessKeyFields,
-    /// Only of a personal key.
+    /// Permissions of a personal key. Absent for the key of an organization.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = json!(["content:read"]))]
     permissions: Option<Vec<String>>,
-    /// Only of an organization's key.
+    /// Role whose permissions the key of an organization grants. Absent for a personal key.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "member")]
     role: Option<String>,
@@ -67,25 +74,31 @@ pub(crate) struct AccessKey {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct AccessKeyFields {
+    /// Unique id of the key. A rotation keeps it.
     #[schema(example = "ak_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
+    /// Display name of the key.
     #[schema(example = "CI")]
     name: String,
     /// The first characters of the secret.
     #[schema(example = "jak_1_Xq3v9T")]
     prefix: String,
+    /// Id of the user who owns a personal key; `null` for the key of an organization.
     #[schema(example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     user_id: Option<String>,
+    /// Id of the organization in which the key acts; `null` for a personal key without one.
     #[schema(example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     organization_id: Option<String>,
     /// The user who has created or last rotated it; null for a server.
     #[schema(example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     author_id: Option<String>,
+    /// Time at which the key was created.
     #[schema(format = DateTime)]
     created_at: String,
+    /// Time at which the key expires. A rotation keeps it.
     #[schema(format = DateTime)]
     expires_at: String,
-    /// Returned once, after creation or rotation.
+    /// The key itself. Only the response to a creation or rotation contains it.
     #[serde(
         skip_serializing_if = "Option::is_none",
         serialize_with = "serialize::optional_secret"
@@ -129,6 +142,7 @@ impl From<(records::AccessKey, Secret)> for AccessKey {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct AccessKeyList {
+    /// Access keys on this page. Expired keys are omitted.
     pub access_keys: Vec<AccessKey>,
     #[serde(flatten)]
     pub page: PageInfo,

@@ -41,6 +41,7 @@ pub(crate) fn endpoint() -> Endpoint {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[garde(allow_unvalidated)]
 struct VerifyAccessKeyRequest {
+    /// The access key (`jak_…`), as your API has received it.
     #[schema(example = "jak_1_Xq3v9T…")]
     key: String,
     /// The IP address of its sender, for `allowedIpRanges` and the rate limit.
@@ -60,14 +61,17 @@ enum AccessKeyVerification {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 struct ValidAccessKey {
+    /// Always true: the key is valid.
     valid: bool,
+    /// Id of the access key.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "ak_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     key_id: AccessKeyId,
-    /// Null for the key of an organization.
+    /// Id of the user who owns a personal key; `null` for the key of an organization.
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     user_id: Option<UserId>,
+    /// Id of the organization in which the key acts; `null` for a personal key without one.
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     organization_id: Option<OrganizationId>,
@@ -80,6 +84,7 @@ struct ValidAccessKey {
 #[derive(Serialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct InvalidAccessKey {
+    /// Always false: the key is not valid. The response gives no reason.
     #[schema(example = false)]
     valid: bool,
 }

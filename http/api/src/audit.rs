@@ -158,6 +158,7 @@ fn text(hash: &[u8; 32]) -> String {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct AuditVerification {
+    /// True if every checked event matches its hash.
     valid: bool,
     /// Number of events that were checked.
     #[schema(example = 1042)]
@@ -165,6 +166,7 @@ pub struct AuditVerification {
     /// Sequence number of the first event that does not match its hash.
     #[schema(example = 517)]
     first_invalid: Option<u64>,
+    /// Signed record of the last event in the audit log.
     head: AuditHead,
 }
 
@@ -172,6 +174,7 @@ pub struct AuditVerification {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct AuditHead {
+    /// Id of the tenant that the audit log belongs to.
     #[schema(example = "default")]
     tenant_id: String,
     /// Number of the epoch. A restored log continues in a new epoch.
@@ -186,6 +189,7 @@ pub struct AuditHead {
     /// Root of the Merkle tree over all events (RFC 9162), base64url.
     #[schema(example = "LCa0a2j_xo_5m0U8HTBBNBNCLXBkg7-g-YpeiGJm564")]
     root_hash: String,
+    /// Time at which the head was signed.
     #[schema(format = DateTime)]
     time: String,
     /// Ed25519 signature of the canonical JSON (RFC 8785) of the other fields, base64url.
@@ -226,17 +230,22 @@ pub struct ConsistencyQuery {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct EventProof {
+    /// Id of the event that the proof is about.
     #[schema(example = "evt_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     event_id: String,
+    /// Chain hash of the event. Its 32 bytes are the leaf of the Merkle tree.
     #[schema(example = "h1:n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg")]
     hash_chain: String,
+    /// Position of the leaf, starting at 0: the event's sequence number minus 1.
     #[schema(example = 516)]
     leaf_index: u64,
+    /// Number of leaves in the tree that the proof refers to.
     #[schema(example = 1042)]
     tree_size: u64,
     /// The hashes on the way to the root, base64url.
     #[schema(example = json!(["n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg"]))]
     hashes: Vec<String>,
+    /// Signed head with the root hash to which the proof leads.
     head: AuditHead,
 }
 
@@ -244,12 +253,16 @@ pub struct EventProof {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ConsistencyProof {
+    /// Sequence number of the last event in the earlier log.
     #[schema(example = 1)]
     from: u64,
+    /// Sequence number of the last event in the later log.
     #[schema(example = 2)]
     to: u64,
+    /// Root of the Merkle tree of the earlier log, base64url.
     #[schema(example = "n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg")]
     from_root_hash: String,
+    /// Root of the Merkle tree of the later log, base64url.
     #[schema(example = "LCa0a2j_xo_5m0U8HTBBNBNCLXBkg7-g-YpeiGJm564")]
     to_root_hash: String,
     /// The hashes of the proof, base64url.

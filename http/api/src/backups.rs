@@ -108,8 +108,9 @@ impl From<Option<RecoveryPublicKey>> for RecoveryKey {
 /// A page of backups.
 #[derive(Serialize, ToSchema)]
 pub struct Backups {
+    /// Backups on this page, newest first.
     backups: Vec<Backup>,
-    /// Null if no backups are scheduled.
+    /// Configuration of scheduled backups; `null` if none are scheduled.
     schedule: Option<BackupSchedule>,
     #[serde(flatten)]
     page: PageInfo,
@@ -119,6 +120,7 @@ pub struct Backups {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct BackupSchedule {
+    /// Time between two scheduled backups, in seconds.
     #[schema(example = 3600)]
     interval_seconds: u64,
     /// Number of backups that are kept.
@@ -133,14 +135,18 @@ pub struct BackupSchedule {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Backup {
+    /// Unique id of the backup.
     #[schema(example = "9f86d081884c7d65")]
     id: String,
+    /// Time at which the backup began.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     started_at: Timestamp,
+    /// Time at which the backup completed or failed; `null` while it is running.
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     finished_at: Option<Timestamp>,
+    /// State of the backup: `running`, `complete` or `failed`.
     status: BackupStatus,
     /// Size of a complete backup; otherwise 0.
     #[schema(example = 48213)]

@@ -46,6 +46,7 @@ async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
 /// At most 20 devices, the most recent one first.
 #[derive(Serialize, ToSchema)]
 pub struct DeviceList {
+    /// Devices that have a device token, the most recent one first; at most 20.
     devices: Vec<KnownDevice>,
 }
 
@@ -53,16 +54,20 @@ pub struct DeviceList {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct KnownDevice {
+    /// Unique id of the device.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "dev_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: DeviceId,
+    /// User agent of the device; `null` if it is unknown.
     #[schema(example = "Mozilla/5.0 (X11; Linux x86_64) Firefox/140.0")]
     user_agent: Option<String>,
+    /// True for the device on which the session of this request has signed in.
     is_current: bool,
+    /// Time of the last login on this device.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_login_at: Timestamp,
-    /// Until then, the token replaces the second factor.
+    /// Time until which the device token replaces the second factor; `null` if it does not.
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     remembered_until: Option<Timestamp>,

@@ -35,6 +35,7 @@ pub fn capability() -> Capability {
 /// Request for a code.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 pub struct SendEmailCodeRequest {
+    /// Email address that receives the code.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -45,9 +46,11 @@ pub struct SendEmailCodeRequest {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct SentEmailCode {
+    /// Token that identifies this login attempt. Send it back with the code that the user types.
     #[serde(serialize_with = "serialize::secret")]
     #[schema(value_type = String, example = "chl_1_…")]
     challenge: Secret,
+    /// Time at which the code expires, ten minutes after the request.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
@@ -58,15 +61,17 @@ pub struct SentEmailCode {
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "challenge": "chl_1_…", "code": "40719263" })))]
 pub struct VerifyEmailCodeRequest {
+    /// The `challenge` from the response to the request for the code.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
     challenge: Token,
+    /// Eight-digit code from the email. Spaces are ignored.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
     code: Token,
-    /// From an earlier login.
+    /// The `deviceToken` of an earlier login on this device. An invalid token is ignored.
     #[garde(skip)]
     #[schema(example = "dvt_1_…")]
     device_token: Option<String>,

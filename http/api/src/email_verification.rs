@@ -53,6 +53,7 @@ fn endpoints() -> Vec<Endpoint> {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct SendVerificationRequest {
+    /// Email address to verify. The response does not reveal whether it has an account.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -64,6 +65,7 @@ pub struct SendVerificationRequest {
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "token": "evt_1_…" })))]
 pub struct VerifyEmailRequest {
+    /// Token from the link in the verification email.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -75,6 +77,7 @@ pub struct VerifyEmailRequest {
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "token": "evt_1_…" })))]
 pub struct VerifyEmailLinkRequest {
+    /// Token from the link in the verification email.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]

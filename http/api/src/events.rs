@@ -130,7 +130,10 @@ pub struct Events {
 }
 
 fn payloads() -> Array {
-    ArrayBuilder::new().items(event_stream::payload()).build()
+    ArrayBuilder::new()
+        .items(event_stream::payload())
+        .description(Some("Matching events in the order of `sequence`, oldest first."))
+        .build()
 }
 
 fn messages(_: &mut Schemas) -> RefOr<Schema> {

@@ -34,12 +34,12 @@ pub fn capability() -> Capability {
 #[derive(Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ImpersonationRequest {
-    /// For the audit log.
+    /// Reason for the impersonation. It stays in the audit log, so include no personal data.
     #[serde(default)]
     #[garde(custom(check_reason))]
     #[schema(required = true, min_length = 1, max_length = 500, example = "Ticket 4711")]
     reason: String,
-    /// Seconds; 1800 by default.
+    /// Lifetime of the session in seconds, from the use of the link; 1800 by default.
     #[garde(range(min = 1, max = MAX_TTL))]
     #[schema(minimum = 1, maximum = 3600, example = 900)]
     ttl: Option<u32>,
@@ -57,6 +57,7 @@ fn check_reason(text: &str, _: &()) -> garde::Result {
 /// A link that works once, within 60 seconds.
 #[derive(Serialize, ToSchema)]
 pub struct ImpersonationLink {
+    /// URL that starts the impersonated session in a browser. It works once, within 60 seconds.
     #[serde(serialize_with = "serialize::secret")]
     #[schema(value_type = String, example = "https://auth.example.com/ui/impersonate?token=imp_1_…")]
     url: Secret,

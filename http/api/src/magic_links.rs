@@ -63,6 +63,7 @@ fn endpoints() -> Vec<Endpoint> {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct SendLinkRequest {
+    /// Email address that receives the link.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -82,6 +83,7 @@ pub struct SendLinkRequest {
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "token": "ml_1_…" })))]
 pub struct VerifyLinkRequest {
+    /// Token from the link in the email. It works once.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -101,7 +103,7 @@ pub struct VerifyLinkRequest {
     #[garde(skip)]
     #[schema(schema_with = fields::pkce::challenge_method)]
     code_challenge_method: Option<String>,
-    /// From an earlier login.
+    /// The `deviceToken` of an earlier login on this device. An invalid token is ignored.
     #[garde(skip)]
     #[schema(example = "dvt_1_…")]
     device_token: Option<String>,
@@ -193,9 +195,11 @@ async fn open(call: Call, Json(body): Json<VerifyLinkRequest>) -> Result<Data<Li
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct SentLink {
+    /// Id of the link. It is not the token, and cannot sign a user in.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "ml_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     link_id: MagicLinkId,
+    /// Time at which the link expires.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
@@ -209,9 +213,11 @@ pub struct SentLink {
 #[derive(Default, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct LinkLogIn {
+    /// The user who is signing in. Absent if the response has `redirectTo`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     user: Option<LinkUser>,
+    /// Tokens of the new session. Absent while the login has open steps, and with `redirectTo`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     session: Option<SessionTokens>,
@@ -227,11 +233,14 @@ pub struct LinkLogIn {
 /// User of a magic link.
 #[derive(Serialize, ToSchema)]
 pub struct LinkUser {
+    /// Unique id of the user.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
+    /// Email address of the user; `null` if the account has only a username.
     #[schema(required, example = "alice@example.com")]
     email: Option<String>,
+    /// Username, unique in the tenant. Absent if the user has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "alice")]
     username: Option<String>,

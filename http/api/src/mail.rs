@@ -56,6 +56,7 @@ pub struct MailDelivery {
 /// Request for a test mail.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 pub struct TestMailRequest {
+    /// Email address that receives the test email.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]

@@ -70,6 +70,7 @@ fn withhold(mail: &mut StoredMail) {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Outbox {
+    /// Stored emails on this page.
     mails: Vec<OutboxMail>,
     #[serde(flatten)]
     page: PageInfo,
@@ -79,23 +80,30 @@ pub struct Outbox {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct OutboxMail {
+    /// Unique id of the email.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "msg_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: MessageId,
+    /// Id of the tenant that the email belongs to.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "default")]
     tenant_id: TenantId,
+    /// Email address of the recipient.
     #[schema(example = "alice@example.com")]
     to: String,
+    /// Subject line of the email.
     #[schema(example = "Verify your email address")]
     subject: String,
+    /// Body of the email as plain text.
     #[schema(example = "Open this link to verify your address: …")]
     text: String,
+    /// Body of the email as HTML.
     #[schema(example = "<p>Open this link to verify your address: …</p>")]
     html: String,
     /// Links in the mail.
     #[schema(example = json!(["https://id.example.com/ui/verify?token=evt_1_…"]))]
     links: Vec<String>,
+    /// Time at which the email was created.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,

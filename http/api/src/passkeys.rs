@@ -81,6 +81,8 @@ pub struct BeginRegistrationRequest {
     /// address.
     #[garde(dive)]
     display_name: Option<Name>,
+    /// Requirements for the authenticator that creates the passkey. By default, any kind is
+    /// accepted.
     #[serde(default, deserialize_with = "json::object")]
     #[garde(dive)]
     authenticator_selection: Option<Selection>,
@@ -106,6 +108,7 @@ pub struct BeginLogInRequest {
 /// confirms the password.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 pub struct RemovePasskeyRequest {
+    /// Current password, for a session without a recent login and without a second factor.
     #[garde(dive)]
     password: Option<Password>,
 }
@@ -114,6 +117,7 @@ pub struct RemovePasskeyRequest {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[schema(examples(json!({ "name": "MacBook" })))]
 pub struct RenameRequest {
+    /// New display name of the passkey.
     #[garde(dive)]
     #[schema(required = true, nullable = false)]
     name: Option<RequiredName>,
@@ -207,9 +211,11 @@ async fn remove(
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Registered {
+    /// Id of the new passkey in this API. It differs from the authenticator's credential id.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "cred_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     credential_id: CredentialId,
+    /// Always true: a passkey that fails verification is an error.
     verified: bool,
 }
 
@@ -217,7 +223,9 @@ pub struct Registered {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PasskeyLogIn {
+    /// The user who is signing in.
     user: PasskeyUser,
+    /// Tokens of the new session. Absent while the login has open steps.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     session: Option<SessionTokens>,
@@ -228,11 +236,14 @@ pub struct PasskeyLogIn {
 /// User of a login with a passkey.
 #[derive(Serialize, ToSchema)]
 pub struct PasskeyUser {
+    /// Unique id of the user.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
+    /// Email address of the user; `null` if the account has only a username.
     #[schema(required, example = "alice@example.com")]
     email: Option<String>,
+    /// Username, unique in the tenant. Absent if the user has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "alice")]
     username: Option<String>,

@@ -40,6 +40,7 @@ fn endpoints() -> Vec<Endpoint> {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ForgotPasswordRequest {
+    /// Email address of the account. The response is the same if it has no account.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -51,6 +52,7 @@ pub struct ForgotPasswordRequest {
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "token": "rst_1_…", "newPassword": "NewPassword456!" })))]
 pub struct ResetPasswordRequest {
+    /// Token from the link in the password reset email.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]

@@ -90,11 +90,12 @@ fn endpoints() -> Vec<Endpoint> {
     "lastName": "Smith",
 })))]
 pub struct RegisterRequest {
+    /// Email address of the new account.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
     email: Email,
-    /// Needs `usernames.assignedBy: users`.
+    /// Username of the new account. It needs the tenant setting `usernames.assignedBy: users`.
     #[garde(dive)]
     username: Option<Username>,
     /// Password. The tenant's password policy applies too: 8 to 256 characters by default.
@@ -102,13 +103,16 @@ pub struct RegisterRequest {
     #[garde(dive)]
     #[schema(required = true)]
     password: Password,
+    /// Given name of the user.
     #[garde(dive)]
     first_name: Option<Name>,
+    /// Family name of the user.
     #[garde(dive)]
     last_name: Option<Name>,
-    /// Default: from `Accept-Language`.
+    /// Language of the user's emails, as a BCP 47 tag. The default comes from `Accept-Language`.
     #[garde(dive)]
     locale: Option<Locale>,
+    /// Custom data that the user can read and change; at most 16 KiB as JSON.
     #[garde(dive)]
     metadata: Option<Metadata>,
     /// The `terms.version` that the person has accepted.
@@ -122,15 +126,18 @@ pub struct RegisterRequest {
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "email": "alice@example.com", "password": "SecurePassword123!" })))]
 pub struct LogInRequest {
-    /// Send either this or `username`.
+    /// Email address of the account. Send either this or `username`.
     #[garde(dive, custom(email_or_username(&self.username)))]
     email: Option<Email>,
+    /// Username of the account. Send either this or `email`.
     #[garde(dive)]
     username: Option<Username>,
+    /// Current password of the account.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
     password: Password,
+    /// Details of the user's device, which the new session records.
     #[serde(default, deserialize_with = "json::object")]
     #[garde(dive)]
     device_info: Option<DeviceInfo>,
@@ -146,12 +153,15 @@ pub struct LogInRequest {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct DeviceInfo {
+    /// User agent of the user's browser or app, which the session shows.
     #[garde(length(chars, max = 1024))]
     #[schema(max_length = 1024, example = "Mozilla/5.0 (X11; Linux x86_64) Firefox/140.0")]
     user_agent: Option<String>,
+    /// IP address of the user. It is ignored unless the request has a secret key.
     #[garde(length(chars, max = 64))]
     #[schema(max_length = 64, example = "203.0.113.7")]
     ip_address: Option<String>,
+    /// Stable value of your choice that identifies the device. Without it, the user agent does.
     #[garde(length(chars, max = 256))]
     #[schema(max_length = 256, example = "c4f1a9e07b2d4e63")]
     device_fingerprint: Option<String>,
@@ -211,7 +221,10 @@ async fn log_in(call: Call, Json(body): Json<LogInRequest>) -> Result<Data<LogIn
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Registration {
+    /// The new account.
     user: NewUser,
+    /// Tokens of the first session. Absent if the user must first verify the email address, wait
+    /// for approval or complete further steps.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     session: Option<SessionTokens>,
@@ -223,26 +236,34 @@ pub struct Registration {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct NewUser {
+    /// Unique id of the user.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
+    /// Email address of the user; `null` if the account has only a username.
     #[schema(required, example = "alice@example.com")]
     email: Option<String>,
+    /// Username, unique in the tenant. Absent if the user has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "alice")]
     username: Option<String>,
+    /// Given name of the user; `null` if none is set.
     #[schema(example = "Alice")]
     first_name: Option<String>,
+    /// Family name of the user; `null` if none is set.
     #[schema(example = "Smith")]
     last_name: Option<String>,
+    /// True if the email address is verified.
     email_verified: bool,
-    /// Present only as `pending`.
+    /// Present, with the value `pending`, only if the account waits for approval.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     status: Option<UserStatus>,
+    /// Time at which the account was created.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
+    /// Time of the user's last activity, accurate to five minutes.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,

@@ -51,6 +51,7 @@ async fn confirm(call: Call, Json(body): Json<ConfirmPhoneRequest>) -> Result<Do
 /// Request to verify a phone number with the code from the message.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 pub struct ConfirmPhoneRequest {
+    /// Six-digit code from the text message. It is valid for ten minutes.
     #[serde(default)]
     #[garde(custom(six_digits))]
     #[schema(required = true, pattern = "^[0-9]{6}$", example = "123456")]

@@ -69,6 +69,7 @@ fn endpoints() -> Vec<Endpoint> {
 /// Liveness of the process.
 #[derive(Serialize, ToSchema)]
 pub struct Health {
+    /// Always `ok`: the process is running.
     #[schema(example = "ok")]
     status: &'static str,
 }
@@ -76,6 +77,7 @@ pub struct Health {
 /// Readiness of a node that accepts requests.
 #[derive(Serialize, ToSchema)]
 pub struct Ready {
+    /// Always `ready`: the node accepts requests.
     #[schema(example = "ready")]
     status: &'static str,
     /// Problems that the operator has to correct while the node continues to serve. Absent if there
@@ -88,6 +90,7 @@ pub struct Ready {
 /// Status of a node that should receive no requests.
 #[derive(Serialize, ToSchema)]
 pub struct Unready {
+    /// Always `unready`: the node should receive no requests.
     #[schema(example = "unready")]
     status: &'static str,
     /// Reasons, as readable text.

@@ -86,6 +86,7 @@ fn endpoints() -> Vec<Endpoint> {
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "refreshToken": "rt_1_…" })))]
 pub struct RefreshTokenRequest {
+    /// Latest refresh token of the session. It works once; the response has the next one.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -96,6 +97,7 @@ pub struct RefreshTokenRequest {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct LogOutRequest {
+    /// Refresh token of the session to end. Without it, the session of the access token ends.
     #[garde(skip)]
     #[schema(example = "rt_1_…")]
     refresh_token: Option<String>,
@@ -174,8 +176,10 @@ async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct SessionTokens {
+    /// Short-lived JWT. Send it as a bearer token in the header `Authorization`.
     #[schema(example = "eyJhbGciOiJFUzI1NiIs…")]
     access_token: String,
+    /// Single-use token that obtains the next access token and refresh token.
     #[serde(serialize_with = "serialize::secret")]
     #[schema(value_type = String, example = "rt_1_…")]
     refresh_token: Secret,

@@ -127,6 +127,8 @@ enum HookDecision {
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "url": "https://api.example.com/hooks/janua" })))]
 struct SetHookRequest {
+    /// URL that Janua calls: `https` with a public IP address, or one in
+    /// `webhooks.allowed_networks`.
     #[serde(default)]
     #[garde(length(bytes, min = 1, max = 2048))]
     #[schema(
@@ -136,14 +138,15 @@ struct SetHookRequest {
         example = "https://api.example.com/hooks/janua"
     )]
     url: String,
-    /// 2000 by default.
+    /// Time that Janua waits for the response, in milliseconds; 2000 by default.
     #[garde(range(min = 1, max = 5000))]
     #[schema(minimum = 1, maximum = 5000, example = 2000)]
     timeout_ms: Option<u16>,
-    /// `deny` by default, and always for `password`.
+    /// Decision if the call fails or times out; `deny` by default. The point `password` accepts
+    /// only `deny`.
     #[garde(skip)]
     on_failure: Option<HookDecision>,
-    /// True by default.
+    /// True if Janua calls the hook; true by default. You can also test a disabled hook.
     #[garde(skip)]
     enabled: Option<bool>,
 }
@@ -163,21 +166,28 @@ impl From<SetHookRequest> for HookSettings {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 struct Hook {
+    /// Point at which the hook runs: `registration`, `login` or `password`.
     #[schema(example = "login")]
     point: &'static str,
+    /// URL to which Janua posts the signed request.
     #[schema(example = "https://api.example.com/hooks/janua")]
     url: String,
+    /// Time that Janua waits for the response, in milliseconds.
     #[schema(example = 2000)]
     timeout_ms: u16,
+    /// Decision that applies if the call fails or times out.
     on_failure: HookDecision,
+    /// True if Janua calls the hook. You can also test a disabled hook.
     enabled: bool,
+    /// Time at which the hook was first set.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
+    /// The `source` of the configuration document that manages this resource. Absent if none does.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "git")]
     managed_by: Option<String>,
-    /// Returned once, after creation or rotation.
+    /// Secret that signs the calls. Only the response to a creation or rotation contains it.
     #[serde(
         skip_serializing_if = "Option::is_none",
         serialize_with = "serialize::optional_secret"
@@ -206,6 +216,7 @@ impl From<records::Hook> for Hook {
 #[derive(Serialize, ToSchema)]
 #[schema(as = Hooks)]
 struct HookList {
+    /// Hooks of the tenant, at most one for each point.
     hooks: Vec<Hook>,
     #[serde(flatten)]
     page: PageInfo,
@@ -217,10 +228,12 @@ struct HookList {
 struct HookTest {
     /// True if the response was valid.
     ok: bool,
+    /// Decision of your backend; `null` if the call failed.
     decision: Option<HookDecision>,
     /// The message of a denial, or the reason of a failure.
     #[schema(example = "Ask us for an invitation")]
     message: Option<String>,
+    /// Duration of the call in milliseconds.
     #[schema(example = 42)]
     duration_ms: u32,
 }

@@ -23,25 +23,34 @@ use utoipa::ToSchema;
     "users": { "baseDn": "DC=corp,DC=example" }
 })))]
 pub(crate) struct LdapConnectionRequest {
+    /// Display name of the connection.
     #[schema(example = "Corp")]
     name: Option<String>,
-    /// `activeDirectory`, `openLdap` or `freeIpa`.
+    /// Kind of directory, which sets the default filters and attributes: `activeDirectory`,
+    /// `openLdap` or `freeIpa`.
     #[schema(value_type = Option<String>, example = "activeDirectory")]
     preset: Option<Preset>,
+    /// URLs of up to five replicas of one directory, with `ldaps://` or `ldap://`.
     #[schema(example = json!(["ldaps://dc1.corp.example"]))]
     urls: Option<Vec<String>>,
+    /// Your certificate authority for the directory's servers, as PEM; `null` removes it.
     #[serde(default, deserialize_with = "json::nullable")]
     #[schema(example = "-----BEGIN CERTIFICATE-----…")]
     ca_certificate: Option<Option<String>>,
+    /// Name of the service account with which Janua searches the directory.
     #[schema(example = "janua@corp.example")]
     bind_dn: Option<String>,
-    /// Required with other `urls`, `bindDn` or `caCertificate`.
+    /// Password of the service account; it is never returned. Send it again when you change `urls`,
+    /// `bindDn` or `caCertificate`.
     #[garde(dive)]
     pub bind_password: Option<Password>,
+    /// Search that finds the users. A new connection needs its `baseDn`.
     #[serde(default, deserialize_with = "json::object")]
     users: Option<LdapSearchRequest>,
+    /// Search that finds the groups to synchronize; none by default. `null` removes it.
     #[serde(default, deserialize_with = "json::nullable_object")]
     groups: Option<Option<LdapSearchRequest>>,
+    /// LDAP attribute for each field of a user. The defaults come from the preset.
     #[serde(default, deserialize_with = "json::object")]
     attributes: Option<LdapAttributesRequest>,
     /// True if an entry takes the account with its email address.
@@ -52,6 +61,7 @@ pub(crate) struct LdapConnectionRequest {
     /// Seconds after a run in which passkeys work without the directory.
     #[schema(example = 86400)]
     max_staleness: Option<u32>,
+    /// True if the directory's users can sign in; true by default. Disabling ends their sessions.
     enabled: Option<bool>,
 }
 
@@ -59,8 +69,10 @@ pub(crate) struct LdapConnectionRequest {
 #[derive(Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 struct LdapSearchRequest {
+    /// Distinguished name of the entry below which Janua searches.
     #[schema(example = "DC=corp,DC=example")]
     base_dn: Option<String>,
+    /// LDAP filter that entries must match (RFC 4515). The default comes from the preset.
     #[schema(example = "(objectClass=user)")]
     filter: Option<String>,
 }
@@ -69,17 +81,22 @@ struct LdapSearchRequest {
 #[derive(Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 struct LdapAttributesRequest {
+    /// Attribute with the permanent id that matches an entry to its account.
     #[schema(example = "objectGUID")]
     id: Option<String>,
+    /// Attribute with the username.
     #[schema(example = "sAMAccountName")]
     username: Option<String>,
+    /// Attribute with the email address; `mail` by default.
     #[schema(example = "mail")]
     email: Option<String>,
+    /// Attribute with the given name; `givenName` by default.
     #[schema(example = "givenName")]
     first_name: Option<String>,
+    /// Attribute with the family name; `sn` by default.
     #[schema(example = "sn")]
     last_name: Option<String>,
-    /// Replaces all keys.
+    /// Attribute for each of up to 20 keys of `appMetadata`. The object replaces the previous one.
     #[serde(default, deserialize_with = "json::clearable")]
     #[schema(example = json!({ "department": "department" }))]
     app_metadata: Option<BTreeMap<String, String>>,
@@ -90,9 +107,11 @@ struct LdapAttributesRequest {
 #[serde(default)]
 #[schema(examples(json!({ "username": "ada", "password": "correct horse battery staple" })))]
 pub(crate) struct LdapTestRequest {
+    /// Name with which a user of the directory signs in.
     #[garde(length(chars, min = 1, max = 254))]
     #[schema(required = true, min_length = 1, max_length = 254, example = "ada")]
     pub username: String,
+    /// Password of that user. A wrong one counts toward the lockout.
     #[garde(dive)]
     #[schema(required = true)]
     pub password: Password,

@@ -89,32 +89,42 @@ impl Input for SyncInput {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 struct LdapRun {
+    /// Unique id of the run. Send it as `confirm` to apply a held run.
     #[schema(example = "run_01jhmvcca0000000000000000r")]
     id: String,
     /// `running`, `succeeded`, `failed` or `held`.
     #[schema(example = "succeeded")]
     status: &'static str,
+    /// True if the run only counts the changes, and makes none.
     dry_run: bool,
+    /// Number of accounts that the run has created.
     #[schema(example = 3)]
     created: u32,
+    /// Number of accounts that the run has updated. A change of groups alone does not count.
     #[schema(example = 3)]
     updated: u32,
+    /// Number of accounts that the run has suspended.
     #[schema(example = 3)]
     suspended: u32,
     /// Active accounts without an entry.
     #[schema(example = 3)]
     missing_users: u32,
+    /// Number of group memberships that the directory no longer has, without those of missing
+    /// users.
     #[schema(example = 3)]
     missing_memberships: u32,
-    /// The first 100.
+    /// The first 100 entries that were not applied completely. They do not make the run fail.
     problems: Vec<LdapProblem>,
+    /// Total number of problems, including those that `problems` omits.
     #[schema(example = 3)]
     problem_count: u32,
     /// The reason of a failure.
     #[schema(example = "The connection was disabled")]
     error: Option<String>,
+    /// Time at which the run was started.
     #[schema(format = DateTime)]
     started_at: String,
+    /// Time at which the run ended; `null` while it is running.
     #[schema(format = DateTime)]
     finished_at: Option<String>,
 }
@@ -122,10 +132,13 @@ struct LdapRun {
 /// An entry that was not applied completely.
 #[derive(Serialize, ToSchema)]
 struct LdapProblem {
+    /// Distinguished name of the entry in the directory.
     #[schema(example = "cn=staff,dc=corp,dc=example")]
     dn: String,
+    /// Kind of problem, such as `email_already_exists`, `username_taken` or `invalid_id`.
     #[schema(example = "name_taken")]
     code: &'static str,
+    /// Explanation of the problem, as readable text.
     #[schema(example = "Another group has this name")]
     message: &'static str,
 }
@@ -161,6 +174,7 @@ impl From<Run> for LdapRun {
 /// A page of runs.
 #[derive(Serialize, ToSchema)]
 struct LdapRuns {
+    /// Synchronization runs of the connection on this page.
     runs: Vec<LdapRun>,
     #[serde(flatten)]
     page: PageInfo,

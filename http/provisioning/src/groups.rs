@@ -26,7 +26,11 @@ const READ: Access = Access::Permission(&Permission::new("groups:read"));
 const WRITE: Access = Access::Permission(&Permission::new("groups:write"));
 
 /// OpenAPI tag of these endpoints.
-const TAG: Tag = Tag { name: "groups", description: "Groups of the tenant", segments: &["groups"] };
+const TAG: Tag = Tag {
+    name: "groups",
+    description: "Groups of the tenant, which grant access to applications",
+    segments: &["groups"],
+};
 
 pub(crate) fn capability() -> Capability {
     Capability::new(endpoints()).with_tag(TAG).with_section::<GroupSection>()
@@ -37,13 +41,13 @@ fn endpoints() -> Vec<Endpoint> {
     const MEMBER: &str = "/groups/{groupId}/members/{userId}";
     let not_found = &[Code::ResourceNotFound];
     vec![
-        get("/groups", READ, Limit::Api, list).describes("List the groups"),
+        get("/groups", READ, Limit::Api, list).describes("List the groups of the tenant"),
         post("/groups", WRITE, Limit::Api, create)
-            .describes("Create a group")
+            .describes("Create a group of the tenant")
             .errors(&[Code::NameTaken]),
-        get(ONE, READ, Limit::Api, show).describes("Get a group").errors(not_found),
+        get(ONE, READ, Limit::Api, show).describes("Get a group of the tenant").errors(not_found),
         patch(ONE, WRITE, Limit::Api, update)
-            .describes("Change a group")
+            .describes("Change a group of the tenant")
             .with_recent_login(true)
             .errors(&[Code::ResourceNotFound, Code::NameTaken, Code::ManagedResource]),
         delete(ONE, WRITE, Limit::Api, remove)
@@ -72,13 +76,15 @@ fn endpoints() -> Vec<Endpoint> {
 #[serde(rename_all = "camelCase", default)]
 #[schema(examples(json!({ "name": "Engineering" })))]
 struct CreateGroupRequest {
-    /// Unique, ignoring case. It must not begin with `org_`.
+    /// Name of the group, unique in the tenant regardless of case. It must not begin with `org_`.
     #[garde(length(max = 1024))]
     #[schema(required = true, min_length = 1, max_length = 1024, example = "Engineering")]
     name: String,
+    /// Note on the purpose of the group.
     #[garde(length(chars, max = 500))]
     #[schema(max_length = 500, example = "All engineers")]
     description: Option<String>,
+    /// Id of the group in another system, such as your directory.
     #[garde(length(min = 1, max = 1024))]
     #[schema(min_length = 1, max_length = 1024, example = "00g1emaKYZ")]
     external_id: Option<String>,
@@ -89,13 +95,16 @@ struct CreateGroupRequest {
 #[serde(rename_all = "camelCase", default)]
 #[schema(examples(json!({ "description": "All engineers" })))]
 struct UpdateGroupRequest {
+    /// New name, unique in the tenant regardless of case. The claim `groups` changes with it.
     #[garde(length(max = 1024))]
     #[schema(min_length = 1, max_length = 1024, example = "Engineering")]
     name: Option<String>,
+    /// Note on the purpose of the group; `null` removes it.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(inner(inner(length(chars, max = 500))))]
     #[schema(max_length = 500, example = "All engineers")]
     description: Option<Option<String>>,
+    /// Id of the group in another system; `null` removes it.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(inner(inner(length(min = 1, max = 1024))))]
     #[schema(min_length = 1, max_length = 1024, example = "00g1emaKYZ")]
@@ -115,12 +124,16 @@ struct GroupFilter {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 struct Group {
+    /// Unique id of the group. Access rules refer to it.
     #[schema(example = "grp_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
+    /// Name of the group, unique in the tenant. The claim `groups` contains it.
     #[schema(example = "Engineering")]
     name: String,
+    /// Note on the purpose of the group; `null` if there is none.
     #[schema(example = "All engineers")]
     description: Option<String>,
+    /// Id of the group in another system; `null` if there is none.
     #[schema(example = "00g1emaKYZ")]
     external_id: Option<String>,
     /// The route that has created it: `api`, `scim` or an LDAP connection's id.
@@ -130,8 +143,10 @@ struct Group {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "git")]
     managed_by: Option<String>,
+    /// Number of users in the group.
     #[schema(example = 12)]
     member_count: u32,
+    /// Time at which the group was created.
     #[schema(format = DateTime)]
     created_at: String,
 }
@@ -139,6 +154,7 @@ struct Group {
 /// One page of groups.
 #[derive(Serialize, ToSchema)]
 struct GroupList {
+    /// Groups of the tenant on this page.
     groups: Vec<Group>,
     #[serde(flatten)]
     page: PageInfo,
@@ -147,8 +163,11 @@ struct GroupList {
 /// One page of a user's groups.
 #[derive(Serialize, ToSchema)]
 struct UserGroups {
+    /// Groups of the user on this page. `GET /users/me/groups` lists none while `effective` is
+    /// false.
     groups: Vec<Group>,
-    /// False while the groups grant nothing: the email address is unverified.
+    /// False until a self-registered user has verified the email address. Until then, the groups
+    /// grant nothing.
     effective: bool,
     #[serde(flatten)]
     page: PageInfo,
@@ -158,15 +177,20 @@ struct UserGroups {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 struct GroupMember {
+    /// Id of the user who is a member.
     #[schema(example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
+    /// Email address of the user; `null` if there is none, or without `users:read`.
     #[schema(example = "alice@example.com")]
     email: Option<String>,
+    /// Username of the user. Absent if there is none, or without `users:read`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "alice")]
     username: Option<String>,
+    /// Given name of the user; `null` if none is set, or without `users:read`.
     #[schema(example = "Alice")]
     first_name: Option<String>,
+    /// Family name of the user; `null` if none is set, or without `users:read`.
     #[schema(example = "Smith")]
     last_name: Option<String>,
     /// False until a self-registered user has verified the email address.
@@ -176,6 +200,7 @@ struct GroupMember {
 /// One page of a group's members.
 #[derive(Serialize, ToSchema)]
 struct GroupMembers {
+    /// Members of the group on this page.
     members: Vec<GroupMember>,
     #[serde(flatten)]
     page: PageInfo,

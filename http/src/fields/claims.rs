@@ -6,6 +6,7 @@ use utoipa::ToSchema;
 #[derive(ToSchema)]
 #[schema(rename_all = "camelCase", examples(json!({ "name": "plan", "value": "user.appMetadata.plan" })))]
 pub struct CustomClaim {
+    /// Name of the claim in tokens.
     #[schema(example = "plan")]
     pub name: String,
     /// A CEL expression.
@@ -20,14 +21,17 @@ pub struct CustomClaim {
     /// True if the expression may read `user.metadata`.
     #[schema(required = false)]
     pub user_input: bool,
+    /// The last error that has omitted the claim, if there was one. Requests do not change it.
     pub last_failure: Option<ClaimFailure>,
 }
 
 /// The last error that has omitted a claim. Requests do not change it.
 #[derive(ToSchema)]
 pub struct ClaimFailure {
+    /// Time at which the evaluation failed.
     #[schema(format = DateTime)]
     pub at: String,
+    /// Reason why the evaluation failed.
     #[schema(example = "No such key: plan")]
     pub message: String,
 }

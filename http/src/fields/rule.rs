@@ -58,8 +58,11 @@ pub fn string(example: &str) -> ObjectBuilder {
     ObjectBuilder::new().schema_type(Type::String).examples([example])
 }
 
-/// Returns the schema of a string that a client may also send as a whole number.
+/// Returns the schema of a string that a client may also send as a whole number. The description
+/// of the string applies to both forms.
 pub fn string_or_integer(string: ObjectBuilder) -> Schema {
     let integer = ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(0)).examples([1000]);
-    Schema::OneOf(OneOfBuilder::new().item(string).item(integer).build())
+    let mut string = string.build();
+    let either = OneOfBuilder::new().description(string.description.take());
+    Schema::OneOf(either.item(string).item(integer).build())
 }

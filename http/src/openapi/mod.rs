@@ -322,19 +322,37 @@ fn api_key(description: &str) -> SecurityScheme {
 }
 
 fn error() -> RefOr<Schema> {
-    let detail = ObjectBuilder::new()
-        .property("field", string("email"))
-        .property("message", string("is required"));
+    let field = string("email").description(Some("Path of the field that has the problem."));
+    let problem = string("is required").description(Some("The problem, as readable text."));
+    let detail = ObjectBuilder::new().property("field", field).property("message", problem);
+    let code = string("validation_error")
+        .description(Some("Stable identifier of the error. Test it in your program."));
+    let message = string("Invalid input data")
+        .description(Some("Explanation for people. It varies with the cause."));
+    let details = ArrayBuilder::new()
+        .items(detail)
+        .description(Some("Problems with single fields. Absent if there are none."));
+    let retry_after = ObjectBuilder::new()
+        .schema_type(Type::Integer)
+        .description(Some("Seconds to wait before a retry, as in the header `Retry-After`."))
+        .examples([60]);
+    let challenge = ObjectBuilder::new().description(Some(
+        "Proof of work to solve after `challenge_required` (ALTCHA, version 2).",
+    ));
+    let success = ObjectBuilder::new()
+        .schema_type(Type::Boolean)
+        .description(Some("Always false: the request has failed."));
     let error = ObjectBuilder::new()
-        .property("code", string("validation_error"))
-        .property("message", string("Invalid input data"))
-        .property("details", ArrayBuilder::new().items(detail))
-        .property("retryAfter", ObjectBuilder::new().schema_type(Type::Integer).examples([60]))
-        .property("challenge", ObjectBuilder::new().description(Some("ALTCHA, version 2")))
+        .description(Some("Reason why the request has failed."))
+        .property("code", code)
+        .property("message", message)
+        .property("details", details)
+        .property("retryAfter", retry_after)
+        .property("challenge", challenge)
         .required("code")
         .required("message");
     ObjectBuilder::new()
-        .property("success", ObjectBuilder::new().schema_type(Type::Boolean))
+        .property("success", success)
         .property("error", error)
         .required("success")
         .required("error")

@@ -19,14 +19,18 @@ use crate::serialize;
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Exported {
+    /// The account with its profile and custom data.
     #[schema(value_type = ManagedUser)]
     user: ManagedUser,
+    /// Active sessions of the user.
     sessions: Vec<Session>,
     /// Devices that the user has signed in from.
     devices: Vec<KnownDevice>,
     /// Accounts at identity providers that are login methods of the user.
     identities: Vec<ExportedIdentity>,
+    /// Passkeys that the user has registered.
     passkeys: Vec<Passkey>,
+    /// Second factors that the user has set up, without their secrets.
     mfa: SecondFactorStatus,
     /// Applications that the user has authorized, as in `GET /users/me/grants`.
     #[schema(value_type = Vec<Object>)]
@@ -91,9 +95,11 @@ impl Exported {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct KnownDevice {
+    /// Unique id of the device.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "dev_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: DeviceId,
+    /// Time of the last login on this device.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_seen_at: Timestamp,
@@ -104,21 +110,29 @@ pub struct KnownDevice {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ExportedIdentity {
+    /// Name of the provider, or id of the single sign-on connection.
     #[schema(example = "google")]
     provider: String,
+    /// Identifier of the account at the provider.
     #[schema(example = "110248495921238986420")]
     subject: String,
+    /// Email address that the provider has sent; `null` if it sent none.
     #[schema(example = "alice@example.com")]
     email: Option<String>,
+    /// Given name that the provider has sent; `null` if it sent none.
     #[schema(example = "Alice")]
     first_name: Option<String>,
+    /// Family name that the provider has sent; `null` if it sent none.
     #[schema(example = "Smith")]
     last_name: Option<String>,
+    /// URL of the profile picture at the provider; `null` if there is none.
     #[schema(example = "https://example.com/alice.png")]
     avatar: Option<String>,
+    /// Time at which the identity was linked to the user.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     linked_at: Timestamp,
+    /// Time of the last login with this identity, or else of the linking.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_used_at: Timestamp,

@@ -12,9 +12,11 @@ use crate::serialize;
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Passkey {
+    /// Id of the passkey in this API. It differs from the authenticator's credential id.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "cred_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: CredentialId,
+    /// Display name that the owner has chosen; `Passkey` by default.
     #[schema(example = "MacBook")]
     name: String,
     /// True if the passkey is backed up, for example synchronized to other devices of its owner.
@@ -22,9 +24,11 @@ pub struct Passkey {
     /// Transports that reach the authenticator.
     #[schema(example = json!(["internal", "hybrid"]))]
     transports: Vec<String>,
+    /// Time at which the passkey was registered.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
+    /// Time of the last use; `null` if the passkey was never used.
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     last_used_at: Option<Timestamp>,
@@ -47,5 +51,6 @@ impl From<users::Passkey> for Passkey {
 #[derive(Serialize, ToSchema)]
 #[schema(as = Passkeys)]
 pub struct PasskeyList {
+    /// All passkeys of the user; at most 50.
     pub passkeys: Vec<Passkey>,
 }

@@ -17,9 +17,12 @@ pub struct SecondFactorStatus {
     /// Accepted second factors: `totp`, `backup_code`, `passkey`.
     #[schema(example = json!(["totp", "backup_code"]))]
     methods: Vec<&'static str>,
+    /// State of the user's authenticator app.
     totp: TotpStatus,
+    /// Number of backup codes that are still unused.
     #[schema(example = 8)]
     backup_codes_remaining: usize,
+    /// Number of passkeys that the user has registered.
     #[schema(example = 1)]
     passkeys: usize,
 }
@@ -28,7 +31,9 @@ pub struct SecondFactorStatus {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct TotpStatus {
+    /// True if the user has an active authenticator app.
     enabled: bool,
+    /// Time at which the app was set up; `null` if the user has none.
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     enrolled_at: Option<Timestamp>,

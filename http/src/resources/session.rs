@@ -15,17 +15,24 @@ use crate::serialize;
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Session {
+    /// Unique id of the session, which is the claim `sid` of its tokens.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "sess_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: SessionId,
+    /// Id of the device on which the session began.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "dev_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     device_id: DeviceId,
+    /// User agent of the login; `null` if it is unknown.
     #[schema(example = "Mozilla/5.0 (X11; Linux x86_64) Firefox/140.0")]
     user_agent: Option<String>,
+    /// IP address from which the login arrived; `null` if it is unknown.
     #[schema(example = "203.0.113.7")]
     ip_address: Option<String>,
+    /// Approximate location of the IP address; `null` without a GeoIP database or a match in it.
     location: Option<Location>,
+    /// True for the session of this request. Always false when your backend lists a user's
+    /// sessions.
     is_current: bool,
     /// The session of the browser in which an application has obtained this one.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -39,12 +46,15 @@ pub struct Session {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "adm_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     actor: Option<String>,
+    /// Time at which the session began.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
+    /// Time of the session's last activity, accurate to five minutes.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,
+    /// Time at which the session expires. With `tokens.slidingSession`, each refresh extends it.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
@@ -84,6 +94,7 @@ pub struct Location {
     /// Country code (ISO 3166-1 alpha-2).
     #[schema(example = "US")]
     country: Option<String>,
+    /// Name of the city; `null` if the database has none for the IP address.
     #[schema(example = "San Francisco")]
     city: Option<String>,
     /// Subdivision part of the ISO 3166-2 code.

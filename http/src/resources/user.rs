@@ -14,40 +14,54 @@ use crate::serialize;
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Profile<'a> {
+    /// Unique id of the user.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
+    /// Email address of the user; `null` if the account has only a username.
     #[schema(required, example = "alice@example.com")]
     email: Option<&'a str>,
+    /// Username, unique in the tenant. Absent if the user has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "alice")]
     username: Option<&'a str>,
+    /// Given name of the user; `null` if none is set.
     #[schema(example = "Alice")]
     first_name: Option<&'a str>,
+    /// Family name of the user; `null` if none is set.
     #[schema(example = "Smith")]
     last_name: Option<&'a str>,
+    /// True if the email address is verified.
     email_verified: bool,
     /// Requested address that its reader has not confirmed yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "alice.smith@example.com")]
     pending_email: Option<&'a str>,
+    /// Phone number in E.164 format; `null` if none is set.
     #[schema(example = "+14155550123")]
     phone_number: Option<&'a str>,
+    /// True if the phone number is verified.
     phone_verified: bool,
+    /// URL of the profile picture; `null` if none is set.
     #[schema(example = "https://example.com/alice.png")]
     avatar: Option<&'a str>,
     /// Language of mails.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "en")]
     locale: Option<&'a str>,
+    /// True if the user has a password, in Janua or in an LDAP directory.
     has_password: bool,
+    /// True if the user has an authenticator app, so that logins need a second factor.
     mfa_enabled: bool,
+    /// Time at which the account was created.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
+    /// Time of the user's last activity, accurate to five minutes.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,
+    /// Custom data that the user can read and change; an empty object by default.
     #[serde(serialize_with = "serialize::object")]
     #[schema(value_type = Object, example = json!({ "department": "Sales" }))]
     metadata: &'a str,
@@ -85,20 +99,25 @@ pub struct ManagedUser(pub users::ManagedUser);
 struct ManagedUserBody<'a> {
     #[serde(flatten)]
     profile: Profile<'a>,
+    /// Status of the account: `active`, `suspended`, or `pending` while it waits for approval.
     status: UserStatus,
     /// End of the lockout after too many wrong passwords. Until then every password is rejected.
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     locked_until: Option<Timestamp>,
+    /// Number of the user's active sessions.
     #[schema(example = 2)]
     session_count: u32,
+    /// Number of known devices on which the user has signed in.
     #[schema(example = 2)]
     device_count: u32,
+    /// Number of linked accounts at identity providers.
     #[schema(example = 1)]
     identity_count: usize,
     /// The providers and connections at which an account is linked.
     #[schema(example = json!(["google"]))]
     providers: &'a [String],
+    /// Number of passkeys that the user has registered.
     #[schema(example = 1)]
     passkey_count: u32,
     /// True if the hook `password` verifies the next password.

@@ -44,6 +44,7 @@ fn public_key(text: &str, _: &()) -> garde::Result {
     },
 })))]
 pub struct AttestedCredential {
+    /// Credential id from the result of `navigator.credentials.create()`, base64url.
     #[serde(default)]
     #[garde(custom(validation::not_empty))]
     #[schema(required = true, min_length = 1, example = "KEbWNCc7NgaYnUyrNeFGXw")]
@@ -53,6 +54,7 @@ pub struct AttestedCredential {
     #[garde(dive)]
     #[schema(required = true)]
     raw_id: Binary,
+    /// Response of the authenticator, with the new public key and its attestation.
     #[serde(default, deserialize_with = "json::object")]
     #[garde(custom(validation::required), dive)]
     #[schema(required = true, nullable = false)]
@@ -96,6 +98,7 @@ pub struct Attestation {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct SignedCredential {
+    /// Credential id from the result of `navigator.credentials.get()`, base64url.
     #[serde(default)]
     #[garde(custom(validation::not_empty))]
     #[schema(required = true, min_length = 1, example = "KEbWNCc7NgaYnUyrNeFGXw")]
@@ -105,6 +108,7 @@ pub struct SignedCredential {
     #[garde(dive)]
     #[schema(required = true)]
     raw_id: Binary,
+    /// Response of the authenticator, with the signature and the signed data.
     #[serde(default, deserialize_with = "json::object")]
     #[garde(custom(validation::required), dive)]
     #[schema(required = true, nullable = false)]

@@ -11,6 +11,8 @@ use utoipa::ToSchema;
 #[derive(Default, Clone, Copy, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Selection {
+    /// Kind of authenticator: `platform` if built into the device, or `cross-platform` such as a
+    /// security key. By default, both are accepted.
     #[garde(skip)]
     authenticator_attachment: Option<Attachment>,
     /// Requirement for a discoverable credential, which needs no email address at login;
@@ -58,10 +60,14 @@ impl Serialize for Binary {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct CreationOptions {
+    /// Random value for this registration, base64url. It allows one attempt.
     #[schema(value_type = String, example = "n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg")]
     challenge: Binary,
+    /// The relying party: the site that the passkey is for.
     rp: Party,
+    /// The account that the passkey will belong to.
     user: PartyUser,
+    /// Accepted signature algorithms, best first.
     pub_key_cred_params: Vec<Parameters>,
     /// Timeout in milliseconds.
     #[schema(example = 300000)]
@@ -69,15 +75,19 @@ pub struct CreationOptions {
     /// Always `none`.
     #[schema(example = "none")]
     attestation: &'static str,
+    /// Existing passkeys of the user. Their authenticators create no second one.
     exclude_credentials: Vec<Descriptor>,
+    /// Requirements for the authenticator that creates the passkey.
     authenticator_selection: AuthenticatorSelection,
 }
 
 /// The relying party.
 #[derive(Serialize, ToSchema)]
 pub struct Party {
+    /// Domain to which the passkey is bound, from the setting `webauthn.rpId`.
     #[schema(example = "example.com")]
     id: String,
+    /// Name of the site that authenticators display.
     #[schema(example = "Acme")]
     name: String,
 }
@@ -86,10 +96,13 @@ pub struct Party {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PartyUser {
+    /// User handle that the authenticator stores with the passkey, base64url.
     #[schema(value_type = String, example = "AZRp8qpZTZOlwYCpGl6ntw")]
     id: Binary,
+    /// Name by which the user recognizes the account, usually the email address.
     #[schema(example = "alice@example.com")]
     name: String,
+    /// Name of the user that authenticators display.
     #[schema(example = "Alice Smith")]
     display_name: String,
 }
@@ -97,6 +110,7 @@ pub struct PartyUser {
 /// Accepted type and algorithm of a key.
 #[derive(Serialize, ToSchema)]
 pub struct Parameters {
+    /// Type of the credential; always `public-key`.
     #[serde(rename = "type")]
     #[schema(example = "public-key")]
     kind: &'static str,
@@ -108,8 +122,10 @@ pub struct Parameters {
 /// Reference to a passkey by its credential id.
 #[derive(Serialize, ToSchema)]
 pub struct Descriptor {
+    /// The authenticator's credential id, base64url.
     #[schema(value_type = String, example = "KEbWNCc7NgaYnUyrNeFGXw")]
     id: Binary,
+    /// Type of the credential; always `public-key`.
     #[serde(rename = "type")]
     #[schema(example = "public-key")]
     kind: &'static str,
@@ -119,11 +135,15 @@ pub struct Descriptor {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct AuthenticatorSelection {
+    /// Kind of authenticator that the request has named. Absent if any kind is accepted.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     authenticator_attachment: Option<Attachment>,
+    /// Requirement for a discoverable credential, which needs no email address at login.
     resident_key: Requirement,
+    /// True if `residentKey` is `required`. Older browsers read only this field.
     require_resident_key: bool,
+    /// Always `required`: the device must verify the user, for example by PIN or fingerprint.
     user_verification: Requirement,
 }
 
@@ -131,8 +151,10 @@ pub struct AuthenticatorSelection {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct RequestOptions {
+    /// Random value that the passkey signs, base64url. It allows one attempt.
     #[schema(value_type = String, example = "n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg")]
     challenge: Binary,
+    /// Domain to which the passkeys are bound, from the setting `webauthn.rpId`.
     #[schema(example = "example.com")]
     rp_id: String,
     /// Accepted passkeys; empty if any passkey is accepted.
@@ -140,6 +162,7 @@ pub struct RequestOptions {
     /// Timeout in milliseconds.
     #[schema(example = 300000)]
     timeout: u64,
+    /// Always `required`: the device must verify the user, for example by PIN or fingerprint.
     user_verification: Requirement,
 }
 

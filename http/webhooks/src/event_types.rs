@@ -19,6 +19,7 @@ pub async fn list(_: Call, _: Empty) -> Result<Data<EventTypes>, Error> {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct EventTypes {
+    /// All types of events that a tenant can receive.
     event_types: Vec<DescribedType>,
 }
 
@@ -32,6 +33,7 @@ pub struct DescribedType {
     /// Name in the audit log.
     #[schema(example = "user.created")]
     audit_type: &'static str,
+    /// Explanation of when the event occurs.
     #[schema(example = "A user was created.")]
     description: &'static str,
     /// Fields of `data.object` besides `id` and those of the resource.
@@ -44,11 +46,13 @@ pub struct DescribedType {
 /// A field of an event.
 #[derive(Serialize, ToSchema)]
 pub struct DescribedField {
+    /// Name of the field in `data.object`.
     #[schema(example = "email")]
     name: &'static str,
     /// JSON type: `string`, `integer`, `boolean` or `array`.
     #[schema(example = "string")]
     r#type: &'static str,
+    /// Meaning of the field, as readable text.
     #[schema(example = "Email address of the user")]
     description: &'static str,
 }

@@ -169,12 +169,16 @@ pub struct Verified {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Webhook {
+    /// Unique id of the webhook.
     #[schema(example = "wh_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     pub id: String,
+    /// URL to which Janua posts each event.
     #[schema(example = "https://api.example.com/webhooks/janua")]
     url: String,
+    /// Names of the events that the webhook receives. `*` and `user.*` are wildcards.
     #[schema(example = json!(["user.created", "user.deleted"]))]
     events: Vec<String>,
+    /// Note on the purpose of the webhook. Absent if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "Updates the CRM")]
     description: Option<String>,
@@ -186,6 +190,7 @@ pub struct Webhook {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = json!(["Authorization"]))]
     header_names: Option<Vec<String>>,
+    /// True if the webhook receives events. Janua turns it off after five days of failures.
     active: bool,
     /// Time at which it was switched off, because all deliveries had failed for five days.
     #[serde(
@@ -194,6 +199,8 @@ pub struct Webhook {
     )]
     #[schema(value_type = Option<String>, nullable = false, format = DateTime)]
     disabled_at: Option<Timestamp>,
+    /// Rule for the events after a failed delivery. They wait until it ends (`strict`), for at most
+    /// an hour (`window`), or not at all (`none`).
     ordering: WebhookOrdering,
     /// Number of its events that have had no attempt yet.
     #[schema(example = 0)]
@@ -206,9 +213,11 @@ pub struct Webhook {
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     failing_since: Option<Timestamp>,
+    /// Time at which the webhook was created.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
+    /// The `source` of the configuration document that manages this resource. Absent if none does.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "git")]
     pub managed_by: Option<String>,
@@ -235,6 +244,7 @@ pub struct CreatedWebhook {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Webhooks {
+    /// Webhooks on this page, without their secrets.
     pub webhooks: Vec<Webhook>,
     #[serde(flatten)]
     pub page: PageInfo,
@@ -256,12 +266,16 @@ pub enum DeliveryStatus {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Delivery {
+    /// Unique id of the delivery.
     #[schema(example = "dlv_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
+    /// Id of the event, as in the header `webhook-id`. All attempts have the same one.
     #[schema(example = "evt_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     event_id: String,
+    /// Type of the event that the delivery contains.
     #[schema(example = "user.created")]
     event_type: String,
+    /// State of the delivery: `delivered`, `retrying`, or `dead` after the last attempt has failed.
     status: DeliveryStatus,
     /// Number of attempts so far.
     #[schema(example = 1)]
@@ -277,6 +291,7 @@ pub struct Delivery {
     /// Duration of the last attempt in milliseconds.
     #[schema(example = 84)]
     duration: u64,
+    /// Request that Janua has sent in the last attempt.
     request: DeliveryRequest,
     /// Response to the last attempt; null if there was none.
     response: Option<DeliveryResponse>,
@@ -288,6 +303,7 @@ pub struct Delivery {
 /// Request of a delivery.
 #[derive(Serialize, ToSchema)]
 pub struct DeliveryRequest {
+    /// URL to which the last attempt was sent.
     #[schema(example = "https://api.example.com/webhooks/janua")]
     url: String,
     /// The body, with the present state of erased personal data. Null without `audit:read`, and for events that are no
@@ -299,6 +315,7 @@ pub struct DeliveryRequest {
 /// Response to a delivery.
 #[derive(Serialize, ToSchema)]
 pub struct DeliveryResponse {
+    /// HTTP status of the response. A status from 200 to 299 is a success.
     #[schema(example = 200)]
     status: u16,
     /// The first 500 characters of the body; empty without `audit:read`, and if the event was erased or has expired.
@@ -310,6 +327,8 @@ pub struct DeliveryResponse {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Deliveries {
+    /// Deliveries on this page. Janua keeps the last 50 successful ones, and up to 1,000 failed
+    /// ones for 30 days.
     pub deliveries: Vec<Delivery>,
     #[serde(flatten)]
     pub page: PageInfo,

@@ -80,7 +80,9 @@ struct Variant {
 fn rejected_variants(document: &Document, schema: &Value, at: &str) -> Vec<Variant> {
     let example = document.example(schema);
     let mut variants = Vec::new();
-    for (name, field) in members(&document.resolve(schema)["properties"]) {
+    // A reference with a description stands in `allOf`.
+    let schema = document.resolve(schema["allOf"].get(0).unwrap_or(schema));
+    for (name, field) in members(&schema["properties"]) {
         let path = format!("{at}/{name}");
         let own = candidates(document, field, &path).into_iter();
         let own = own.filter(|value| !document.accepts(field, value));

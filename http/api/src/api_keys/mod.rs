@@ -166,8 +166,10 @@ impl From<ApiKeyKind> for ApiKeyType {
     "scopes": ["users:read"],
 })))]
 pub struct CreateApiKeyRequest {
+    /// Display name of the key.
     #[garde(dive)]
     name: RequiredName,
+    /// Type of the key: `secret` for your backend, or `publishable` for browsers and mobile apps.
     #[garde(skip)]
     r#type: ApiKeyType,
     /// Permissions of the key; only for secret keys.
@@ -188,13 +190,18 @@ pub struct CreateApiKeyRequest {
 #[serde(rename_all = "camelCase", default)]
 #[schema(examples(json!({ "name": "Billing service", "rateLimit": "1000/hour" })))]
 pub struct UpdateApiKeyRequest {
+    /// New display name of the key.
     #[garde(dive)]
     name: Option<RequiredName>,
+    /// Permissions of a secret key. They replace the previous ones.
     #[garde(dive)]
     scopes: Option<Scopes>,
+    /// New expiry of the key; `null` for none. It cannot be later than that of the calling key.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
     expires_at: Option<Option<Expiry>>,
+    /// Rate limit that replaces the tenant's, such as `1000/hour`; `null` removes it. A number
+    /// means requests per hour, and `0` no limit.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
     rate_limit: Option<Option<RateLimit>>,
@@ -204,27 +211,37 @@ pub struct UpdateApiKeyRequest {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ApiKey {
+    /// Unique id of the key.
     #[schema(example = "key_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
+    /// Display name of the key.
     #[schema(example = "Billing service")]
     name: String,
+    /// Type of the key: `secret` for your backend, or `publishable` for browsers and mobile apps.
     r#type: ApiKeyType,
+    /// Permissions of a secret key; empty for a publishable key.
     #[schema(example = json!(["users:read"]))]
     scopes: Vec<String>,
     /// First characters of the key.
     #[schema(example = "jsk_1_Xq3f")]
     prefix: String,
+    /// Rate limit that replaces the tenant's, such as `1000/hour`; `null` if the key has none of
+    /// its own.
     #[schema(value_type = Option<String>, example = "1000/hour")]
     rate_limit: Option<Rate>,
+    /// Time at which the key was created.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
+    /// Time of the last use, accurate to five minutes; `null` if the key was never used.
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     last_used_at: Option<Timestamp>,
+    /// Time at which the key expires; `null` if it does not expire.
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     expires_at: Option<Timestamp>,
+    /// The `source` of the configuration document that manages this resource. Absent if none does.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "git")]
     managed_by: Option<String>,
@@ -245,6 +262,7 @@ pub struct NewKey {
 #[serde(rename_all = "camelCase")]
 #[schema(as = ApiKeys)]
 pub struct ApiKeyList {
+    /// API keys on this page, without their secrets.
     api_keys: Vec<ApiKey>,
     #[serde(flatten)]
     page: PageInfo,

@@ -20,6 +20,7 @@ pub struct ClusterView {
     /// Id of the answering node.
     #[schema(example = 1)]
     node: u64,
+    /// Nodes of the cluster, as the answering node observes them.
     nodes: Vec<ObservedNode>,
     /// Shards of which the node reaches no majority of voters.
     #[schema(example = json!([0]))]
@@ -30,10 +31,13 @@ pub struct ClusterView {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ObservedNode {
+    /// Id of the node, unique in the cluster.
     #[schema(example = 3)]
     id: u64,
+    /// Name of the node, from its configuration.
     #[schema(example = "node-3")]
     name: String,
+    /// True if the answering node has a working connection to this one.
     reachable: bool,
     /// Last time at which it was reachable; null if it never was since the start of the answering node.
     #[serde(serialize_with = "serialize::optional_as_text")]
@@ -48,12 +52,14 @@ pub struct ClusterMetrics {
     /// Time that one point covers.
     #[schema(example = 10)]
     step_seconds: u64,
+    /// Load of each node in the last hour.
     nodes: Vec<NodeMetrics>,
 }
 
 /// Load of one node.
 #[derive(Serialize, ToSchema)]
 pub struct NodeMetrics {
+    /// Id of the node that the points belong to.
     #[schema(example = 1)]
     id: u64,
     /// Points since the start of the node, oldest first; none if it does not respond.
@@ -74,10 +80,13 @@ pub struct MetricsPoint {
     /// Number of responses with a status from 500.
     #[schema(example = 0)]
     errors: u64,
+    /// Median duration of requests, in milliseconds.
     #[schema(example = 0.4)]
     p50_ms: f64,
+    /// 99th percentile of the duration of requests, in milliseconds.
     #[schema(example = 21.5)]
     p99_ms: f64,
+    /// 99th percentile of the time to sync the replicated log to disk, in milliseconds.
     #[schema(example = 2.1)]
     log_sync_p99_ms: f64,
 }

@@ -19,7 +19,8 @@ pub struct ChangeClusterRequest {
     #[garde(inner(custom(check_replicas)))]
     #[schema(schema_with = replicas_schema)]
     replicas: Option<u8>,
-    /// Zones whose nodes lead; empty for all.
+    /// Zones whose nodes lead the shards, in no particular order; empty for all zones. A zone that
+    /// you add must already have a node.
     #[garde(skip)]
     #[schema(example = json!([]))]
     leader_zones: Option<Vec<String>>,

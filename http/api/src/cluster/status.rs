@@ -18,6 +18,7 @@ use super::placement::{read_replicas_json, read_replicas_schema};
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Cluster {
+    /// Unique id of the cluster, in hexadecimal.
     #[schema(example = "5b3f0f6e0d1c4a7f9a3b2c1d0e9f8a7b")]
     cluster_id: String,
     /// Version of commands and records that all nodes have agreed on.
@@ -27,18 +28,20 @@ pub struct Cluster {
     /// each.
     #[schema(example = 3)]
     replicas: usize,
-    /// Empty for all zones.
+    /// Zones whose nodes lead the shards; empty for all zones.
     #[schema(example = json!(["eu-west-1a"]))]
     leader_zones: Vec<String>,
     #[schema(schema_with = read_replicas_schema)]
     read_replicas: Value,
-    /// True if no shard has to move.
+    /// True if all replicas and leaders are on their planned nodes.
     balanced: bool,
+    /// Verdict about the cluster. It is `degraded` if a node has failed or is behind, and
+    /// `unavailable` if a shard has no quorum.
     health: ClusterHealth,
     /// Number of further nodes that may fail, whichever they are.
     #[schema(example = 1)]
     tolerated_failures: usize,
-    /// Number of further zones that may fail.
+    /// Number of further zones that may fail. All nodes without a zone count as one zone.
     #[schema(example = 1)]
     tolerated_zone_failures: usize,
     /// Problems that the operator has to correct.
@@ -50,7 +53,9 @@ pub struct Cluster {
     deliveries_paused_at: Option<Timestamp>,
     /// The last 50 elections that running nodes have observed, newest first.
     elections: Vec<ClusterElection>,
+    /// Nodes of the cluster, with their state and disk usage.
     nodes: Vec<ClusterNode>,
+    /// Shards of the cluster, with their leaders and replicas.
     shards: Vec<ClusterShard>,
 }
 
@@ -69,17 +74,21 @@ pub enum ClusterHealth {
 /// A change of the leader of a shard.
 #[derive(Serialize, ToSchema)]
 pub struct ClusterElection {
+    /// Time at which the new leader was observed.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     at: Timestamp,
+    /// Id of the shard whose leader changed.
     #[schema(example = 1)]
     shard: u16,
-    /// Id of the former leader.
+    /// Id of the former leader; `null` if none was observed.
     #[schema(example = 3)]
     from: Option<u64>,
     /// Id of the new leader.
     #[schema(example = 2)]
     to: u64,
+    /// Cause of the election: the `start` of the nodes, a `failure` of the former leader, or a
+    /// `transfer` of its leadership.
     cause: ClusterElectionCause,
 }
 
@@ -99,17 +108,25 @@ pub enum ClusterElectionCause {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterNode {
+    /// Id of the node, unique in the cluster.
     #[schema(example = 1)]
     id: u64,
+    /// Name of the node, from its configuration.
     #[schema(example = "node-1")]
     name: String,
+    /// Failure domain of the node, from `node.zone`; `null` if none is set.
     #[schema(example = "eu-west-1a")]
     zone: Option<String>,
+    /// Host and port at which clients reach the node.
     #[schema(example = "127.0.0.1:3000")]
     http_address: String,
+    /// Host and port at which other nodes connect to this one.
     #[schema(example = "127.0.0.1:7000")]
     cluster_address: String,
+    /// Membership state: `joining`, `member`, `draining` while its replicas move away, or
+    /// `removed`.
     state: ClusterNodeState,
+    /// Versions of the protocol and of the data that the node's program supports.
     version: ClusterVersion,
     /// Shards that this node leads.
     #[schema(example = json!([0, 3]))]
@@ -120,11 +137,14 @@ pub struct ClusterNode {
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     last_seen_at: Option<Timestamp>,
+    /// Round trips to the other nodes that it reaches; empty if the node does not respond.
     round_trips: Vec<ClusterRoundTrip>,
-    /// Time before which leadership does not return.
+    /// Time before which leadership does not return to a node that was lost; `null` if the node is
+    /// not on probation.
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     probation_ends_at: Option<Timestamp>,
+    /// Release of Janua that the node runs.
     #[schema(example = "0.1.0")]
     program_version: String,
     /// Start of the process. This field and the following ones are null if the node does not respond.
@@ -137,10 +157,10 @@ pub struct ClusterNode {
     /// Free space in the file system of the data directory.
     #[schema(example = 1073741824)]
     disk_free_bytes: Option<u64>,
-    /// Size of that file system.
+    /// Size of the file system of the data directory, in bytes.
     #[schema(example = 2000000000)]
     disk_capacity_bytes: Option<u64>,
-    /// Free space below which growth is rejected.
+    /// Free space in bytes below which writes that grow the data are rejected.
     #[schema(example = 104857600)]
     disk_reserve_bytes: Option<u64>,
     /// The data directory.
@@ -156,8 +176,10 @@ pub struct ClusterNode {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterRoundTrip {
+    /// Id of the other node.
     #[schema(example = 2)]
     node: u64,
+    /// Usual duration of a round trip to that node, in milliseconds.
     #[schema(example = 81.5)]
     round_trip_ms: f64,
 }
@@ -191,17 +213,21 @@ pub struct ClusterVersion {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterShard {
+    /// Number of the shard, starting at 0.
     #[schema(example = 1)]
     id: u16,
-    /// Id of the leader; absent if no node reports itself as leader.
+    /// Id of the leader; `null` if no node reports itself as leader.
     #[schema(example = 2)]
     leader: Option<u64>,
+    /// Current Raft term; `null` if the shard has no leader.
     #[schema(example = 4)]
     term: Option<u64>,
+    /// Replicas of the shard; empty if it has no leader.
     replicas: Vec<ClusterReplica>,
     /// Number of tenants in the shard.
     #[schema(example = 12)]
     tenants: usize,
+    /// Index of the last log entry that the leader has applied; `null` if the shard has no leader.
     #[schema(example = 48213)]
     applied_index: Option<u64>,
 }
@@ -210,8 +236,11 @@ pub struct ClusterShard {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterReplica {
+    /// Id of the node that stores the replica.
     #[schema(example = 2)]
     node: u64,
+    /// Role of the replica. A `learner` replicates the log without a vote, or is still becoming a
+    /// `voter`.
     role: ClusterRole,
     /// Index of the last log entry that the replica is known to have.
     #[schema(example = 48213)]
@@ -219,7 +248,8 @@ pub struct ClusterReplica {
     /// Number of log entries that the replica lags behind.
     #[schema(example = 0)]
     lag_entries: u64,
-    /// True if it counts for `toleratedFailures`.
+    /// True if the replica follows its leader closely. Only then does it count for
+    /// `toleratedFailures`.
     caught_up: bool,
 }
 

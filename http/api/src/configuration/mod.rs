@@ -107,6 +107,7 @@ pub struct Options {
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 #[schema(as = ConfigurationPlan)]
 pub struct Applied {
+    /// Changes that the document causes; empty if the tenant already matches it.
     pub changes: Vec<Change>,
     /// With it as `If-Match`, exactly this plan applies.
     #[schema(example = "\"q8Zr2VtLk0E\"")]
@@ -123,8 +124,10 @@ pub struct Applied {
 pub struct Change {
     #[schema(inline)]
     pub action: Action,
+    /// Section and key of the resource, or `settings`.
     #[schema(example = "clients.grafana")]
     pub path: String,
+    /// Paths of the fields that an update changes; empty for a creation or deletion.
     #[schema(example = json!(["redirectUris"]))]
     pub fields: Vec<String>,
     /// True if the resource was disabled, and stays so without `force`.

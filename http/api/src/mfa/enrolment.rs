@@ -54,6 +54,7 @@ pub struct PasswordRequest {
 /// Request with a second-factor code.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 pub struct CodeRequest {
+    /// Current code of the authenticator app. A step-up also accepts a backup code.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]

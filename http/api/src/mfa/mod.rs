@@ -39,10 +39,12 @@ pub fn capability() -> Capability {
 fn endpoints() -> Vec<Endpoint> {
     let steps = [
         post("/auth/login/mfa", Access::Public, Limit::Authentication, log_in)
-            .describes("Continue a login with a second factor, also a new one")
+            .describes(
+                "Continue a login with a second factor, or confirm its new authenticator app",
+            )
             .errors(&[Code::InvalidMfaCode, Code::InvalidCredentials, Code::AccountLocked]),
         post("/auth/login/mfa/enroll", Access::Public, Limit::Authentication, enroll)
-            .describes("Set up an authenticator app in a login"),
+            .describes("Get a secret for an authenticator app, for the step enroll_mfa"),
         post("/auth/login/mfa/disown", Access::Public, Limit::Authentication, disown).describes(
             "Continue a login and remove an authenticator app of somebody else: the app was \
                  enabled before the first login of the address's owner, and was not used since",
@@ -72,10 +74,13 @@ pub enum FactorMethod {
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "tempToken": "tmp_1_…", "method": "totp", "code": "123456" })))]
 pub struct SecondFactorRequest {
+    /// The `tempToken` from the response of the unfinished login.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
     temp_token: Token,
+    /// Second factor that the user presents: `totp` for an authenticator app, `backup_code` or
+    /// `passkey`.
     #[serde(default)]
     #[garde(custom(validation::required))]
     #[schema(required = true, nullable = false)]
@@ -88,6 +93,7 @@ pub struct SecondFactorRequest {
     #[serde(default, deserialize_with = "json::object")]
     #[garde(dive)]
     credential: Option<SignedCredential>,
+    /// Details of the user's device, as in `POST /auth/login`.
     #[serde(default, deserialize_with = "json::object")]
     #[garde(dive)]
     device_info: Option<DeviceInfo>,
@@ -100,6 +106,7 @@ pub struct SecondFactorRequest {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct LoginStepRequest {
+    /// The `tempToken` from the response of the unfinished login.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -110,10 +117,12 @@ pub struct LoginStepRequest {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct AcceptTermsRequest {
+    /// The `tempToken` from the response of the unfinished login.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
     temp_token: Token,
+    /// Version of the terms that the user accepts. It must be the current `terms.version`.
     #[serde(default)]
     #[garde(custom(validation::not_empty), length(chars, max = 256))]
     #[schema(required = true, min_length = 1, max_length = 256, example = "2027-01")]
@@ -191,6 +200,7 @@ async fn accept_terms(
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct CompletedLogIn {
+    /// Tokens of the new session. Absent while the login has open steps.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     session: Option<SessionTokens>,
@@ -213,7 +223,9 @@ impl From<StepResult> for CompletedLogIn {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct LogIn {
+    /// The user who is signing in.
     user: LoggedInUser,
+    /// Tokens of the new session. Absent while the login has open steps.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     session: Option<DeviceSession>,
@@ -225,20 +237,28 @@ pub struct LogIn {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct LoggedInUser {
+    /// Unique id of the user.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
+    /// Email address of the user; `null` if the account has only a username.
     #[schema(required, example = "alice@example.com")]
     email: Option<String>,
+    /// Username, unique in the tenant. Absent if the user has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "alice")]
     username: Option<String>,
+    /// Given name of the user; `null` if none is set.
     #[schema(example = "Alice")]
     first_name: Option<String>,
+    /// Family name of the user; `null` if none is set.
     #[schema(example = "Smith")]
     last_name: Option<String>,
+    /// True if the email address is verified.
     email_verified: bool,
+    /// True if the user has an authenticator app, so that logins need a second factor.
     mfa_enabled: bool,
+    /// Time of the user's last activity, accurate to five minutes.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,
@@ -250,6 +270,7 @@ pub struct LoggedInUser {
 pub struct DeviceSession {
     #[serde(flatten)]
     tokens: SessionTokens,
+    /// Id of the device on which the session began.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "dev_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     device_id: DeviceId,

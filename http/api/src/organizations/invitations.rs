@@ -162,6 +162,7 @@ async fn accept(
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "email": "bob@example.com", "role": "member" })))]
 pub struct InviteRequest {
+    /// Email address to invite. An earlier invitation to it is revoked.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -188,6 +189,7 @@ pub struct InviteRequest {
     "lastName": "Smith",
 })))]
 pub struct AcceptInvitationRequest {
+    /// Token from the link in the invitation email.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -195,11 +197,13 @@ pub struct AcceptInvitationRequest {
     /// Password of the new account. The tenant's password policy applies too: 8 to 256 characters by default.
     #[garde(dive)]
     password: Option<Password>,
-    /// Needs `usernames.assignedBy: users`.
+    /// Username of a new account. It needs the tenant setting `usernames.assignedBy: users`.
     #[garde(dive)]
     username: Option<Username>,
+    /// Given name for a new account.
     #[garde(dive)]
     first_name: Option<Name>,
+    /// Family name for a new account.
     #[garde(dive)]
     last_name: Option<Name>,
     /// The `terms.version` that the person has accepted.
@@ -213,6 +217,7 @@ pub struct AcceptInvitationRequest {
 #[serde(rename_all = "camelCase")]
 #[schema(as = Invitations)]
 pub struct InvitationList {
+    /// Invitations on this page. Accepted ones are omitted.
     invites: Vec<Invitation>,
     #[serde(flatten)]
     page: PageInfo,
@@ -222,14 +227,17 @@ pub struct InvitationList {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct SentInvitation {
+    /// Unique id of the invitation.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "inv_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     invite_id: InvitationId,
+    /// Email address of the invited person.
     #[schema(example = "alice@example.com")]
     email: String,
     /// Main role of the new member.
     #[schema(example = "member")]
     role: String,
+    /// Time at which the invitation expires, seven days after it was last sent.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
@@ -244,11 +252,13 @@ pub struct Invitation {
     /// Permissions of the new member that no role grants.
     #[schema(value_type = Vec<String>, example = json!(["content:read", "content:write"]))]
     permissions: Vec<Permission>,
+    /// Message to the invited person; `null` if there is none.
     #[schema(example = "Welcome to the team!")]
     message: Option<String>,
     /// The inviting member; `null` for a server.
     #[schema(example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     invited_by: Option<String>,
+    /// Time at which the invitation was created.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
@@ -258,6 +268,7 @@ pub struct Invitation {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ShownInvitation {
+    /// The organization that the person is invited to.
     organization: InvitingOrganization,
     /// The invited address.
     #[schema(example = "alice@example.com")]
@@ -268,8 +279,10 @@ pub struct ShownInvitation {
     /// Display name of the role.
     #[schema(example = "Member")]
     role_name: String,
+    /// Message to the invited person; `null` if there is none.
     #[schema(example = "Welcome to the team!")]
     message: Option<String>,
+    /// Time at which the invitation expires, seven days after it was last sent.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
@@ -278,6 +291,7 @@ pub struct ShownInvitation {
 /// A page of the invitations of the current user.
 #[derive(Serialize, ToSchema)]
 pub struct OwnInvitations {
+    /// Invitations on this page. The list is empty until the user has verified the email address.
     invites: Vec<OwnInvitation>,
     #[serde(flatten)]
     page: PageInfo,
@@ -287,6 +301,7 @@ pub struct OwnInvitations {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct OwnInvitation {
+    /// Unique id of the invitation.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "inv_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     invite_id: InvitationId,
@@ -297,13 +312,17 @@ pub struct OwnInvitation {
 /// The organization of an invitation.
 #[derive(Serialize, ToSchema)]
 pub struct InvitingOrganization {
+    /// Unique id of the organization.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: OrganizationId,
+    /// Display name of the organization.
     #[schema(example = "Acme")]
     name: String,
+    /// Name of the organization in URLs, unique in the tenant.
     #[schema(example = "acme")]
     slug: String,
+    /// URL of the organization's logo; `null` if none is set.
     #[schema(example = "https://example.com/logo.png")]
     logo: Option<String>,
 }
@@ -312,7 +331,9 @@ pub struct InvitingOrganization {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct JoinedOrganization {
+    /// The organization that the user has joined.
     organization: CreatedOrganization,
+    /// The new member: the current user, or the account that the request has created.
     user: NewUser,
     /// Tokens of a new account. A user who was signed in keeps the session.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -112,6 +112,7 @@ async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct AddMemberRequest {
+    /// Id of the user who becomes a member.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -141,6 +142,7 @@ pub struct MemberRoleRequest {
 #[serde(rename_all = "camelCase")]
 #[schema(as = Members)]
 pub struct MemberList {
+    /// Members of the organization on this page.
     members: Vec<Member>,
     #[serde(flatten)]
     page: PageInfo,
@@ -150,18 +152,24 @@ pub struct MemberList {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Member {
+    /// Id of the user. It identifies the member within the organization.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
+    /// Email address of the user; `null` if the account has only a username.
     #[schema(required, example = "alice@example.com")]
     email: Option<String>,
+    /// Username, unique in the tenant. Absent if the user has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "alice")]
     username: Option<String>,
+    /// Given name of the user; `null` if none is set.
     #[schema(example = "Alice")]
     first_name: Option<String>,
+    /// Family name of the user; `null` if none is set.
     #[schema(example = "Smith")]
     last_name: Option<String>,
+    /// URL of the profile picture; `null` if none is set.
     #[schema(example = "https://example.com/alice.png")]
     avatar: Option<String>,
     /// Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role.
@@ -172,9 +180,11 @@ pub struct Member {
     permissions: Vec<Permission>,
     #[schema(inline)]
     status: UserStatus,
+    /// Time at which the user joined the organization.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     joined_at: Timestamp,
+    /// Time of the user's last activity, accurate to five minutes.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,

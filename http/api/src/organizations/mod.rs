@@ -162,6 +162,7 @@ fn organization_of(call: &Call) -> Result<OrganizationId, Error> {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct TransferRequest {
+    /// Id of the member who becomes the owner. The member must not be suspended.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -173,6 +174,7 @@ pub struct TransferRequest {
 #[serde(rename_all = "camelCase")]
 #[schema(as = Organizations)]
 pub struct OrganizationList {
+    /// Organizations on this page.
     pub organizations: Vec<OrganizationSummary>,
     #[serde(flatten)]
     pub page: PageInfo,
@@ -182,15 +184,20 @@ pub struct OrganizationList {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct OrganizationSummary {
+    /// Unique id of the organization.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: OrganizationId,
+    /// Display name of the organization.
     #[schema(example = "Acme")]
     name: String,
+    /// Name of the organization in URLs, unique in the tenant.
     #[schema(example = "acme")]
     slug: String,
+    /// URL of the organization's logo; `null` if none is set.
     #[schema(example = "https://example.com/logo.png")]
     logo: Option<String>,
+    /// Name of the subscription plan, which your backend sets; `free` by default.
     #[schema(example = "free")]
     plan: String,
     /// Role of the current user or of `userId`: a system role, or the id of a custom role. `null` without a user.
@@ -199,9 +206,11 @@ pub struct OrganizationSummary {
     /// Every permission of that user in the organization. `null` without a user.
     #[schema(value_type = Option<Vec<String>>, example = json!(["members:read", "content:read"]))]
     user_permissions: Option<Vec<Permission>>,
+    /// Time at which the organization was created.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
+    /// Number of members, including suspended ones.
     #[schema(example = 25)]
     member_count: u32,
     #[serde(flatten)]
@@ -231,18 +240,23 @@ impl From<OrganizationInfo> for OrganizationSummary {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct CreatedOrganization {
+    /// Unique id of the organization.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: OrganizationId,
+    /// Display name of the organization.
     #[schema(example = "Acme")]
     name: String,
+    /// Name of the organization in URLs, unique in the tenant.
     #[schema(example = "acme")]
     slug: String,
+    /// Main domain of the organization; `null` if none is set. Setting it does not verify it.
     #[schema(example = "acme.example")]
     domain: Option<String>,
     /// Role of the current user, or of the owner whom a server has named.
     #[schema(example = "owner")]
     user_role: Option<String>,
+    /// Time at which the organization was created.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
@@ -268,25 +282,35 @@ impl CreatedOrganization {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Organization {
+    /// Unique id of the organization.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: OrganizationId,
+    /// Display name of the organization.
     #[schema(example = "Acme")]
     name: String,
+    /// Name of the organization in URLs, unique in the tenant.
     #[schema(example = "acme")]
     slug: String,
+    /// Main domain of the organization; `null` if none is set. Setting it does not verify it.
     #[schema(example = "acme.example")]
     domain: Option<String>,
+    /// URL of the organization's logo; `null` if none is set.
     #[schema(example = "https://example.com/logo.png")]
     logo: Option<String>,
+    /// Name of the subscription plan, which your backend sets; `free` by default.
     #[schema(example = "free")]
     plan: String,
+    /// Rules for the members of the organization.
     settings: OrganizationSettings,
+    /// Time at which the organization was created.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
+    /// Number of members, including suspended ones.
     #[schema(example = 25)]
     member_count: u32,
+    /// Status of the subscription, which your backend sets; `active` by default.
     #[schema(example = "active")]
     subscription_status: String,
     /// Maximum size of the organization's records in bytes: its own quota, or the default of the tenant.
@@ -306,6 +330,7 @@ pub struct ServerFields {
     /// Id in the tenant's application.
     #[schema(example = "cus_9s6XKzkNRiz8i3")]
     external_id: Option<String>,
+    /// Custom data that your backend sets. Members can read it.
     #[serde(serialize_with = "serialize::object")]
     #[schema(value_type = Object, example = json!({ "region": "eu" }))]
     metadata: String,
@@ -338,7 +363,7 @@ pub struct OrganizationSettings {
     sso_required: bool,
     /// True if members need a second factor to act in the organization.
     mfa_required: bool,
-    /// Absent unless it is false.
+    /// False if the organization rejects impersonated sessions. Absent if it accepts them.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = false)]
     allow_impersonation: Option<bool>,
@@ -383,6 +408,7 @@ impl From<OrganizationInfo> for Organization {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct SwitchedSession {
+    /// New access token that names the organization. It expires no later than the previous one.
     #[schema(example = "eyJhbGciOiJFUzI1NiIs…")]
     access_token: String,
     /// Expiry time of the access token.

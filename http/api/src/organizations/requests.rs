@@ -20,6 +20,7 @@ use super::features::{self, OrganizationFeature};
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "name": "Acme", "slug": "acme", "domain": "acme.example" })))]
 pub struct CreateOrganizationRequest {
+    /// Display name of the organization.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -30,8 +31,10 @@ pub struct CreateOrganizationRequest {
     /// Main domain.
     #[garde(dive)]
     domain: Option<Domain>,
+    /// HTTPS URL of the organization's logo.
     #[garde(dive)]
     logo: Option<HttpsUrl>,
+    /// Rules for the members of the organization. Absent settings have their defaults.
     #[serde(default, deserialize_with = "json::object")]
     #[garde(dive)]
     settings: Option<SettingsRequest>,
@@ -68,16 +71,22 @@ pub struct CreateOrganizationRequest {
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "name": "Acme", "plan": "pro", "subscriptionStatus": "active" })))]
 pub struct UpdateOrganizationRequest {
+    /// New display name of the organization.
     #[garde(dive)]
     name: Option<RequiredName>,
+    /// New name in URLs, unique in the tenant.
     #[garde(dive)]
     slug: Option<Slug>,
+    /// Main domain of the organization; `null` removes it. Setting it does not verify it.
     #[serde(default, deserialize_with = "json::nullable")]
     #[garde(dive)]
     domain: Option<Option<Domain>>,
+    /// HTTPS URL of the organization's logo; `null` removes it.
     #[serde(default, deserialize_with = "json::nullable")]
     #[garde(dive)]
     logo: Option<Option<HttpsUrl>>,
+    /// Changes to the rules for members. Absent settings stay unchanged, and `null` restores the
+    /// default of one.
     #[serde(default, deserialize_with = "json::object")]
     #[garde(dive)]
     settings: Option<SettingsRequest>,
@@ -123,6 +132,7 @@ pub struct SettingsRequest {
     #[serde(deserialize_with = "json::clearable")]
     #[garde(skip)]
     sso_required: Option<bool>,
+    /// True if members need a second factor to act in the organization; false by default.
     #[serde(deserialize_with = "json::clearable")]
     #[garde(skip)]
     mfa_required: Option<bool>,

@@ -154,13 +154,17 @@ async fn check(
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "name": "Editor", "permissions": ["content:read", "content:write"] })))]
 pub struct CreateRoleRequest {
+    /// Display name of the role. It cannot be that of a system role.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
     name: RequiredName,
+    /// Note on the purpose of the role; empty by default.
     #[garde(length(chars, max = 500))]
     #[schema(max_length = 500, example = "Writes and publishes articles")]
     description: Option<String>,
+    /// Permissions that the role grants; none by default. Wildcards such as `content:*` are
+    /// allowed.
     #[garde(dive)]
     permissions: Option<Permissions>,
 }
@@ -170,8 +174,10 @@ pub struct CreateRoleRequest {
 #[serde(rename_all = "camelCase", default)]
 #[schema(examples(json!({ "name": "Editor", "permissions": ["content:read", "content:write"] })))]
 pub struct UpdateRoleRequest {
+    /// New display name of the role. It cannot be that of a system role.
     #[garde(dive)]
     name: Option<RequiredName>,
+    /// New note on the purpose of the role.
     #[garde(length(chars, max = 500))]
     #[schema(max_length = 500, example = "Writes and publishes articles")]
     description: Option<String>,
@@ -184,6 +190,7 @@ pub struct UpdateRoleRequest {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct AssignRoleRequest {
+    /// Id of the member who receives the role.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -194,10 +201,12 @@ pub struct AssignRoleRequest {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct CheckPermissionsRequest {
+    /// Permissions to check, such as `members:write`.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
     permissions: NonEmptyPermissions,
+    /// Organization and resource for which the permissions are checked.
     #[serde(default, deserialize_with = "json::object")]
     #[garde(dive)]
     context: Option<CheckContext>,
@@ -221,6 +230,7 @@ pub struct CheckContext {
 #[derive(Serialize, ToSchema)]
 #[schema(as = Roles)]
 pub struct RoleList {
+    /// System roles and custom roles of the organization.
     roles: Vec<Role>,
 }
 
@@ -228,13 +238,17 @@ pub struct RoleList {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Role {
+    /// Id of the role. System roles have fixed ids, such as `role_admin`.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "role_admin")]
     id: RoleId,
+    /// Display name of the role.
     #[schema(example = "Admin")]
     name: String,
+    /// Note on the purpose of the role. It may be empty.
     #[schema(example = "Manages members and settings")]
     description: String,
+    /// Permissions that the role grants. A custom role shows wildcards as you entered them.
     #[schema(value_type = Vec<String>, example = json!(["content:read", "content:write"]))]
     permissions: Vec<Permission>,
     /// True for the roles that every organization has. They cannot be changed.
@@ -248,14 +262,17 @@ pub struct Role {
 /// Results of a permission check, in the order of the request.
 #[derive(Serialize, ToSchema)]
 pub struct CheckedPermissions {
+    /// One result for each checked permission.
     results: Vec<CheckedPermission>,
 }
 
 /// Result for one permission.
 #[derive(Serialize, ToSchema)]
 pub struct CheckedPermission {
+    /// The permission that was checked.
     #[schema(value_type = String, example = "users:read")]
     permission: Permission,
+    /// True if the user has the permission.
     granted: bool,
     /// The granting role, `direct` or `resource`.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -120,10 +120,12 @@ pub struct DefinePermissionRequest {
     #[garde(dive)]
     #[schema(required = true)]
     id: SinglePermission,
+    /// Display name of the permission.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
     name: RequiredName,
+    /// Explanation of what the permission allows; empty by default.
     #[garde(length(chars, max = 500))]
     #[schema(max_length = 500, example = "View the projects of an organization")]
     description: Option<String>,
@@ -152,12 +154,15 @@ impl DefinePermissionRequest {
 #[serde(default)]
 #[schema(examples(json!({ "name": "Read projects", "roles": ["viewer"] })))]
 pub struct UpdatePermissionRequest {
+    /// New display name of the permission.
     #[garde(dive)]
     name: Option<RequiredName>,
+    /// Explanation of what the permission allows; `null` clears it.
     #[serde(deserialize_with = "json::clearable")]
     #[garde(length(chars, max = 500))]
     #[schema(max_length = 500, example = "View the projects of an organization")]
     description: Option<String>,
+    /// New group in which the permission is listed.
     #[garde(dive)]
     category: Option<Name>,
     /// System roles that have the permission, with the higher ones. An empty list restores the default.
@@ -169,6 +174,7 @@ pub struct UpdatePermissionRequest {
 /// All permissions.
 #[derive(Serialize, ToSchema)]
 pub struct PermissionList {
+    /// Built-in permissions, followed by those that the tenant has defined.
     permissions: Vec<DefinedPermission>,
 }
 
@@ -176,18 +182,23 @@ pub struct PermissionList {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct DefinedPermission {
+    /// The permission as `resource:action`, as roles and checks name it.
     #[schema(value_type = String, example = "users:read")]
     id: Permission,
+    /// Display name of the permission.
     #[schema(example = "Read users")]
     name: String,
+    /// Explanation of what the permission allows. It may be empty.
     #[schema(example = "View the users of the tenant")]
     description: String,
+    /// Group in which the permission is listed.
     #[schema(example = "Users")]
     category: String,
     /// The system roles that the tenant has named. Absent for the permissions of every tenant.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = json!(["member"]))]
     roles: Option<Vec<&'static str>>,
+    /// The `source` of the configuration document that manages this resource. Absent if none does.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "git")]
     managed_by: Option<String>,

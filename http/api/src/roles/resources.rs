@@ -65,7 +65,7 @@ async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
 /// Request to set the permissions of a member for a resource.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 pub struct GrantResourceRequest {
-    /// They replace the previous ones.
+    /// Permissions of the member for this resource. They replace the previous ones.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -75,6 +75,7 @@ pub struct GrantResourceRequest {
 /// A page of the resources for which a member has permissions.
 #[derive(Serialize, ToSchema)]
 pub struct Resources {
+    /// Resources on this page, each with the member's permissions for it.
     resources: Vec<Resource>,
     #[serde(flatten)]
     page: PageInfo,
@@ -84,8 +85,10 @@ pub struct Resources {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Resource {
+    /// Id of the resource in your application.
     #[schema(example = "project-42")]
     resource_id: String,
+    /// Permissions that the member was granted for this resource.
     #[schema(value_type = Vec<String>, example = json!(["content:read", "content:write"]))]
     permissions: Vec<Permission>,
 }

@@ -237,18 +237,26 @@ impl ConnectionRequest {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Connection {
+    /// Unique id of the connection. Logins use it as the name of the provider.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "conn_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: ConnectionId,
+    /// Protocol of the connection: `oidc` for OpenID Connect, or `saml` for SAML 2.0.
     r#type: ConnectionType,
+    /// OIDC: issuer URL of the provider; `null` until it is set.
     #[schema(example = "https://login.acme.example")]
     issuer: Option<String>,
+    /// OIDC: client id at the provider; `null` until it is set.
     #[schema(example = "0oa8f3k2m9XyZ1bQ75d7")]
     client_id: Option<String>,
+    /// OIDC: audiences that an ID token may have beside the client id.
     #[schema(example = json!(["https://api.acme.example"]))]
     trusted_audiences: Vec<String>,
+    /// Role of users who join by their first login or by SCIM; `member` by default.
     #[schema(example = "member")]
     default_role: String,
+    /// Role by the group that the provider sends, or by SCIM group. The first entry that applies
+    /// counts.
     #[schema(
         value_type = std::collections::BTreeMap<String, String>,
         example = json!({ "IT": "admin", "Sales": "member" })
@@ -259,7 +267,9 @@ pub struct Connection {
     groups_claim: Option<String>,
     /// True if a login adds new members.
     jit_provisioning: bool,
+    /// True if logins through the connection meet the tenant's rule for second factors.
     trust_mfa: bool,
+    /// True if members can sign in through the connection.
     enabled: bool,
     /// OIDC: URL to register at the provider.
     #[schema(
@@ -274,6 +284,8 @@ pub struct Connection {
         example = "https://id.example.com/auth/saml/default/conn_01jhmz5ajs9p9tbgc0n4d5x9xq/acs"
     )]
     acs_url: Option<String>,
+    /// SAML: URL of a former service provider that your proxy forwards to `acsUrl`; `null` if there
+    /// is none.
     #[schema(example = "https://login.example.com/callback")]
     acs_alias: Option<String>,
     /// SAML: URL of the service provider's metadata.
@@ -290,13 +302,19 @@ pub struct Connection {
     /// SAML: login URL of the identity provider.
     #[schema(example = "https://login.acme.example/saml/sso")]
     sso_url: Option<String>,
+    /// SAML: signing certificates from the identity provider's metadata.
     certificates: Vec<ConnectionCertificate>,
+    /// SAML: attribute names that replace the default ones; `null` for an OIDC connection.
     attribute_mapping: Option<AttributeMapping>,
     /// SAML: page that receives IdP-initiated logins; `null` if they are off.
     #[schema(example = "https://app.example.com/auth/callback")]
     idp_initiated_redirect_uri: Option<String>,
+    /// SAML: problems with the metadata or the certificates that an owner should correct.
     warnings: Vec<ConnectionWarning>,
+    /// SAML: the last rejected response; `null` if there was none. It remains after successful
+    /// logins.
     last_failure: Option<ConnectionFailure>,
+    /// Time at which the connection was created.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
@@ -307,6 +325,7 @@ pub struct Connection {
 #[serde(rename_all = "camelCase")]
 #[schema(as = Connections)]
 pub struct ConnectionList {
+    /// Single sign-on connections on this page.
     connections: Vec<Connection>,
     #[serde(flatten)]
     page: PageInfo,

@@ -44,6 +44,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 /// Request to add a domain.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 pub struct DomainRequest {
+    /// Email domain of the organization. Subdomains are separate domains.
     #[serde(default)]
     #[garde(custom(validation::not_empty), length(max = 1024))]
     #[schema(required = true, value_type = fields::Domain)]
@@ -57,6 +58,7 @@ pub struct DomainRequest {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Domain {
+    /// Email domain of the organization. Subdomains are separate domains.
     #[schema(example = "acme.example")]
     domain: String,
     /// Name of the TXT record.
@@ -65,6 +67,7 @@ pub struct Domain {
     /// Content of the TXT record.
     #[schema(example = "janua-domain-verification=…")]
     txt_value: String,
+    /// True if the domain is verified, by its TXT record or by your backend.
     verified: bool,
 }
 
@@ -73,6 +76,7 @@ pub struct Domain {
 #[serde(rename_all = "camelCase")]
 #[schema(as = Domains)]
 pub struct DomainList {
+    /// Domains on this page, verified or not.
     domains: Vec<Domain>,
     #[serde(flatten)]
     page: PageInfo,

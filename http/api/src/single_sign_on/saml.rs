@@ -55,18 +55,22 @@ pub struct SamlResponseForm {
 #[derive(Default, Serialize, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct AttributeMapping {
+    /// Attribute with the email address. Without it, default names such as `mail` apply.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[garde(length(min = 1, max = 256))]
     #[schema(min_length = 1, max_length = 256, example = "workEmail")]
     email: Option<String>,
+    /// Attribute with the given name. Without it, default names such as `givenName` apply.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[garde(length(min = 1, max = 256))]
     #[schema(min_length = 1, max_length = 256, example = "givenName")]
     first_name: Option<String>,
+    /// Attribute with the family name. Without it, default names such as `sn` apply.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[garde(length(min = 1, max = 256))]
     #[schema(min_length = 1, max_length = 256, example = "sn")]
     last_name: Option<String>,
+    /// Attribute with the groups. Without it, default names such as `memberOf` apply.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[garde(length(min = 1, max = 256))]
     #[schema(min_length = 1, max_length = 256, example = "teams")]
@@ -80,6 +84,7 @@ pub struct ConnectionCertificate {
     /// SHA-256, in lower-case hexadecimal.
     #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     fingerprint: String,
+    /// Time at which the certificate expires. Janua still accepts its signatures afterwards.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
@@ -91,6 +96,7 @@ pub struct ConnectionWarning {
     /// `metadata_unavailable`, `certificate_expiring` or `certificate_expired`.
     #[schema(example = "certificate_expiring")]
     code: &'static str,
+    /// Explanation of the problem, as readable text.
     #[schema(
         example = "The last certificate of the identity provider expires at 2025-02-14T10:30:00Z"
     )]
@@ -109,6 +115,7 @@ pub struct ConnectionFailure {
         example = "Expected the audience https://id.example.com/auth/saml/…, received urn:other"
     )]
     message: String,
+    /// Time at which the response was rejected.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     at: Timestamp,

@@ -104,10 +104,13 @@ pub struct CurrentTenant {
     /// Paths of the settings that the tenant has set, including secrets. All others have their default.
     #[schema(example = json!(["settings.redirectUrls"]))]
     overrides: Vec<String>,
+    /// Identity providers that the tenant can use, enabled or not.
     providers: Vec<TenantProvider>,
     /// Base URL of the API and of the hosted pages.
     #[schema(example = "https://id.example.com")]
     public_url: String,
+    /// State of the deployment's mail server: `none`, `working` or `failing`. It is `own` if the
+    /// tenant has its own delivery.
     mail_server: MailServerState,
 }
 
@@ -151,8 +154,10 @@ pub enum MailServerState {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct TenantProvider {
+    /// Name of the provider in paths and in the setting `oauth`.
     #[schema(example = "google")]
     id: String,
+    /// Display name of the provider.
     #[schema(example = "Google")]
     name: String,
     /// True if users can sign in with it.
@@ -198,8 +203,10 @@ pub struct StatsQuery {
 /// Statistics of a tenant.
 #[derive(Serialize, ToSchema)]
 pub struct TenantStats {
+    /// Current number of users in the tenant.
     #[schema(example = 1250)]
     users: u32,
+    /// Current number of organizations in the tenant.
     #[schema(example = 40)]
     organizations: u32,
     /// Every day of the period, oldest first.
@@ -210,13 +217,16 @@ pub struct TenantStats {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct DayStats {
+    /// The day in UTC, as `YYYY-MM-DD`.
     #[schema(format = Date, example = "2025-01-15")]
     date: String,
     /// New accounts, without imported ones.
     #[schema(example = 12)]
     sign_ups: u64,
+    /// Number of successful logins. A registration does not count as one.
     #[schema(example = 340)]
     logins: u64,
+    /// Number of rejected login attempts.
     #[schema(example = 9)]
     failed_logins: u64,
 }

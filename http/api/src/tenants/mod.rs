@@ -203,11 +203,18 @@ async fn published(tenant: &TenantRef) -> Result<Raw, Error> {
 /// Returns the schema of a JWK Set (RFC 7517 §5). Other members of a key depend on its type (RFC
 /// 7518 §6).
 pub(super) fn key_set(_: &mut Schemas) -> RefOr<Schema> {
-    let fields = [("kty", "EC"), ("kid", "1.1.q8Zr2VtLk0E"), ("alg", "ES256"), ("use", "sig")];
-    let key = fields.into_iter().fold(ObjectBuilder::new(), |key, (name, example)| {
-        key.property(name, string(example)).required(name)
+    let fields = [
+        ("kty", "EC", "Type of the key, which determines its other members (RFC 7518 §6)."),
+        ("kid", "1.1.q8Zr2VtLk0E", "Id of the key, as in the header `kid` of its tokens."),
+        ("alg", "ES256", "Signature algorithm that the key is used with."),
+        ("use", "sig", "Always `sig`: the key verifies signatures."),
+    ];
+    let key = fields.into_iter().fold(ObjectBuilder::new(), |key, (name, example, description)| {
+        key.property(name, string(example).description(Some(description))).required(name)
     });
-    let keys = ArrayBuilder::new().items(key);
+    let keys = ArrayBuilder::new()
+        .items(key)
+        .description(Some("Public keys that verify the tenant's tokens, as JWKs (RFC 7517)."));
     ObjectBuilder::new().property("keys", keys).required("keys").build().into()
 }
 
@@ -222,9 +229,10 @@ pub struct CreateTenantRequest {
     /// Name of the tenant; the slug by default.
     #[garde(dive)]
     name: Option<RequiredName>,
+    /// Unique short name that is valid as a subdomain. Requests can use it in place of the id.
     #[garde(dive)]
     slug: Slug,
-    /// Maximum of `storageUsed` in bytes.
+    /// Maximum size of the tenant's records and events in bytes; no limit by default.
     #[garde(inner(range(max = MAX_QUOTA)))]
     #[schema(example = 1_073_741_824, maximum = 9007199254740991_u64)]
     storage_quota: Option<u64>,
@@ -239,9 +247,11 @@ pub struct CreateTenantRequest {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schema(examples(json!({ "name": "Acme", "settings": { "registration": "invite" } })))]
 pub struct ConfigureRequest {
+    /// New display name of the tenant.
     #[garde(dive)]
     name: Option<RequiredName>,
-    /// Maximum of `storageUsed`; `null` for none. Only for operators.
+    /// Maximum size of the tenant's records and events in bytes; `null` for no limit. Only an
+    /// operator changes it.
     #[serde(default, deserialize_with = "json::nullable")]
     #[garde(inner(inner(range(max = MAX_QUOTA))))]
     #[schema(example = 1_073_741_824, value_type = Option<u64>, maximum = 9007199254740991_u64)]
@@ -277,14 +287,18 @@ pub struct TenantQuery {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Tenant {
+    /// Unique id of the tenant.
     #[schema(example = "ten_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
+    /// Display name of the tenant.
     #[schema(example = "Acme")]
     name: String,
+    /// Short name of the tenant, which requests can use in place of the id.
     #[schema(example = "acme")]
     slug: String,
     #[schema(schema_with = tenant_settings::complete)]
     settings: Settings,
+    /// Time at which the tenant was created.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
@@ -331,14 +345,19 @@ impl From<TenantInfo> for Tenant {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct TenantWithKeys {
+    /// Unique id of the tenant.
     #[schema(example = "ten_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
+    /// Display name of the tenant.
     #[schema(example = "Acme")]
     name: String,
+    /// Short name of the tenant, which requests can use in place of the id.
     #[schema(example = "acme")]
     slug: String,
     #[schema(schema_with = tenant_settings::complete)]
     settings: Settings,
+    /// Maximum size of the tenant's records and events in bytes. Absent unless the request has set
+    /// one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = 1_073_741_824, nullable = false)]
     storage_quota: Option<u64>,
@@ -356,6 +375,7 @@ pub struct TenantWithKeys {
 #[serde(rename_all = "camelCase")]
 #[schema(as = Tenants)]
 pub struct TenantList {
+    /// Tenants on this page. Administrators see only those in which they have a role.
     tenants: Vec<Tenant>,
     #[serde(flatten)]
     page: PageInfo,
@@ -364,6 +384,7 @@ pub struct TenantList {
 /// A signing key, identified by the `kid` in its tokens.
 #[derive(Serialize, ToSchema)]
 pub struct SigningKey {
+    /// Id of the new signing key, as in the header `kid` of the tokens that it signs.
     #[schema(example = "1.1.q8Zr2VtLk0E")]
     kid: String,
 }

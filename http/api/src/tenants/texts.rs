@@ -25,13 +25,13 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/tenant/texts", READ, Limit::Api, list).describes("List the tenant's languages"),
         get(PATH, READ, Limit::Api, show)
-            .describes("Get the texts of a language, and their defaults")
+            .describes("Get the tenant's texts in a language, and their defaults")
             .errors(&[Code::ValidationError]),
         put(PATH, WRITE, Limit::Api, replace)
-            .describes("Replace the texts of a language")
+            .describes("Replace the tenant's texts in a language")
             .errors(&[Code::QuotaExceeded, Code::ManagedResource]),
         delete(PATH, WRITE, Limit::Api, remove)
-            .describes("Remove the texts of a language")
+            .describes("Remove the tenant's texts in a language")
             .errors(&[Code::ValidationError, Code::ManagedResource]),
     ]
 }
@@ -39,6 +39,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 /// The languages of pages and mails.
 #[derive(Serialize, ToSchema)]
 pub struct LanguageList {
+    /// Built-in languages, and those that the tenant has added.
     languages: Vec<Language>,
 }
 
@@ -46,13 +47,17 @@ pub struct LanguageList {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Language {
+    /// Language tag (BCP 47), such as `pt-BR`.
     #[schema(example = "de")]
     language: String,
+    /// Label of the language in the language menu.
     #[schema(example = "Deutsch")]
     name: String,
+    /// True if Janua includes texts in this language.
     built_in: bool,
     /// True if no native speaker has reviewed the built-in texts.
     needs_review: bool,
+    /// The `source` of the configuration document that manages the texts. Absent if none does.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "git")]
     managed_by: Option<String>,
@@ -62,12 +67,16 @@ pub struct Language {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Texts {
+    /// Language tag (BCP 47), such as `pt-BR`.
     #[schema(example = "en")]
     language: String,
+    /// The tenant's own texts by key. They replace the defaults.
     #[schema(example = json!({ "sign_in": "Log in" }))]
     texts: BTreeMap<String, String>,
+    /// Default text of every key. It applies where the tenant has no text of its own.
     #[schema(example = json!({ "sign_in": "Sign in" }))]
     defaults: BTreeMap<String, String>,
+    /// The `source` of the configuration document that manages the texts. Absent if none does.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "git")]
     managed_by: Option<String>,
@@ -76,6 +85,8 @@ pub struct Texts {
 /// All own texts of a language.
 #[derive(Default, Serialize, Deserialize, Validate, ToSchema)]
 pub struct SetTextsRequest {
+    /// Plain texts by key, which replace all of the tenant's texts in this language. Omitted keys
+    /// have their defaults.
     #[garde(skip)]
     #[schema(example = json!({ "sign_in": "Log in" }))]
     texts: BTreeMap<String, String>,

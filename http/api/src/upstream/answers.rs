@@ -17,7 +17,9 @@ use crate::sessions::SessionTokens;
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct FederatedLogIn {
+    /// The user who is signing in, or who has linked the identity.
     user: FederatedUser,
+    /// Tokens of the new session. Absent while the login has open steps, and after a linking.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     session: Option<SessionTokens>,
@@ -35,16 +37,21 @@ pub struct FederatedLogIn {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct FederatedUser {
+    /// Unique id of the user.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
+    /// Email address of the user; `null` if the account has only a username.
     #[schema(required, example = "alice@example.com")]
     email: Option<String>,
+    /// Username, unique in the tenant. Absent if the user has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "alice")]
     username: Option<String>,
+    /// Given name of the user; `null` if none is set.
     #[schema(example = "Alice")]
     first_name: Option<String>,
+    /// Family name of the user; `null` if none is set.
     #[schema(example = "Smith")]
     last_name: Option<String>,
 }
@@ -67,6 +74,7 @@ pub struct ExchangedLogIn {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct LinkedIdentity {
+    /// Name of the provider, or id of the single sign-on connection.
     #[schema(example = "google")]
     provider: String,
     /// Identifier of the account at the provider.
@@ -77,9 +85,11 @@ pub struct LinkedIdentity {
     email: Option<String>,
     /// True if the provider has verified the address.
     email_verified: bool,
+    /// Time at which the identity was linked to the user.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     linked_at: Timestamp,
+    /// Time of the last login with this identity, or else of the linking.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     last_used_at: Timestamp,

@@ -43,6 +43,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "code": "code_1_…" })))]
 pub struct ExchangeRequest {
+    /// Login code from the redirect to your application. It works once, within 60 seconds.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -58,7 +59,7 @@ pub struct ExchangeRequest {
         example = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"
     )]
     code_verifier: Option<String>,
-    /// From an earlier login.
+    /// The `deviceToken` of an earlier login on this device. An invalid token is ignored.
     #[garde(skip)]
     #[schema(example = "dvt_1_…")]
     device_token: Option<String>,

@@ -58,6 +58,7 @@ pub struct LinkProviderRequest {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct UnlinkProviderRequest {
+    /// Current password, for a session without a recent login.
     #[garde(dive)]
     password: Option<Password>,
 }
@@ -66,6 +67,7 @@ pub struct UnlinkProviderRequest {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct StartedLink {
+    /// URL to open in the user's browser, which leads to the login at the provider.
     #[schema(example = "https://accounts.google.com/o/oauth2/v2/auth?…")]
     authorization_url: String,
 }
@@ -73,6 +75,7 @@ pub struct StartedLink {
 /// The identities of the user.
 #[derive(Serialize, ToSchema)]
 pub struct IdentityList {
+    /// Accounts at identity providers that are linked to the user.
     pub identities: Vec<LinkedIdentity>,
 }
 

@@ -119,10 +119,12 @@ pub struct StartQuery {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[schema(examples(json!({ "code": "SplxlOBeZQQYbYS6WxSbIA", "state": "state_1_…" })))]
 pub struct CallbackRequest {
+    /// Authorization code that the provider has sent to your page.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
     code: Token,
+    /// The parameter `state` that the provider has sent with the code.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -141,7 +143,7 @@ pub struct CallbackRequest {
         example = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"
     )]
     code_verifier: Option<String>,
-    /// From an earlier login.
+    /// The `deviceToken` of an earlier login on this device. An invalid token is ignored.
     #[garde(skip)]
     #[schema(example = "dvt_1_…")]
     #[serde(rename = "deviceToken")]
@@ -152,13 +154,16 @@ pub struct CallbackRequest {
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[schema(examples(json!({ "state": "state_1_…" })))]
 pub struct CallbackQuery {
+    /// The `state` of the authorization request, which identifies the login.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
     state: Token,
+    /// Authorization code of the provider. Required without `error`.
     #[garde(skip)]
     #[schema(example = "SplxlOBeZQQYbYS6WxSbIA")]
     code: Option<String>,
+    /// Error code of the provider, if it has denied the request.
     #[garde(skip)]
     #[schema(example = "access_denied")]
     error: Option<String>,
@@ -171,16 +176,20 @@ pub struct CallbackQuery {
 /// Identity providers that a login page can offer.
 #[derive(Serialize, ToSchema)]
 pub struct ProviderList {
+    /// Built-in providers, and other ones that are enabled.
     providers: Vec<ListedProvider>,
 }
 
 /// An identity provider that a login page can offer.
 #[derive(Serialize, ToSchema)]
 pub struct ListedProvider {
+    /// Name of the provider in paths such as `/auth/oauth/{provider}`.
     #[schema(example = "google")]
     id: String,
+    /// Display name of the provider, for the label of a button.
     #[schema(example = "Google")]
     name: String,
+    /// True if users can sign in with the provider.
     enabled: bool,
     /// URL of the icon.
     #[schema(example = "https://auth.example.com/ui/assets/google.svg")]

@@ -200,6 +200,7 @@ pub struct UserQuery {
     #[garde(skip)]
     #[schema(inline)]
     status: Option<UserStatus>,
+    /// True for users with a verified email address, false for all others.
     #[garde(skip)]
     email_verified: Option<bool>,
     /// Earliest creation time, inclusive.
@@ -250,9 +251,11 @@ impl TryFrom<UserQuery> for Search {
     "lastName": "Smith",
 })))]
 pub struct CreateUserRequest {
-    /// Required, unless the user has a username and `usernames.emailOptional` is on.
+    /// Email address of the user. Required, unless the user has a username and
+    /// `usernames.emailOptional` is on.
     #[garde(dive, custom(email_or_username(&self.username)))]
     email: Option<Email>,
+    /// Username with which the user can sign in, unique in the tenant.
     #[garde(dive)]
     username: Option<Username>,
     /// Password. Absent for users who log in by other methods.
@@ -261,14 +264,19 @@ pub struct CreateUserRequest {
     /// True if the hook `password` verifies the next password.
     #[garde(skip)]
     password_migration: Option<bool>,
+    /// Given name of the user.
     #[garde(dive)]
     first_name: Option<Name>,
+    /// Family name of the user.
     #[garde(dive)]
     last_name: Option<Name>,
+    /// Phone number in E.164 format.
     #[garde(dive)]
     phone_number: Option<Phone>,
+    /// HTTPS URL of the profile picture.
     #[garde(dive)]
     avatar: Option<HttpsUrl>,
+    /// Language of the user's emails, as a BCP 47 tag such as `pt-BR`.
     #[garde(dive)]
     locale: Option<Locale>,
     /// True if the address is already verified.
@@ -284,6 +292,7 @@ pub struct CreateUserRequest {
     /// Id in another system.
     #[garde(dive)]
     external_id: Option<ExternalUserId>,
+    /// Custom data that the user can read and change; at most 16 KiB as JSON.
     #[garde(dive)]
     metadata: Option<Metadata>,
     /// Custom data that users cannot change.
@@ -296,9 +305,11 @@ pub struct CreateUserRequest {
 #[serde(rename_all = "camelCase", default)]
 #[schema(examples(json!({ "firstName": "Alice", "lastName": "Smith" })))]
 pub struct UpdateUserRequest {
+    /// Given name of the user; `null` removes it.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
     first_name: Option<Option<Name>>,
+    /// Family name of the user; `null` removes it.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
     last_name: Option<Option<Name>>,
@@ -306,12 +317,16 @@ pub struct UpdateUserRequest {
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
     phone_number: Option<Option<Phone>>,
+    /// HTTPS URL of the profile picture; `null` removes it.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
     avatar: Option<Option<HttpsUrl>>,
+    /// Language of the user's emails, as a BCP 47 tag such as `pt-BR`; `null` removes it.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
     locale: Option<Option<Locale>>,
+    /// Custom data that the user can read and change; at most 16 KiB as JSON. It replaces the
+    /// previous object.
     #[serde(deserialize_with = "json::clearable")]
     #[garde(dive)]
     metadata: Option<Metadata>,
@@ -323,11 +338,14 @@ pub struct UpdateUserRequest {
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
     email: Option<Option<Email>>,
+    /// New username, unique in the tenant; `null` removes it.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
     username: Option<Option<Username>>,
+    /// True marks the email address as verified, and false as unverified.
     #[garde(skip)]
     email_verified: Option<bool>,
+    /// True marks the phone number as verified, and false as unverified.
     #[garde(skip)]
     phone_verified: Option<bool>,
     /// Id in another system.
@@ -372,6 +390,7 @@ impl TryFrom<UpdateUserRequest> for UserUpdate {
 #[serde(rename_all = "camelCase")]
 #[schema(as = Users)]
 pub struct UserList {
+    /// Matching users on this page.
     users: Vec<ManagedUser>,
     #[serde(flatten)]
     page: PageInfo,

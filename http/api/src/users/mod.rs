@@ -142,21 +142,28 @@ pub struct UpdateRequest {
     /// Current password. Required for a new address, if the last login is not recent.
     #[garde(dive)]
     current_password: Option<Password>,
+    /// Given name of the user; `null` removes it.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
     first_name: Option<Option<Name>>,
+    /// Family name of the user; `null` removes it.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
     last_name: Option<Option<Name>>,
+    /// Phone number in E.164 format; `null` removes it. A new number is unverified.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
     phone_number: Option<Option<Phone>>,
+    /// HTTPS URL of the profile picture; `null` removes it.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
     avatar: Option<Option<HttpsUrl>>,
+    /// Language of the user's emails, as a BCP 47 tag such as `pt-BR`; `null` removes it.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
     locale: Option<Option<Locale>>,
+    /// Custom data that the user can read and change; at most 16 KiB as JSON. It replaces the
+    /// previous object.
     #[serde(deserialize_with = "json::clearable")]
     #[garde(dive)]
     metadata: Option<Metadata>,
@@ -203,11 +210,14 @@ pub struct DeleteRequest {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct UpdatedProfile {
+    /// Unique id of the user.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
+    /// Email address of the user; `null` if the account has only a username.
     #[schema(required, example = "alice@example.com")]
     email: Option<String>,
+    /// Username, unique in the tenant. Absent if the user has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "alice")]
     username: Option<String>,
@@ -215,12 +225,16 @@ pub struct UpdatedProfile {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "alice.smith@example.com")]
     pending_email: Option<String>,
+    /// Given name of the user; `null` if none is set.
     #[schema(example = "Alice")]
     first_name: Option<String>,
+    /// Family name of the user; `null` if none is set.
     #[schema(example = "Smith")]
     last_name: Option<String>,
+    /// Phone number in E.164 format; `null` if none is set.
     #[schema(example = "+14155550123")]
     phone_number: Option<String>,
+    /// URL of the profile picture; `null` if none is set.
     #[schema(example = "https://example.com/alice.png")]
     avatar: Option<String>,
 }
@@ -229,6 +243,7 @@ pub struct UpdatedProfile {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PasswordChanged {
+    /// Number of sessions that the change has ended.
     #[schema(example = 2)]
     sessions_invalidated: u32,
 }

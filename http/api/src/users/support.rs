@@ -184,6 +184,8 @@ pub enum UserMailKind {
 #[derive(Deserialize, Validate, ToSchema)]
 #[schema(examples(json!({ "kind": "password_reset" })))]
 pub struct SendMailRequest {
+    /// Email to send: a link that resets the password, verifies the email address or signs the user
+    /// in.
     #[garde(skip)]
     kind: UserMailKind,
 }
@@ -192,25 +194,34 @@ pub struct SendMailRequest {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct UserOverview {
+    /// The account, as `GET /users/{userId}` returns it.
     user: ManagedUser,
+    /// Second factors that the user has set up.
     mfa: SecondFactorStatus,
+    /// Passkeys that the user has registered.
     passkeys: Vec<Passkey>,
+    /// Accounts at identity providers that are linked to the user.
     identities: Vec<LinkedIdentity>,
+    /// Active sessions of the user.
     sessions: Vec<Session>,
+    /// Organizations of which the user is a member.
     organizations: Vec<OrganizationSummary>,
     /// End of the lock after too many wrong codes of a second factor.
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     codes_locked_until: Option<Timestamp>,
+    /// The last failed login; `null` if the user's recent events contain none.
     last_failed_login: Option<FailedLogin>,
 }
 
 /// A failed login.
 #[derive(Serialize, ToSchema)]
 pub struct FailedLogin {
+    /// Time of the failed attempt.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     at: Timestamp,
+    /// Login method of the attempt, such as `password` or `passkey`.
     #[schema(example = "passkey")]
     method: String,
     /// The reason, unless it was a wrong password or code.
@@ -234,6 +245,8 @@ impl From<Event> for FailedLogin {
 /// The result of the checks of a login.
 #[derive(Serialize, ToSchema)]
 pub struct LoginCheck {
+    /// Rules that block the user's login; empty if there are none. Open steps and hooks are not
+    /// checked.
     blockers: Vec<LoginBlocker>,
 }
 
@@ -244,8 +257,10 @@ pub struct LoginBlocker {
     /// The error code of the login.
     #[schema(example = "account_suspended")]
     code: &'static str,
+    /// Explanation of the rule, as readable text.
     #[schema(example = "The account is suspended")]
     message: &'static str,
+    /// Id of the organization that has set the rule; `null` for any other rule.
     #[schema(example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     organization_id: Option<String>,
 }
@@ -277,8 +292,10 @@ impl From<Blocker> for LoginBlocker {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PasswordLink {
+    /// URL of the page on which the user sets a password. It works once.
     #[schema(example = "https://auth.example.com/ui/reset?token=…")]
     url: String,
+    /// Time at which the link expires.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,

@@ -35,6 +35,7 @@ pub struct AdministratorFilter {
     "email": "ada@example.com", "name": "Ada", "grants": [{ "role": "support", "tenantId": "default" }]
 })))]
 pub struct InviteAdministratorRequest {
+    /// Email address to invite. An existing administrator receives the grants, and no link.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -53,6 +54,7 @@ pub struct InviteAdministratorRequest {
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "grants": [{ "role": "viewer", "tenantId": "default" }] })))]
 pub struct UpdateAdministratorRequest {
+    /// New display name of the administrator.
     #[garde(dive)]
     pub name: Option<RequiredName>,
     /// Replaces all grants that the caller can see.
@@ -103,20 +105,26 @@ pub async fn parse_grants(
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Administrator {
+    /// Unique id of the administrator.
     #[schema(example = "adm_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
+    /// Email address with which the administrator signs in.
     #[schema(example = "ada@example.com")]
     email: String,
+    /// Display name of the administrator.
     #[schema(example = "Ada")]
     name: String,
     #[schema(schema_with = status)]
     status: &'static str,
+    /// Roles of the administrator. An `admin` sees only the grants for their own tenants.
     grants: Vec<AdministratorGrant>,
     #[schema(schema_with = methods)]
     methods: Vec<&'static str>,
+    /// Time at which the account was created.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
+    /// Time of the last login to the console; `null` if there was none.
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     last_login_at: Option<Timestamp>,
@@ -169,9 +177,11 @@ pub struct InvitedAdministrator {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct AdministratorLink {
+    /// URL of the page that sets up the login methods. It works once.
     #[serde(serialize_with = "serialize::secret")]
     #[schema(value_type = String, example = "https://id.example.com/console/setup?token=adl_0_…")]
     url: Secret,
+    /// Time at which the link expires.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     expires_at: Timestamp,
@@ -194,6 +204,7 @@ pub struct RemovedAdministrator {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct RemainingAccess {
+    /// Id of the tenant that contains the resource.
     #[schema(example = "default")]
     tenant_id: String,
     /// `api_key`, `access_key`, `scim_token`, `setup_link`, `invitation`, `client`, `trusted_issuer`, `webhook`, `hook`, `connection` or `settings`.
@@ -214,20 +225,32 @@ impl From<authorship::RemainingAccess> for RemainingAccess {
 /// A page of administrators.
 #[derive(Serialize, ToSchema)]
 pub struct Administrators {
+    /// Administrators on this page.
     pub administrators: Vec<Administrator>,
     #[serde(flatten)]
     pub page: PageInfo,
 }
 
 fn role() -> Object {
-    string("support").enum_values(Some(Role::ALL.map(Role::name))).build()
+    let description = "Role in the console. `operator` covers the cluster; `admin`, `support` \
+        and `viewer` cover one tenant.";
+    string("support")
+        .enum_values(Some(Role::ALL.map(Role::name)))
+        .description(Some(description))
+        .build()
 }
 
 fn status() -> Object {
-    string("active").enum_values(Some(["invited", "active"])).build()
+    string("active")
+        .enum_values(Some(["invited", "active"]))
+        .description(Some("State of the account: `invited` until it is set up, then `active`."))
+        .build()
 }
 
 fn methods() -> Array {
     let method = string("passkey").enum_values(Some(["passkey", "password", "totp"]));
-    ArrayBuilder::new().items(method).build()
+    ArrayBuilder::new()
+        .items(method)
+        .description(Some("Login methods that the administrator has set up."))
+        .build()
 }

@@ -32,13 +32,16 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 #[serde(rename_all = "camelCase", default)]
 #[garde(allow_unvalidated)]
 struct PreviewClaimsRequest {
+    /// Id of the user for whom the claims are evaluated.
     #[garde(dive)]
     #[schema(required = true)]
     user_id: UserId,
-    /// Absent for a session token.
+    /// Id or `clientId` of the client that would receive the token. Omit it for a session token.
     #[garde(length(max = 64))]
     #[schema(max_length = 64, example = "grafana")]
     client_id: Option<String>,
+    /// Id of the organization that the token would name; by default that of the client, if it has
+    /// one.
     #[schema(example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     organization_id: Option<String>,
     /// The saved claims by default.
@@ -49,16 +52,20 @@ struct PreviewClaimsRequest {
 /// The values of custom claims.
 #[derive(Serialize, ToSchema)]
 struct ClaimsPreview {
+    /// Values of the custom claims, by name.
     #[schema(value_type = HashMap<String, Value>, example = json!({ "role": "Admin" }))]
     claims: Map<String, Value>,
+    /// Claims that are omitted because their evaluation failed.
     errors: Vec<ClaimError>,
 }
 
 /// An error that omits a claim.
 #[derive(Serialize, ToSchema)]
 struct ClaimError {
+    /// Name of the omitted claim.
     #[schema(example = "plan")]
     name: String,
+    /// Reason why the evaluation failed.
     #[schema(example = "No such key: plan")]
     message: String,
 }

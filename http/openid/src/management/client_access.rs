@@ -22,10 +22,13 @@ use crate::protocol::provider;
 #[derive(Default, Serialize, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ClientAccess {
-    /// `null` admits every user.
+    /// Groups, users and organizations that may sign in; `null` admits every user. Empty lists
+    /// admit nobody.
     #[serde(deserialize_with = "json::nullable_object")]
     #[garde(dive)]
     allow: Option<Option<ClientAllowList>>,
+    /// Factor that a login needs: any second factor with `required`, or a `passkey`. The default is
+    /// `optional`.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(skip)]
     mfa: Option<Option<ClientMfa>>,
@@ -43,12 +46,15 @@ pub struct ClientAccess {
 #[derive(Default, Serialize, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ClientAllowList {
+    /// Ids of the groups whose members may sign in.
     #[garde(length(max = 100))]
     #[schema(max_items = 100, example = json!(["grp_01jhmz5ajs9p9tbgc0n4d5x9xq"]))]
     group_ids: Option<Vec<String>>,
+    /// Ids of the users who may sign in, even with an unverified email address.
     #[garde(length(max = 1000))]
     #[schema(max_items = 1000, example = json!(["usr_01jhmz5ajs9p9tbgc0n4d5x9xq"]))]
     user_ids: Option<Vec<String>>,
+    /// Ids of the organizations whose members may sign in, unless they are suspended.
     #[garde(length(max = 100))]
     #[schema(max_items = 100, example = json!(["org_01jhmz5ajs9p9tbgc0n4d5x9xq"]))]
     organization_ids: Option<Vec<String>>,
@@ -89,6 +95,7 @@ impl ClientAccess {
 #[derive(Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct AccessCheckRequest {
+    /// Id of the user whose access is checked.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -98,6 +105,7 @@ pub struct AccessCheckRequest {
 /// The access of a user. Each login must also meet `mfa` and `allowedIpRanges`.
 #[derive(Serialize, ToSchema)]
 pub struct AccessCheck {
+    /// True if the client admits the user. The check ignores `mfa` and `allowedIpRanges`.
     granted: bool,
     /// `everyone`, `user`, `group`, `organization`; `not_allowed`, `not_member`, `user_inactive`, `client_disabled`.
     #[schema(example = "group")]

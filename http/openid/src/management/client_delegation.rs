@@ -18,9 +18,11 @@ pub struct ClientExchange {
     #[garde(length(max = 2048))]
     #[schema(max_length = 2048, example = "https://mcp.example.com")]
     from: String,
+    /// Identifier of the resource server for which the client obtains the new token.
     #[garde(length(max = 2048))]
     #[schema(max_length = 2048, example = "https://api.example.com")]
     to: String,
+    /// Scopes of that resource server that the new token may have.
     #[serde(default)]
     #[garde(length(max = 200))]
     #[schema(max_items = 200, example = json!(["files:read"]))]
@@ -38,9 +40,11 @@ impl From<&ClientExchange> for RequestedExchange {
 #[derive(Serialize, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ClientWorkload {
+    /// Id of the trusted issuer that signs the workload's tokens.
     #[garde(skip)]
     #[schema(example = "iss_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     issuer_id: String,
+    /// The claim `sub` of the workload's tokens. It must match exactly.
     #[garde(length(min = 1, max = 1024))]
     #[schema(min_length = 1, max_length = 1024, example = "system:serviceaccount:shop:billing")]
     subject: String,

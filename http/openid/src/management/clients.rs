@@ -55,6 +55,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 /// One page of clients.
 #[derive(Serialize, ToSchema)]
 struct Clients {
+    /// OAuth clients on this page.
     clients: Vec<Client>,
     #[serde(flatten)]
     page: PageInfo,
@@ -77,6 +78,8 @@ struct ClientWithSecret {
 /// The new secret of a client.
 #[derive(Serialize, ToSchema)]
 struct ClientSecret {
+    /// The new secret, returned only in this response. The previous one stays valid for 24 hours,
+    /// or until the next rotation.
     #[serde(serialize_with = "serialize::secret")]
     #[schema(value_type = String, example = "jcs_1_Zk3mP9aQEAGUZ8Kq…")]
     secret: Secret,

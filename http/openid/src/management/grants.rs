@@ -48,6 +48,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 struct Grant {
+    /// Unique id of the grant.
     #[schema(example = "grt_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
     /// Present in the list of a client's grants.
@@ -61,10 +62,13 @@ struct Grant {
     /// The id of the client, or the URL of its metadata document.
     #[schema(example = "cli_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     client_id: String,
+    /// Name of the client that the user has authorized.
     #[schema(example = "Grafana")]
     client_name: String,
+    /// Scopes that the user has granted to the client.
     #[schema(example = json!(["openid", "email"]))]
     scopes: Vec<String>,
+    /// Time at which the user first authorized the client.
     #[schema(format = DateTime)]
     created_at: String,
     /// Time of the last authorization or token request.
@@ -75,6 +79,7 @@ struct Grant {
 /// One page of grants.
 #[derive(Serialize, ToSchema)]
 struct Grants {
+    /// Grants on this page. Each records that a user has authorized a client.
     grants: Vec<Grant>,
     #[serde(flatten)]
     page: PageInfo,

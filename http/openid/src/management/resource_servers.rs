@@ -47,6 +47,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 /// A scope of a resource server.
 #[derive(Serialize, Deserialize, Validate, ToSchema)]
 struct ResourceScope {
+    /// The scope as clients request it. Built-in names such as `profile` are not allowed.
     #[garde(skip)]
     #[schema(min_length = 1, max_length = 128, example = "invoices:read")]
     name: String,
@@ -66,6 +67,7 @@ struct ResourceScope {
     "scopes": [{ "name": "invoices:read", "description": "Read your invoices" }],
 })))]
 pub(super) struct CreateResourceServerRequest {
+    /// Display name of the API.
     #[garde(dive)]
     #[schema(required = true)]
     name: RequiredName,
@@ -78,9 +80,11 @@ pub(super) struct CreateResourceServerRequest {
         example = "https://api.example.com"
     )]
     identifier: String,
+    /// Scopes that the API defines; none by default.
     #[garde(length(max = 200), dive)]
     #[schema(max_items = 200)]
     scopes: Option<Vec<ResourceScope>>,
+    /// Custom claims of its access tokens; none by default.
     #[serde(deserialize_with = "json::clearable")]
     #[garde(skip)]
     #[schema(value_type = Option<Vec<CustomClaim>>, max_items = 30)]
@@ -89,6 +93,7 @@ pub(super) struct CreateResourceServerRequest {
     #[garde(inner(range(min = 1, max = 86_400)))]
     #[schema(minimum = 1, maximum = 86_400, example = 900)]
     access_ttl: Option<u32>,
+    /// Signature algorithm of its access tokens; by default that of the client.
     #[garde(skip)]
     access_token_algorithm: Option<TokenAlgorithm>,
     /// True if self-registered clients may use it, with all its scopes.
@@ -101,6 +106,7 @@ pub(super) struct CreateResourceServerRequest {
 #[serde(rename_all = "camelCase", default)]
 #[schema(examples(json!({ "name": "Billing API", "accessTtl": 900 })))]
 struct UpdateResourceServerRequest {
+    /// New display name of the API.
     #[garde(dive)]
     name: Option<RequiredName>,
     /// Only the present identifier is accepted.
@@ -111,6 +117,7 @@ struct UpdateResourceServerRequest {
     #[garde(length(max = 200), dive)]
     #[schema(max_items = 200)]
     scopes: Option<Vec<ResourceScope>>,
+    /// Custom claims of its access tokens. They replace the previous ones.
     #[serde(deserialize_with = "json::clearable")]
     #[garde(skip)]
     #[schema(value_type = Option<Vec<CustomClaim>>, max_items = 30)]
@@ -120,10 +127,11 @@ struct UpdateResourceServerRequest {
     #[garde(inner(inner(range(min = 1, max = 86_400))))]
     #[schema(minimum = 1, maximum = 86_400, example = 900)]
     access_ttl: Option<Option<u32>>,
-    /// `null` for that of the client.
+    /// Signature algorithm of its access tokens; `null` for that of the client.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(skip)]
     access_token_algorithm: Option<Option<TokenAlgorithm>>,
+    /// True if self-registered clients may use it, with all its scopes.
     #[garde(skip)]
     allows_self_registered: Option<bool>,
 }
@@ -132,24 +140,32 @@ struct UpdateResourceServerRequest {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 struct ResourceServer {
+    /// Unique id of the resource server.
     #[schema(example = "res_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
+    /// Display name of the API.
     #[schema(example = "Billing API")]
     name: String,
     /// The `aud` of its access tokens.
     #[schema(example = "https://api.example.com")]
     identifier: String,
+    /// Scopes that the API defines.
     scopes: Vec<ResourceScope>,
+    /// Custom claims of its access tokens.
     #[schema(value_type = Vec<CustomClaim>)]
     claims: Vec<ClaimDefinition>,
+    /// Lifetime of its access tokens in seconds; `null` for that of the client or the tenant.
     #[schema(example = 900)]
     access_ttl: Option<u32>,
+    /// Signature algorithm of its access tokens; `null` for that of the client.
     access_token_algorithm: Option<TokenAlgorithm>,
+    /// True if self-registered clients may use it, with all its scopes.
     allows_self_registered: bool,
     /// The source of the document that manages it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "git")]
     managed_by: Option<String>,
+    /// Time at which the resource server was created.
     #[schema(format = DateTime)]
     created_at: String,
 }
@@ -158,6 +174,7 @@ struct ResourceServer {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 struct ResourceServers {
+    /// Resource servers on this page.
     resource_servers: Vec<ResourceServer>,
     #[serde(flatten)]
     page: PageInfo,

@@ -51,9 +51,12 @@ pub(super) struct TrustedIssuerRequest {
     /// The `iss` of its tokens. A new issuer needs it, and it cannot be changed.
     #[schema(max_length = 2048, example = "https://token.actions.githubusercontent.com")]
     issuer: Option<String>,
+    /// Public keys of the issuer, as a JWK Set. Without it and `jwksUri`, the discovery document
+    /// names the keys.
     #[serde(deserialize_with = "json::nullable")]
     #[schema(value_type = Option<Object>)]
     jwks: Option<Option<Map<String, Value>>>,
+    /// URL of the issuer's JWK Set, instead of `jwks`.
     #[serde(deserialize_with = "json::nullable")]
     #[schema(max_length = 2048, example = "https://ci.example.com/jwks.json")]
     jwks_uri: Option<Option<String>>,
@@ -76,20 +79,26 @@ impl From<TrustedIssuerRequest> for TrustedIssuerFields {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 struct TrustedIssuer {
+    /// Unique id of the trusted issuer. Workloads of clients name it as `issuerId`.
     #[schema(example = "iss_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
+    /// The claim `iss` of its tokens.
     #[schema(example = "https://token.actions.githubusercontent.com")]
     issuer: String,
+    /// Public keys of the issuer, as a JWK Set; `null` if Janua fetches them.
     #[schema(value_type = Option<Object>)]
     jwks: Option<Value>,
+    /// URL of the issuer's JWK Set; `null` if you have not set one.
     #[schema(example = "https://ci.example.com/jwks.json")]
     jwks_uri: Option<String>,
+    /// Maximum lifetime (`exp - iat`) of an accepted token, in seconds.
     #[schema(example = 3600)]
     max_ttl: u32,
     /// The source of the document that manages it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "git")]
     managed_by: Option<String>,
+    /// Time at which the issuer was added.
     #[schema(format = DateTime)]
     created_at: String,
 }
@@ -98,6 +107,7 @@ struct TrustedIssuer {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 struct TrustedIssuers {
+    /// Trusted issuers on this page.
     trusted_issuers: Vec<TrustedIssuer>,
     #[serde(flatten)]
     page: PageInfo,

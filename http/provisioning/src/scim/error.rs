@@ -45,14 +45,19 @@ pub fn body(error: &Error) -> Value {
 
 /// Adds the schema of an error body, and returns a reference to it.
 pub fn schema(schemas: &mut Schemas) -> RefOr<Schema> {
+    let urns = ArrayBuilder::new()
+        .items(string("urn:ietf:params:scim:api:messages:2.0:Error"))
+        .description(Some("URN that marks the body as a SCIM error (RFC 7644 §3.12)."));
+    let status = string("400").description(Some("HTTP status of the response, as text."));
+    let kind = string("invalidValue")
+        .description(Some("Kind of error, such as `uniqueness`. Absent if SCIM defines none."));
+    let detail = string("userName: is required")
+        .description(Some("Explanation of the error, as readable text."));
     let body = ObjectBuilder::new()
-        .property(
-            "schemas",
-            ArrayBuilder::new().items(string("urn:ietf:params:scim:api:messages:2.0:Error")),
-        )
-        .property("status", string("400"))
-        .property("scimType", string("invalidValue"))
-        .property("detail", string("userName: is required"))
+        .property("schemas", urns)
+        .property("status", status)
+        .property("scimType", kind)
+        .property("detail", detail)
         .required("schemas")
         .required("status");
     schemas.push(("ScimError".into(), body.build().into()));

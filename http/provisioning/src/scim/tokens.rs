@@ -93,6 +93,7 @@ pub struct ScimState {
     /// Number of members that were provisioned by SCIM.
     #[schema(example = 25)]
     users: u32,
+    /// Number of the organization's SCIM groups.
     #[schema(example = 3)]
     groups: u32,
 }
@@ -108,6 +109,7 @@ pub struct NewScimToken {
     /// URL of the SCIM service, for the configuration of the directory.
     #[schema(example = "https://api.example.com/scim/v2")]
     base_url: String,
+    /// Time at which the token was issued.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,

@@ -136,23 +136,33 @@ fn parse(line: u64, fields: Map<String, Value>) -> Result<ImportedUser, Error> {
     "lastName": "Smith",
 })))]
 pub struct ImportLine {
-    /// Required, unless the user has a username and `usernames.emailOptional` is on.
+    /// Email address of the user. Required, unless the user has a username and
+    /// `usernames.emailOptional` is on.
     #[garde(dive, custom(email_or_username(&self.username)))]
     email: Option<Email>,
+    /// Username with which the user can sign in, unique in the tenant.
     #[garde(dive)]
     username: Option<Username>,
+    /// True if the former system has verified the email address. Otherwise the first login by magic
+    /// link removes the imported password.
     #[garde(skip)]
     email_verified: Option<bool>,
+    /// Given name of the user.
     #[garde(dive)]
     first_name: Option<Name>,
+    /// Family name of the user.
     #[garde(dive)]
     last_name: Option<Name>,
+    /// Phone number in E.164 format.
     #[garde(dive)]
     phone_number: Option<Phone>,
+    /// True if the former system has verified the phone number.
     #[garde(skip)]
     phone_verified: Option<bool>,
+    /// HTTPS URL of the profile picture.
     #[garde(dive)]
     avatar: Option<HttpsUrl>,
+    /// Language of the user's emails, as a BCP 47 tag such as `pt-BR`.
     #[garde(dive)]
     locale: Option<Locale>,
     /// Id in the former system. An id of the form `usr_…` remains the id of the user, unless another
@@ -182,6 +192,7 @@ pub struct ImportLine {
     /// True if the user cannot sign in.
     #[garde(skip)]
     suspended: Option<bool>,
+    /// Custom data that the user can read and change; at most 16 KiB as JSON.
     #[garde(dive)]
     metadata: Option<Metadata>,
     /// Custom data that users cannot change.

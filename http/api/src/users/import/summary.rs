@@ -16,6 +16,7 @@ pub struct Imported {
     /// Number of users who were created, updated, or imported before.
     #[schema(example = 249)]
     imported: u64,
+    /// Number of lines that were not imported.
     #[schema(example = 1)]
     failed: u64,
     /// Errors of the lines; at most 1,000. A user with an invalid field of the profile is imported
@@ -33,6 +34,7 @@ pub struct ImportError {
     /// Line number, starting at 1.
     #[schema(example = 17)]
     line: u64,
+    /// Error code, as in the error responses of the API.
     #[schema(example = "email_already_exists")]
     code: String,
     /// The reason. It begins with the name of the field if the user was imported without it.
@@ -55,6 +57,7 @@ pub struct ImportedLine {
     errors: Vec<ImportError>,
 }
 
+/// Effect of a line on its user: `created`, `updated`, `unchanged`, or `failed` if not imported.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 enum LineResult {
