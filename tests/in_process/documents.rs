@@ -80,6 +80,38 @@ async fn every_successful_response_has_a_documented_content() {
     }
 }
 
+/// Adds the JSON pointer of each property without a description, in or below a value.
+fn find_undescribed(pointer: &str, value: &Value, found: &mut Vec<String>) {
+    let below = |name: &str| format!("{pointer}/{}", name.replace('~', "~0").replace('/', "~1"));
+    for (index, item) in value.as_array().into_iter().flatten().enumerate() {
+        find_undescribed(&format!("{pointer}/{index}"), item, found);
+    }
+    for (name, member) in value.as_object().into_iter().flatten() {
+        match name.as_str() {
+            // These members hold data, not schemas.
+            "example" | "examples" | "default" | "enum" => {}
+            "properties" => {
+                for (field, schema) in member.as_object().into_iter().flatten() {
+                    let pointer = format!("{pointer}/properties/{field}");
+                    if schema["description"].as_str().is_none_or(str::is_empty) {
+                        found.push(pointer.clone());
+                    }
+                    find_undescribed(&pointer, schema, found);
+                }
+            }
+            _ => find_undescribed(&below(name), member, found),
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_property_has_a_description() {
+    let document = openapi(&TestServer::new().await).await;
+    let mut missing = Vec::new();
+    find_undescribed("", &document, &mut missing);
+    assert!(missing.is_empty(), "{} properties have no description: {missing:#?}", missing.len());
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn the_document_contains_the_api_and_no_hosted_page() {
     let server = TestServer::new().await;
