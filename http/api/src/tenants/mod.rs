@@ -205,7 +205,7 @@ async fn published(tenant: &TenantRef) -> Result<Raw, Error> {
 pub(super) fn key_set(_: &mut Schemas) -> RefOr<Schema> {
     let fields = [
         ("kty", "EC", "Type of the key, which determines its other members (RFC 7518 §6)."),
-        ("kid", "1.1.q8Zr2VtLk0E", "Id of the key, as in the header `kid` of its tokens."),
+        ("kid", "1.1.q8Zr2VtLk0E", "Id of the key. A signed token names it in its header `kid`."),
         ("alg", "ES256", "Signature algorithm that the key is used with."),
         ("use", "sig", "Always `sig`: the key verifies signatures."),
     ];
@@ -214,7 +214,7 @@ pub(super) fn key_set(_: &mut Schemas) -> RefOr<Schema> {
     });
     let keys = ArrayBuilder::new()
         .items(key)
-        .description(Some("Public keys that verify the tenant's tokens, as JWKs (RFC 7517)."));
+        .description(Some("Public keys that verify the tenant's signatures, as JWKs (RFC 7517)."));
     ObjectBuilder::new().property("keys", keys).required("keys").build().into()
 }
 
