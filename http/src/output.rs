@@ -271,10 +271,7 @@ fn enveloped(message: Message, data: Option<RefOr<Schema>>) -> RefOr<Schema> {
     if message == Message::Always {
         envelope = envelope.required("message");
     }
-    if let Some(mut data) = data {
-        if let RefOr::Ref(data) = &mut data {
-            data.description = "Result of the request.".into();
-        }
+    if let Some(data) = data {
         envelope = envelope.property("data", data).required("data");
     }
     envelope.build().into()

@@ -102,7 +102,7 @@ impl ArchiveSummary {
             RestorePoint::Time(_) => Err(RestoreError::OutOfReach(format!(
                 "it reaches back to {} (Unix milliseconds {}), and not further",
                 self.earliest(),
-                self.earliest().0
+                self.earliest().unix_ms()
             ))),
             RestorePoint::Positions(last) => last.iter().try_for_each(|(shard, index)| {
                 let range = self.shards.iter().find(|range| range.shard == *shard);

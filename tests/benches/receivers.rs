@@ -119,7 +119,7 @@ impl Received {
             Ok(known) if self.events[known].1 == id => {}
             Err(end) if end == self.events.len() => {
                 let now = OffsetDateTime::now_utc().unix_timestamp_nanos() / 1000;
-                let delay = now - i128::from(id.time().0) * 1000;
+                let delay = now - i128::from(id.time().unix_ms()) * 1000;
                 self.delays.saturating_record(delay.max(0) as u64);
                 self.events.push((sequence, id));
             }

@@ -93,7 +93,10 @@ fn find_undescribed(pointer: &str, value: &Value, found: &mut Vec<String>) {
             "properties" => {
                 for (field, schema) in member.as_object().into_iter().flatten() {
                     let pointer = format!("{pointer}/properties/{field}");
-                    if schema["description"].as_str().is_none_or(str::is_empty) {
+                    // OpenAPI 3.0 allows no member beside a reference.
+                    if schema["$ref"].is_null()
+                        && schema["description"].as_str().is_none_or(str::is_empty)
+                    {
                         found.push(pointer.clone());
                     }
                     find_undescribed(&pointer, schema, found);

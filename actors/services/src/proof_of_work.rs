@@ -32,7 +32,7 @@ pub fn challenge(key: &Key, now: Timestamp, random: [[u8; 16]; 3]) -> Option<Str
         algorithm: "PBKDF2/SHA-256".into(),
         cost: COST.get(),
         data: None,
-        expires_at: Some(i64::try_from(now.after(TTL).0 / 1000).ok()?),
+        expires_at: Some(i64::try_from(now.after(TTL).unix_ms() / 1000).ok()?),
         key_length: 32,
         key_prefix: String::new(),
         key_signature: None,

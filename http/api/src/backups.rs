@@ -239,7 +239,7 @@ async fn next_chunk(
 
 async fn list(call: Call, Query(query): Query<PageQuery>) -> Result<Data<Backups>, Error> {
     let (runtime, list) = (call.app.runtime()?, ListId::new(&call, "backups", &()));
-    let position = |backup: &backups::Backup| (u64::MAX - backup.started.0, backup.id);
+    let position = |backup: &backups::Backup| (u64::MAX - backup.started.unix_ms(), backup.id);
     let mut all = runtime.backup_history().await?.backups;
     all.sort_by_key(position);
     let (backups, page) = list.split(Page::of(all, &list.request(query)?, position));

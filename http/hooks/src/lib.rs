@@ -128,7 +128,7 @@ enum HookDecision {
 #[schema(examples(json!({ "url": "https://api.example.com/hooks/janua" })))]
 struct SetHookRequest {
     /// URL that Janua calls: `https` with a public IP address, or one in
-    /// `webhooks.allowed_networks`.
+    /// `outbound.allowed_networks`.
     #[serde(default)]
     #[garde(length(bytes, min = 1, max = 2048))]
     #[schema(

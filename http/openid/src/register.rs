@@ -58,7 +58,7 @@ async fn register(call: Call, Metadata(metadata): Metadata) -> Result<Raw, Error
         provider.register(&call.context(), metadata).await.map_err(oauth_error)?;
     let registration = Registration {
         metadata: ClientMetadata::of(&client),
-        client_id_issued_at: client.created.0 / 1000,
+        client_id_issued_at: client.created.unix_ms() / 1000,
         client_secret: secret.as_ref().map(|secret| secret.expose()),
         client_secret_expires_at: secret.as_ref().map(|_| 0),
     };

@@ -37,7 +37,7 @@ impl From<Exhausted<&'static str>> for Error {
 impl<B: Into<&'static str>> From<Level<B>> for RateLimitStatus {
     fn from(level: Level<B>) -> Self {
         let Level { bucket, limit, remaining, full_at } = level;
-        Self { bucket: bucket.into(), limit, remaining, reset: full_at.0.div_ceil(1000) }
+        Self { bucket: bucket.into(), limit, remaining, reset: full_at.unix_ms().div_ceil(1000) }
     }
 }
 

@@ -47,7 +47,7 @@ impl KeyPart for TenantNumber {
 
 impl KeyPart for Timestamp {
     fn append(&self, key: &mut Vec<u8>) {
-        self.0.append(key);
+        self.unix_ms().append(key);
     }
 }
 

@@ -98,7 +98,12 @@ async fn follow_nodes(inner: Arc<Inner>) {
 /// starts.
 async fn renew(inner: Arc<Inner>) {
     loop {
-        let age = inner.link.clock().system_time().0.abs_diff(inner.link.identity().issued().0);
+        let age = inner
+            .link
+            .clock()
+            .system_time()
+            .unix_ms()
+            .abs_diff(inner.link.identity().issued().unix_ms());
         if u128::from(age) >= RENEW.as_millis()
             && let Err(error) = inner.renew()
         {

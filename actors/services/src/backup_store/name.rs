@@ -15,7 +15,7 @@ impl BackupName {
     /// Creates the name of a new backup.
     pub fn new(cluster: [u8; 16], started: Timestamp) -> Self {
         let seconds = started.to_string().replace(['-', ':', 'Z'], "");
-        let (ms, cluster) = (started.0 % 1000, u128::from_be_bytes(cluster));
+        let (ms, cluster) = (started.unix_ms() % 1000, u128::from_be_bytes(cluster));
         Self(format!("{PREFIX}{seconds}.{ms:03}Z-{cluster:032x}{SUFFIX}"))
     }
 

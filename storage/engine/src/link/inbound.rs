@@ -10,7 +10,7 @@ use std::time::Duration;
 use bytes::BytesMut;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use openraft::raft::AppendEntriesResponse;
+use openraft::raft::AppendError;
 use tokio::io::{AsyncWrite, AsyncWriteExt};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
@@ -109,11 +109,11 @@ async fn handle(
                 shard.promises.extend(Duration::from_millis(promise_ms.into()));
             }
             let answer = raft.append_entries(request).await.map_err(text)?;
-            if !matches!(answer, AppendEntriesResponse::HigherVote(_)) {
+            if !matches!(answer, Err(AppendError::HigherVote(_))) {
                 shard.liveness.record_message(shard.liveness.now());
                 shard.promises.persist().await.map_err(text)?;
             }
-            Ok(Response::Append(answer))
+            Ok(Response::Append(answer.map_err(Into::into)))
         }
         Request::Vote(request) => shard.vote(running, link, request).await.map(Response::Vote),
         Request::PreVote(request) => {

@@ -9,7 +9,7 @@ use bytes::{Buf, BufMut, BytesMut};
 use janua_base::codec;
 use janua_base::timestamp::Timestamp;
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, TransferLeaderResponse,
+    AppendEntriesRequest, StreamAppendResult, TransferLeaderRequest, TransferLeaderResponse,
     VoteRequest, VoteResponse,
 };
 use serde::de::DeserializeOwned;
@@ -144,7 +144,7 @@ pub enum Request {
 #[derive(Serialize, Deserialize)]
 pub enum Response {
     /// Response to entries.
-    Append(AppendEntriesResponse<Types>),
+    Append(StreamAppendResult<Types>),
     /// Response to a vote or a pre-vote.
     Vote(VoteResponse<Types>),
     /// Response to a transfer of leadership.

@@ -14,12 +14,12 @@ use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
-    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{BasicNode, OptionalSend, TokioInstant};
 
-use super::{LogId, Types};
+use super::Types;
 use crate::lease;
 use crate::link::wire::{Request, Response};
 use crate::link::{Lane, Link, Peer, PeerError, snapshot};
@@ -72,6 +72,9 @@ impl RaftNetworkFactory<Types> for Network {
 
 type Failure = RPCError<Types>;
 
+/// The result of an append request at the peer, if it has answered.
+type AppendAnswer = Result<AppendResult<Types>, Failure>;
+
 fn unreachable(problem: impl ToString) -> Failure {
     Unreachable::from_string(problem).into()
 }
@@ -106,10 +109,8 @@ impl PeerClient {
 
 /// Answered append request.
 struct AnsweredAppend {
-    previous: Option<LogId>,
-    last: Option<LogId>,
     bytes: usize,
-    answer: Result<AppendEntriesResponse<Types>, Failure>,
+    answer: AppendAnswer,
 }
 
 /// Append requests in flight to one peer.
@@ -133,14 +134,11 @@ impl<S> Pipeline<S> {
     }
 
     fn send(&mut self, request: AppendEntriesRequest<Types>) {
-        let previous = request.prev_log_id;
-        let last = request.entries.last().map(|entry| entry.log_id).or(previous);
         let payloads = request.entries.iter().filter_map(payload_of);
         let bytes: usize = payloads.map(|payload| payload.content.len()).sum();
         self.bytes += bytes;
         let answer = append(self.shard.clone(), &self.peer, self.lane, request);
-        let answered =
-            async move { AnsweredAppend { previous, last, bytes, answer: answer.await } };
+        let answered = async move { AnsweredAppend { bytes, answer: answer.await } };
         self.sent.push_back(Box::pin(answered));
     }
 }
@@ -151,7 +149,7 @@ fn append(
     peer: &Peer,
     lane: Lane,
     request: AppendEntriesRequest<Types>,
-) -> impl Future<Output = Result<AppendEntriesResponse<Types>, Failure>> + use<> {
+) -> impl Future<Output = AppendAnswer> + use<> {
     let (term, node, sent) = (request.vote.leader_id.term, peer.node(), TokioInstant::now());
     let promise = lease::promise_for(shard.round_trip(), shard.liveness.idle_allowance());
     let promise_ms = u16::try_from(promise.as_millis()).unwrap_or(u16::MAX);
@@ -162,19 +160,18 @@ fn append(
         let Response::Append(answer) = answer else {
             return Err(unreachable("unexpected type of response"));
         };
-        if !matches!(answer, AppendEntriesResponse::HigherVote(_)) {
+        let answer = answer.map_err(AppendError::from);
+        if !matches!(answer, Err(AppendError::HigherVote(_))) {
             shard.lease.record(term, node, sent, Duration::from_millis(promise_ms.into()));
         }
         Ok(answer)
     }
 }
 
-type AppendResult = Result<StreamAppendResult<Types>, Failure>;
-
 /// Returns the next answer of a pipeline, and the rest of the pipeline.
 async fn next_answer<S>(
     pipeline: Option<Pipeline<S>>,
-) -> Option<(AppendResult, Option<Pipeline<S>>)>
+) -> Option<(AppendAnswer, Option<Pipeline<S>>)>
 where
     S: Stream<Item = AppendEntriesRequest<Types>> + Send + Unpin + 'static,
 {
@@ -186,7 +183,9 @@ where
             biased;
             Some(sent) = sent.next() => {
                 pipeline.bytes -= sent.bytes;
-                return Some(answered(sent, pipeline));
+                // After an error, the peer has rejected the following requests as well.
+                let rest = matches!(sent.answer, Ok(Ok(_))).then_some(pipeline);
+                return Some((sent.answer, rest));
             }
             request = next_of(input), if room => request,
             else => return None,
@@ -202,18 +201,6 @@ async fn next_of<S: Stream + Unpin>(input: &mut Option<S>) -> Option<S::Item> {
     input.as_mut()?.next().await
 }
 
-/// Ends the pipeline after an error: the peer has rejected the following requests as well.
-fn answered<S>(sent: AnsweredAppend, rest: Pipeline<S>) -> (AppendResult, Option<Pipeline<S>>) {
-    match sent.answer {
-        Ok(answer) => {
-            let result = answer.into_stream_result(sent.previous, sent.last);
-            let rest = result.is_ok().then_some(rest);
-            (Ok(result), rest)
-        }
-        Err(failure) => (Err(failure), None),
-    }
-}
-
 impl RaftNetworkV2<Types> for PeerClient {
     type SnapshotData = SnapshotFile;
 
@@ -221,7 +208,7 @@ impl RaftNetworkV2<Types> for PeerClient {
         &mut self,
         request: AppendEntriesRequest<Types>,
         _option: RPCOption,
-    ) -> Result<AppendEntriesResponse<Types>, Failure> {
+    ) -> AppendAnswer {
         let (_, peer) = self.way()?;
         append(self.shard()?, peer, self.lane, request).await
     }
@@ -232,7 +219,7 @@ impl RaftNetworkV2<Types> for PeerClient {
         &'s mut self,
         input: S,
         _option: RPCOption,
-    ) -> BoxFuture<'s, Result<BoxStream<'s, AppendResult>, Failure>>
+    ) -> BoxFuture<'s, Result<BoxStream<'s, AppendAnswer>, Failure>>
     where
         S: Stream<Item = AppendEntriesRequest<Types>> + OptionalSend + Unpin + 'static,
     {

@@ -2,7 +2,6 @@
 
 use janua_base::ids::{MagicLinkId, UserId};
 use janua_base::secret::SecretHash;
-use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::features::upstream::{CompletedLogin, FlowOutcome, NextStep};

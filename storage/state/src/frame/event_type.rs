@@ -122,12 +122,12 @@ impl EventType {
         const TIME: Timestamp = Timestamp::from_unix_ms(1_736_937_000_000);
         let details = self.details.iter().map(|detail| (detail.name.into(), detail.example()));
         Event {
-            id: EventId::new(TIME.0, 1),
+            id: EventId::new(TIME.unix_ms(), 1),
             sequence: 1042,
             epoch: 1,
             name: self.audit_name.into(),
-            user: self.concerns_user().then(|| UserId::new(TIME.0, 2)),
-            organization: Some(janua_base::ids::OrganizationId::new(TIME.0, 3)),
+            user: self.concerns_user().then(|| UserId::new(TIME.unix_ms(), 2)),
+            organization: Some(janua_base::ids::OrganizationId::new(TIME.unix_ms(), 3)),
             audience: Vec::new(),
             time: TIME,
             ip_address: None,

@@ -306,7 +306,7 @@ async fn a_node_whose_clock_is_wrong_does_not_lead() {
 async fn nothing_is_proposed_under_a_time_that_the_node_has_not_reached() {
     let first = linked(1, &[]).await;
     let ahead = first.shards.link().expect("links").clock().now().after(WAIT_LIMIT);
-    let refused = shard(&first.shards).write(proposal(ahead.0)).await;
+    let refused = shard(&first.shards).write(proposal(ahead.unix_ms())).await;
     assert!(refused.expect_err("a refusal").is_not_leader());
     write(&first.shards, 0..3).await;
 }

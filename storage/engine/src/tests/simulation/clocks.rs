@@ -39,7 +39,7 @@ impl World {
 /// Checks that the shard time is never ahead of the true time.
 pub fn look(running_nodes: &RunningNodes, now: u64) {
     for (id, node) in running_nodes.lock().iter() {
-        let ahead = time_of(node).0.saturating_sub(machine::time(now).0);
+        let ahead = time_of(node).unix_ms().saturating_sub(machine::time(now).unix_ms());
         assert!(ahead <= AHEAD, "the time of the shard is {ahead} ms ahead on node {id}");
     }
 }
@@ -47,7 +47,7 @@ pub fn look(running_nodes: &RunningNodes, now: u64) {
 /// Checks that the shard time is right after a write under right clocks.
 pub fn check(nodes: &[machine::RunningNode], now: u64) {
     for node in nodes {
-        let behind = machine::time(now).0.saturating_sub(time_of(node).0);
+        let behind = machine::time(now).unix_ms().saturating_sub(time_of(node).unix_ms());
         assert!(behind <= BEHIND, "the time of the shard is {behind} ms behind");
     }
 }

@@ -1,7 +1,6 @@
 //! Tests of the queries of the audit log.
 
 use janua_base::ids::EventId;
-use janua_base::timestamp::Timestamp;
 
 use super::EventFilter;
 use crate::frame::event::{Event, EventType, PendingEvent};

@@ -113,7 +113,7 @@ impl Timeout {
 
     /// True if the recorded activity alone delays the deadline by a full timeout from `now`.
     fn allows_lost_activity(&self, session: &Session, now: Timestamp) -> bool {
-        let deadline = self.deadline(session).0;
+        let deadline = self.deadline(session).unix_ms();
         deadline == u64::MAX
             || now <= Timestamp::from_unix_ms(deadline.saturating_sub(self.duration_ms))
     }
