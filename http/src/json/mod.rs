@@ -50,9 +50,13 @@ pub fn decode_fields(body: &[u8]) -> Result<Map<String, Value>, Error> {
     }
 }
 
+/// Removes the mark that some programs on Windows write before JSON (RFC 8259 §8.1).
+pub fn without_byte_order_mark(body: &[u8]) -> &[u8] {
+    body.strip_prefix(b"\xef\xbb\xbf").unwrap_or(body)
+}
+
 fn parse(body: &[u8]) -> Result<Value, Error> {
-    // Some programs on Windows write a byte order mark (RFC 8259 §8.1).
-    let body = body.strip_prefix(b"\xef\xbb\xbf").unwrap_or(body);
+    let body = without_byte_order_mark(body);
     inspect(body)?;
     serde_json::from_slice(body).map_err(|_| malformed("syntax error"))
 }

@@ -82,20 +82,20 @@ async fn the_mapping_and_the_default_role_of_a_connection_apply_to_the_directory
 
 #[tokio::test]
 async fn a_login_reads_the_groups_from_the_claim_of_the_connection() {
-    let acme = Acme::start(json!({ "roleMapping": { "IT": "admin", "Guests": "viewer" } })).await;
+    let acme = Acme::start(json!({ "roleMapping": { "IT": "admin", "Visitors": "viewer" } })).await;
     let (path, nested) = ("realm_access.roles", json!({ "roles": ["IT"] }));
     for (claim, sent, role) in [
         (None, json!({ "groups": ["IT"] }), "admin"),
         (None, json!({ "_claim_names": { "groups": "src1" } }), "admin"),
-        (None, json!({ "hasgroups": true, "roles": ["Guests"] }), "admin"),
+        (None, json!({ "hasgroups": true, "roles": ["Visitors"] }), "admin"),
         (None, json!({}), "member"),
         (
             Some("cognito:groups"),
-            json!({ "cognito:groups": ["Guests"], "groups": ["IT"] }),
+            json!({ "cognito:groups": ["Visitors"], "groups": ["IT"] }),
             "viewer",
         ),
         (Some(path), json!({ "realm_access": nested }), "admin"),
-        (Some(path), json!({ "realm_access": nested, path: "Guests" }), "viewer"),
+        (Some(path), json!({ "realm_access": nested, path: "Visitors" }), "viewer"),
         (Some("access.my.app.roles"), json!({ "access": { "my.app": nested } }), "admin"),
         (Some(path), json!({ "roles": ["IT"], "_claim_names": { "groups": "src1" } }), "member"),
         (None, json!({ "roles": ["IT"] }), "admin"),
@@ -107,8 +107,25 @@ async fn a_login_reads_the_groups_from_the_claim_of_the_connection() {
     }
     acme.change(json!({ "groupsClaim": path })).await;
     acme.issuer.use_userinfo_only(None);
-    acme.sign_in(json!({ "realm_access": { "roles": ["Guests"] } })).await.expect("a session");
+    acme.sign_in(json!({ "realm_access": { "roles": ["Visitors"] } })).await.expect("a session");
     assert_eq!(acme.role().await, "viewer");
+}
+
+#[tokio::test]
+async fn the_first_entry_of_a_role_mapping_wins_in_the_order_of_the_request() {
+    let acme = Acme::start(json!({})).await;
+    let path = format!("/organizations/{}/connections/{}", acme.customer.id, id(&acme.connection));
+    for (mapping, role) in [
+        (r#"{"IT":"admin","Everyone":"viewer"}"#, "admin"),
+        (r#"{"Everyone":"viewer","IT":"admin"}"#, "viewer"),
+    ] {
+        let request = acme.customer.owner.session.request(Method::PATCH, &path);
+        let request = request.header("Content-Type", "application/json");
+        let changed = answer(request.body(format!(r#"{{"roleMapping":{mapping}}}"#))).await;
+        assert!(changed.expect_ok(200).text.contains(mapping));
+        acme.sign_in(json!({ "groups": ["Everyone", "IT"] })).await.expect("a session");
+        assert_eq!(acme.role().await, role, "{mapping}");
+    }
 }
 
 #[tokio::test]

@@ -11,7 +11,8 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::{FieldValue, Role};
-use janua_http::input::{Empty, Json};
+use janua_http::input::{Empty, Input, Json};
+use janua_http::openapi::Schemas;
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
@@ -23,6 +24,7 @@ use janua_state::identity::single_sign_on;
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use utoipa::ToSchema;
+use utoipa::openapi::request_body::RequestBody;
 
 use super::saml::{AttributeMapping, ConnectionCertificate, ConnectionFailure, ConnectionWarning};
 use super::{READ, WRITE};
@@ -180,6 +182,30 @@ impl<'de> Visitor<'de> for Entries {
 impl Serialize for RoleMapping {
     fn serialize<S: Serializer>(&self, json: S) -> Result<S::Ok, S::Error> {
         json.collect_map(self.0.iter().map(|(group, role)| (group, role)))
+    }
+}
+
+/// The body of a request, with `roleMapping` in the order of its text. [`Json`] sorts the keys of every object.
+struct ConnectionBody(ConnectionRequest);
+
+impl Input for ConnectionBody {
+    const TAKES_BODY: bool = true;
+
+    fn decode(call: &Call, body: &[u8]) -> Result<Self, Error> {
+        #[derive(Deserialize)]
+        #[serde(rename_all = "camelCase")]
+        struct Ordered {
+            role_mapping: Option<RoleMapping>,
+        }
+
+        let Json(request) = Json::<ConnectionRequest>::decode(call, body)?;
+        let ordered = serde_json::from_slice::<Ordered>(json::without_byte_order_mark(body));
+        let role_mapping = ordered.map_or(request.role_mapping, |ordered| ordered.role_mapping);
+        Ok(Self(ConnectionRequest { role_mapping, ..request }))
+    }
+
+    fn describe(schemas: &mut Schemas) -> Option<RequestBody> {
+        Json::<ConnectionRequest>::describe(schemas)
     }
 }
 
@@ -379,7 +405,7 @@ async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Connecti
 
 async fn create(
     call: Call,
-    Json(body): Json<ConnectionRequest>,
+    ConnectionBody(body): ConnectionBody,
 ) -> Result<Created<Connection>, Error> {
     let tenant = call.tenant()?;
     let update = body.into_update()?;
@@ -397,7 +423,7 @@ async fn show(call: Call, _: Empty) -> Result<Data<Connection>, Error> {
 
 async fn update(
     call: Call,
-    Json(body): Json<ConnectionRequest>,
+    ConnectionBody(body): ConnectionBody,
 ) -> Result<Data<Connection>, Error> {
     let tenant = call.tenant()?;
     let (id, update) = (call.parameter("connectionId")?, body.into_update()?);
