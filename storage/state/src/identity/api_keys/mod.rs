@@ -110,7 +110,9 @@ impl Record for ApiKey {
     const KIND: u16 = 18;
     const BOUND: Bound = Bound::Servers;
     const DEFINE: Option<Define<Self>> = Some(|key, _| {
-        let values = (&key.name, key.kind, &key.scopes, key.expires, key.rate_limit);
+        // An export has whole seconds, and must describe the same key.
+        let expires = key.expires.map(Timestamp::unix_seconds);
+        let values = (&key.name, key.kind, &key.scopes, expires, key.rate_limit);
         let mut definition = Definition::new(Self::SECTION, key.id, &values)?;
         definition.is_revocable = true;
         Ok(Vec::from_iter(key.is_configurable.then_some(definition)))
