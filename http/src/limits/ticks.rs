@@ -13,7 +13,8 @@ pub struct Ticks(Arc<dyn Fn() -> Duration + Send + Sync>);
 impl Ticks {
     /// Creates a clock from the program's clock.
     pub fn of(clock: SharedClock) -> Self {
-        Self::new(move || Duration::from_millis(clock.now().unix_ms()))
+        // A cached response is counted again at each request.
+        Self::new(move || Duration::from_millis(clock.now().unreported_ms()))
     }
 
     /// Creates a clock from a function that returns the Unix time.

@@ -341,7 +341,12 @@ fn start_up_warns_about_an_open_tenant_and_an_unencrypted_key() {
     let warnings = warnings(&defaults(), &[]);
     assert_eq!(warnings.len(), 1, "{warnings:?}");
     assert!(warnings[0].contains("the cluster key is stored unencrypted"));
-    let moved = load_text("[http]\nlisten = \"127.0.0.1:4000\"", &[], &[]).unwrap();
+    let moved = load_text(
+        "[http]\nlisten = \"127.0.0.1:4000\"",
+        &[("JANUA_CLUSTER__SECRET", &"s".repeat(32))],
+        &[],
+    )
+    .unwrap();
     assert!(super::warnings(&moved, &[])[0].ends_with("--public-url http://localhost:4000"));
     let open = load_text("[http]\npublic_url = \"https://id.example.com\"", &[], &[]).unwrap();
     assert!(super::warnings(&open, &[])[0].contains("requests without a key are accepted"));

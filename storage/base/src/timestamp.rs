@@ -55,8 +55,8 @@ impl Timestamp {
         self.0
     }
 
-    /// The number, for the module that receives the reports.
-    pub(crate) const fn unreported_ms(self) -> u64 {
+    /// Unix milliseconds without a report. No cached value may depend on them.
+    pub const fn unreported_ms(self) -> u64 {
         self.0
     }
 

@@ -28,8 +28,8 @@ struct Builder {
     built: AtomicU64,
 }
 
-/// State machine that adds missing entries. The suite omits entries and purges some that were never
-/// applied, which `Machine` rejects. So blank entries fill the gaps.
+/// State machine that adds missing entries. The suite omits entries, which `Machine` rejects.
+/// So blank entries fill the gaps.
 struct Filled {
     core: Arc<Core>,
     machine: Machine,
@@ -72,11 +72,6 @@ impl RaftStateMachine<Types> for Filled {
     }
 
     async fn get_snapshot_builder(&mut self) -> Machine {
-        if let Some(purged) = self.core.log.purged() {
-            let beyond = LogId::new(purged.leader_id, purged.index + 1);
-            let blanks: Vec<_> = self.blanks(beyond).map(|blank| Ok((blank, None))).collect();
-            self.machine.apply(futures::stream::iter(blanks)).await.expect("blank entries");
-        }
         self.machine.get_snapshot_builder().await
     }
 
