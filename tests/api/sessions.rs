@@ -55,19 +55,6 @@ async fn an_older_ancestor_ends_the_session() {
 }
 
 #[tokio::test]
-async fn a_previous_refresh_token_ends_the_session_after_ten_seconds() {
-    let node = Node::start().await;
-    let alice = node.register("alice").await;
-    let next = alice.session.refresh_tokens().await;
-    // The contract allows the previous refresh token for ten seconds.
-    let started = std::time::Instant::now();
-    tokio::time::sleep(std::time::Duration::from_millis(10_500)).await;
-    assert!(started.elapsed().as_secs() >= 10);
-    assert_eq!(alice.session.refresh().await.status, 401);
-    next.expect_revoked().await;
-}
-
-#[tokio::test]
 async fn a_foreign_or_malformed_refresh_token_is_invalid() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
@@ -253,32 +240,6 @@ async fn a_token_that_was_tampered_with_is_invalid() {
         node.api.me(&token).await.expect_error(401, "invalid_token");
     }
     alice.session.me().await.expect_ok(200);
-}
-
-#[tokio::test]
-async fn an_access_token_expires_before_its_refresh_token() {
-    let node = Node::with("tokens.access_ttl", "10s").start().await;
-    let alice = node.register("alice").await;
-    let expired = wait::until("the access token has run out", async || {
-        let me = alice.session.me().await;
-        (me.status != 200).then_some(me)
-    });
-    expired.await.expect_error(401, "session_expired");
-    alice.session.refresh_tokens().await.me().await.expect_ok(200);
-}
-
-#[tokio::test]
-async fn a_session_expires() {
-    let node =
-        Node::with("tokens.session_ttl", "10s").with("tokens.access_ttl", "10s").start().await;
-    let alice = node.register("alice").await;
-    let ended = wait::until("the session has run out", async || {
-        let answer = alice.session.refresh().await;
-        (answer.status != 200).then_some(answer)
-    });
-    assert_eq!(ended.await.status, 401);
-    assert_eq!(alice.session.me().await.status, 401);
-    alice.log_in().await;
 }
 
 #[tokio::test]

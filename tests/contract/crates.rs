@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::LazyLock;
 
 use janua_tests::program::workspace;
 use regex::Regex;
@@ -87,8 +88,10 @@ fn features(selection: &str, edges: &str) -> BTreeSet<String> {
 /// The identifiers of a file in lower case, without its tests, comments and strings.
 fn code_of(text: &str) -> String {
     let text = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
-    let other = Regex::new(r#"(?s)//[^\n]*|r\#".*?"\#|'\\?"'|"(\\.|[^"\\])*""#).expect("a pattern");
-    other.replace_all(text, "").to_lowercase()
+    static OTHER: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"(?s)//[^\n]*|r\#".*?"\#|'\\?"'|"(\\.|[^"\\])*""#).expect("a pattern")
+    });
+    OTHER.replace_all(text, "").to_lowercase()
 }
 
 /// The files of a crate whose code contains a word.
@@ -98,7 +101,10 @@ fn naming(directory: &str, word: &str) -> Vec<PathBuf> {
     files.retain(|path| {
         !path.strip_prefix(&root).expect("a source").to_string_lossy().contains("test")
     });
-    files.retain(|path| code_of(&fs::read_to_string(path).expect("a file")).contains(word));
+    files.retain(|path| {
+        let text = fs::read_to_string(path).expect("a file");
+        text.to_lowercase().contains(word) && code_of(&text).contains(word)
+    });
     files
 }
 

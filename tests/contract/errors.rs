@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use futures::{FutureExt, StreamExt, stream};
 use janua_http::error::Code;
 use janua_tests::breach_service::{BREACHED, BreachService};
 use janua_tests::browser::{location, parameter};
@@ -22,24 +23,26 @@ const OUT_OF_REACH: [(&str, &str); 1] = [("internal_error", "a bug; there is non
 
 #[tokio::test]
 async fn every_documented_error_occurs_with_its_status() {
-    let met = [
-        of_bodies().await,
-        of_credentials().await,
-        of_tenants().await,
-        of_sign_up().await,
-        of_sessions().await,
-        of_second_factors().await,
-        of_providers().await,
-        of_organizations().await,
-        of_domains().await,
-        of_breaches().await,
-        of_webhooks().await,
-        of_hooks().await,
-        of_ldap().await,
-        of_resource_servers().await,
-        of_overload().await,
-        of_storage().await,
+    // Some groups wait for an expiry, so they run side by side.
+    let groups = [
+        of_bodies().boxed_local(),
+        of_credentials().boxed_local(),
+        of_tenants().boxed_local(),
+        of_sign_up().boxed_local(),
+        of_sessions().boxed_local(),
+        of_second_factors().boxed_local(),
+        of_providers().boxed_local(),
+        of_organizations().boxed_local(),
+        of_domains().boxed_local(),
+        of_breaches().boxed_local(),
+        of_webhooks().boxed_local(),
+        of_hooks().boxed_local(),
+        of_ldap().boxed_local(),
+        of_resource_servers().boxed_local(),
+        of_storage().boxed_local(),
     ];
+    let mut met: Vec<_> = stream::iter(groups).buffer_unordered(3).collect().await;
+    met.push(of_overload().await);
     let met: BTreeSet<(u16, String)> = met.into_iter().flatten().collect();
     let documented: BTreeSet<_> = endpoints::all()
         .iter()

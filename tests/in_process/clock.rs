@@ -10,6 +10,7 @@ use janua_base::timestamp::Timestamp;
 use janua_services::clock::SystemClock;
 use serde_json::{Value, json};
 
+use crate::support::TestResponse;
 use crate::support::send;
 use crate::test_server::{PASSWORD, TestServer, bearing, token};
 
@@ -129,4 +130,46 @@ async fn sensitive_changes_on_pages_require_a_recent_login() {
     assert_eq!(post(again, &login).await, "/ui/profile");
     assert_eq!(post("/ui/sign-in", &login).await, "/ui/account");
     assert_eq!(post("/ui/sign-in?provider=github", &login).await, "/ui/link?provider=github");
+}
+
+async fn refresh(server: &TestServer, data: &Value) -> TestResponse {
+    server.post("/auth/refresh", json!({ "refreshToken": data["session"]["refreshToken"] })).await
+}
+
+#[tokio::test]
+async fn a_previous_refresh_token_ends_the_session_after_ten_seconds() {
+    let machine = Machine::default();
+    let server = machine.server().await;
+    let first = server.register("alice@example.com").await;
+    let next = refresh(&server, &first).await.json()["data"].clone();
+    machine.pass(9_500);
+    assert_eq!(refresh(&server, &first).await.status, 200);
+    machine.pass(1_000);
+    assert_eq!(refresh(&server, &first).await.status, 401);
+    server.get("/users/me", &token(&next)).await.expect_error(401, "session_revoked");
+    assert_eq!(refresh(&server, &next).await.status, 401);
+}
+
+#[tokio::test]
+async fn an_access_token_expires_before_its_refresh_token() {
+    let machine = Machine::default();
+    let server = machine.server().await;
+    let first = server.register("alice@example.com").await;
+    machine.pass(DAY / 24);
+    server.get("/users/me", &token(&first)).await.expect_error(401, "session_expired");
+    let next = refresh(&server, &first).await.json()["data"].clone();
+    assert_eq!(server.get("/users/me", &token(&next)).await.status, 200);
+}
+
+#[tokio::test]
+async fn a_session_expires() {
+    let machine = Machine::default();
+    let server = machine.server().await;
+    let first = server.register("alice@example.com").await;
+    machine.pass(7 * DAY - 1_000);
+    let last = refresh(&server, &first).await.json()["data"].clone();
+    machine.pass(1_000);
+    assert_eq!(refresh(&server, &last).await.status, 401);
+    assert_eq!(server.get("/users/me", &token(&last)).await.status, 401);
+    server.log_in("alice@example.com").await;
 }

@@ -75,7 +75,9 @@ async fn a_large_head_results_in_an_error_response_over_http_2_too() {
 
 #[tokio::test]
 async fn options_without_a_path_concerns_the_whole_server() {
-    let server = Running::of(test_app(|_| {})).await;
+    // `OPTIONS` waits for the actors, which this application lacks.
+    let app = test_app(|settings| settings.timeouts.request = std::time::Duration::from_secs(1));
+    let server = Running::of(app).await;
     let send = async |head: &str| {
         let request = format!("{head}\r\nhost: a\r\nconnection: close\r\n\r\n0\r\n\r\n");
         server.send(request.as_bytes()).await

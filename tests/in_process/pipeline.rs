@@ -26,7 +26,7 @@ async fn a_valid_request_receives_the_envelope() {
     assert_eq!(answer.json(), serde_json::json!({"success": true, "data": {"firstLine": "hello"}}));
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn every_response_has_the_common_headers() {
     let app = test_app(|_| {});
     let answers = [
@@ -116,7 +116,7 @@ async fn the_forwarded_address_of_a_trusted_proxy_is_used() {
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn unknown_paths_and_methods_result_in_404_and_405() {
     let app = test_app(|_| {});
     send(&app, get("/nowhere"), "").await.expect_error(404, "resource_not_found");
@@ -288,7 +288,7 @@ async fn the_clients_request_id_comes_back() {
     assert!(answer.header("x-request-id").starts_with("req_01"));
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn only_operators_may_use_operator_endpoints() {
     send(&test_app(|_| {}), get("/notes/1"), "").await.expect_error(401, "authentication_required");
 }
