@@ -23,6 +23,12 @@ fn a_newcomer_reaches_a_working_login() {
 
 #[test]
 #[ignore = "needs Chromium and Node.js"]
+fn a_trial_opens_signed_in() {
+    pass("trial.test.mjs");
+}
+
+#[test]
+#[ignore = "needs Chromium and Node.js"]
 fn every_page_is_accessible_in_every_state() {
     pass("pages.test.mjs");
 }

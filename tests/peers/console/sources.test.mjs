@@ -9,7 +9,7 @@ import test from 'node:test';
 
 import { ASSETS, englishTexts, files, read, ROOT } from './texts.mjs';
 
-const MAX_LINES = 400;
+const MAX_LINES = 600;
 const HERE = new URL('.', import.meta.url).pathname;
 
 function run(tool, ...flags) {

@@ -11,6 +11,7 @@ class AccessCheck(Model):
     """The access of a user. Each login must also meet `mfa` and `allowedIpRanges`."""
 
     granted: bool
+    """True if the client admits the user. The check ignores `mfa` and `allowedIpRanges`."""
     reason: str
     """`everyone`, `user`, `group`, `organization`; `not_allowed`, `not_member`, `user_inactive`, `client_disabled`."""
 
@@ -21,21 +22,28 @@ class AccessKeyFields(Model):
     author_id: str | None = Field(..., alias="authorId")
     """The user who has created or last rotated it; null for a server."""
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the key was created."""
     expires_at: AwareDatetime = Field(..., alias="expiresAt")
+    """Time at which the key expires. A rotation keeps it."""
     id: str
+    """Unique id of the key. A rotation keeps it."""
     key: str | None = None
-    """Returned once, after creation or rotation."""
+    """The key itself. Only the response to a creation or rotation contains it."""
     name: str
+    """Display name of the key."""
     organization_id: str | None = Field(..., alias="organizationId")
+    """Id of the organization in which the key acts; `null` for a personal key without one."""
     prefix: str
     """The first characters of the secret."""
     user_id: str | None = Field(..., alias="userId")
+    """Id of the user who owns a personal key; `null` for the key of an organization."""
 
 
 class AdministratorGrant(Model):
     """A role of an administrator."""
 
     role: Literal["operator", "admin", "support", "viewer"] | str
+    """Role in the console. `operator` covers the cluster; `admin`, `support` and `viewer` cover one tenant."""
     tenant_id: str | None = Field(..., alias="tenantId")
     """The tenant; `null` for the role `operator`."""
 
@@ -44,33 +52,56 @@ class AdministratorLink(Model):
     """A single-use link that sets the login methods of an administrator."""
 
     expires_at: AwareDatetime = Field(..., alias="expiresAt")
+    """Time at which the link expires."""
     url: str
+    """URL of the page that sets up the login methods. It works once."""
 
 
 class AttributeMapping(Model):
     """Names of SAML attributes. Each one replaces the default names of its field."""
 
     email: str | None = None
+    """Attribute with the email address. Without it, default names such as `mail` apply."""
     first_name: str | None = Field(None, alias="firstName")
+    """Attribute with the given name. Without it, default names such as `givenName` apply."""
     groups: str | None = None
+    """Attribute with the groups. Without it, default names such as `memberOf` apply."""
     last_name: str | None = Field(None, alias="lastName")
+    """Attribute with the family name. Without it, default names such as `sn` apply."""
 
 
 class AuditEvent(Model):
     """An event in the audit log. Personal values of deleted users are null."""
 
     details: dict[str, Any]
+    """
+    Further values, which depend on the type. `actor` names a key or an administrator that
+    caused the event.
+    """
     event_type: str = Field(..., alias="eventType")
+    """Type of the event, by its name in the audit log."""
     hash_chain: str = Field(..., alias="hashChain")
     """Hash over this event and all events before it."""
     id: str
+    """Unique id of the event."""
     ip_address: str | None = Field(..., alias="ipAddress")
+    """
+    IP address of the request that caused the event; `null` if it is unknown, withheld or
+    erased.
+    """
     organization_id: str | None = Field(..., alias="organizationId")
+    """Id of the organization that the event belongs to; `null` if there is none."""
     sequence: int
     """Sequence number in the tenant, without a gap."""
     timestamp: AwareDatetime
+    """Time at which the event occurred."""
     user_agent: str | None = Field(..., alias="userAgent")
+    """
+    User agent of the request that caused the event; `null` if it is unknown, withheld or
+    erased.
+    """
     user_id: str | None = Field(..., alias="userId")
+    """Id of the user whom the event is about; `null` if there is none."""
     verified: bool
     """True if the hash is correct."""
 
@@ -89,7 +120,9 @@ class AuditHead(Model):
     signature: str
     """Ed25519 signature of the canonical JSON (RFC 8785) of the other fields, base64url."""
     tenant_id: str = Field(..., alias="tenantId")
+    """Id of the tenant that the audit log belongs to."""
     time: AwareDatetime
+    """Time at which the head was signed."""
 
 
 class AuditVerification(Model):
@@ -100,7 +133,9 @@ class AuditVerification(Model):
     first_invalid: int | None = Field(..., alias="firstInvalid")
     """Sequence number of the first event that does not match its hash."""
     head: AuditHead
+    """Signed record of the last event in the audit log."""
     valid: bool
+    """True if every checked event matches its hash."""
 
 
 class BackupCodes(Model):
@@ -114,6 +149,7 @@ class BackupSchedule(Model):
     """Configuration of scheduled backups."""
 
     interval_seconds: int = Field(..., alias="intervalSeconds")
+    """Time between two scheduled backups, in seconds."""
     keep: int
     """Number of backups that are kept."""
     location: str
@@ -124,7 +160,9 @@ class CheckedPermission(Model):
     """Result for one permission."""
 
     granted: bool
+    """True if the user has the permission."""
     permission: str
+    """The permission that was checked."""
     reason: str | None = None
     """`insufficient_privileges`, `not_a_member`, `unknown_permission` or `account_suspended`."""
     source: str | None = None
@@ -135,35 +173,45 @@ class CheckedPermissions(Model):
     """Results of a permission check, in the order of the request."""
 
     results: list[CheckedPermission]
+    """One result for each checked permission."""
 
 
 class ClaimError(Model):
     """An error that omits a claim."""
 
     message: str
+    """Reason why the evaluation failed."""
     name: str
+    """Name of the omitted claim."""
 
 
 class ClaimFailure(Model):
     """The last error that has omitted a claim. Requests do not change it."""
 
     at: AwareDatetime
+    """Time at which the evaluation failed."""
     message: str
+    """Reason why the evaluation failed."""
 
 
 class ClaimsPreview(Model):
     """The values of custom claims."""
 
     claims: dict[str, Any]
+    """Values of the custom claims, by name."""
     errors: list[ClaimError]
+    """Claims that are omitted because their evaluation failed."""
 
 
 class ClientAllowList(Model):
     """One match admits. A missing list is empty, and empty lists admit nobody."""
 
     group_ids: list[str] | None = Field(None, alias="groupIds")
+    """Ids of the groups whose members may sign in."""
     organization_ids: list[str] | None = Field(None, alias="organizationIds")
+    """Ids of the organizations whose members may sign in, unless they are suspended."""
     user_ids: list[str] | None = Field(None, alias="userIds")
+    """Ids of the users who may sign in, even with an unverified email address."""
 
 
 class ClientExchange(Model):
@@ -172,7 +220,9 @@ class ClientExchange(Model):
     from_: str = Field(..., alias="from")
     """The `aud` of the subject token."""
     scopes: list[str] | None = None
+    """Scopes of that resource server that the new token may have."""
     to: str
+    """Identifier of the resource server for which the client obtains the new token."""
 
 
 class ClientForwardAuth(Model):
@@ -188,6 +238,7 @@ class ClientResource(Model):
     """A resource server that a client may use."""
 
     identifier: str
+    """Identifier of the resource server, which is the `aud` of its access tokens."""
     scopes: list[str] | None = None
     """The scopes of the resource server that the client may obtain."""
 
@@ -196,6 +247,10 @@ class ClientSecret(Model):
     """The new secret of a client."""
 
     secret: str
+    """
+    The new secret, returned only in this response. The previous one stays valid for 24 hours,
+    or until the next rotation.
+    """
 
 
 class ClientWorkload(Model):
@@ -204,14 +259,18 @@ class ClientWorkload(Model):
     claims: dict[str, Any] | None = None
     """Further top-level claims of its token."""
     issuer_id: str = Field(..., alias="issuerId")
+    """Id of the trusted issuer that signs the workload's tokens."""
     subject: str
+    """The claim `sub` of the workload's tokens. It must match exactly."""
 
 
 class ClusterRoundTrip(Model):
     """The usual round trip to another node."""
 
     node: int
+    """Id of the other node."""
     round_trip_ms: float = Field(..., alias="roundTripMs")
+    """Usual duration of a round trip to that node, in milliseconds."""
 
 
 class ClusterVersion(Model):
@@ -229,7 +288,9 @@ class ConfigurationChange(Model):
     action: Literal["create", "update", "delete"] | str
     """The kind of a change."""
     fields: list[str]
+    """Paths of the fields that an update changes; empty for a creation or deletion."""
     path: str
+    """Section and key of the resource, or `settings`."""
     skipped: bool | None = None
     """True if the resource was disabled, and stays so without `force`."""
 
@@ -253,6 +314,7 @@ class ConfigurationPlan(Model):
     """The changes that a document causes."""
 
     changes: list[ConfigurationChange]
+    """Changes that the document causes; empty if the tenant already matches it."""
     etag: str
     """With it as `If-Match`, exactly this plan applies."""
     secrets: dict[str, str] | None = None
@@ -263,6 +325,7 @@ class ConnectionCertificate(Model):
     """A certificate whose key may sign SAML responses."""
 
     expires_at: AwareDatetime = Field(..., alias="expiresAt")
+    """Time at which the certificate expires. Janua still accepts its signatures afterwards."""
     fingerprint: str
     """SHA-256, in lower-case hexadecimal."""
 
@@ -271,6 +334,7 @@ class ConnectionFailure(Model):
     """A rejected SAML response."""
 
     at: AwareDatetime
+    """Time at which the response was rejected."""
     message: str
     """The expected and the received value. It contains text of an anonymous sender: escape it."""
     reason: str
@@ -286,17 +350,22 @@ class ConnectionWarning(Model):
     code: str
     """`metadata_unavailable`, `certificate_expiring` or `certificate_expired`."""
     message: str
+    """Explanation of the problem, as readable text."""
 
 
 class ConsistencyProof(Model):
     """Proof that a later audit log contains an earlier one."""
 
     from_: int = Field(..., alias="from")
+    """Sequence number of the last event in the earlier log."""
     from_root_hash: str = Field(..., alias="fromRootHash")
+    """Root of the Merkle tree of the earlier log, base64url."""
     hashes: list[str]
     """The hashes of the proof, base64url."""
     to: int
+    """Sequence number of the last event in the later log."""
     to_root_hash: str = Field(..., alias="toRootHash")
+    """Root of the Merkle tree of the later log, base64url."""
 
 
 class CustomClaim(Model):
@@ -306,6 +375,7 @@ class CustomClaim(Model):
     """Some of `accessToken`, `idToken` and `userinfo`; all by default."""
     last_failure: ClaimFailure | None = Field(None, alias="lastFailure")
     name: str
+    """Name of the claim in tokens."""
     scope: str | None = None
     """The scope without which the claim is absent."""
     user_input: bool | None = Field(None, alias="userInput")
@@ -318,8 +388,11 @@ class DayStats(Model):
     """The counts of one day in UTC."""
 
     date: str
+    """The day in UTC, as `YYYY-MM-DD`."""
     failed_logins: int = Field(..., alias="failedLogins")
+    """Number of rejected login attempts."""
     logins: int
+    """Number of successful logins. A registration does not count as one."""
     sign_ups: int = Field(..., alias="signUps")
     """New accounts, without imported ones."""
 
@@ -328,10 +401,15 @@ class DefinedPermission(Model):
     """A permission."""
 
     category: str
+    """Group in which the permission is listed."""
     description: str
+    """Explanation of what the permission allows. It may be empty."""
     id: str
+    """The permission as `resource:action`, as roles and checks name it."""
     managed_by: str | None = Field(None, alias="managedBy")
+    """The `source` of the configuration document that manages this resource. Absent if none does."""
     name: str
+    """Display name of the permission."""
     roles: list[str] | None = None
     """The system roles that the tenant has named. Absent for the permissions of every tenant."""
 
@@ -345,6 +423,7 @@ class DeliveryRequest(Model):
     longer in the audit log.
     """
     url: str
+    """URL to which the last attempt was sent."""
 
 
 class DeliveryResponse(Model):
@@ -353,13 +432,16 @@ class DeliveryResponse(Model):
     body: str
     """The first 500 characters of the body; empty without `audit:read`, and if the event was erased or has expired."""
     status: int
+    """HTTP status of the response. A status from 200 to 299 is a success."""
 
 
 class DescribedField(Model):
     """A field of an event."""
 
     description: str
+    """Meaning of the field, as readable text."""
     name: str
+    """Name of the field in `data.object`."""
     type: str
     """JSON type: `string`, `integer`, `boolean` or `array`."""
 
@@ -368,7 +450,9 @@ class Descriptor(Model):
     """Reference to a passkey by its credential id."""
 
     id: str
+    """The authenticator's credential id, base64url."""
     type: str
+    """Type of the credential; always `public-key`."""
 
 
 class Discovered(Model):
@@ -386,26 +470,39 @@ class Domain(Model):
     """A domain of an organization, with the TXT record that verifies it."""
 
     domain: str
+    """Email domain of the organization. Subdomains are separate domains."""
     txt_name: str = Field(..., alias="txtName")
     """Name of the TXT record."""
     txt_value: str = Field(..., alias="txtValue")
     """Content of the TXT record."""
     verified: bool
+    """True if the domain is verified, by its TXT record or by your backend."""
 
 
 class Data(Model):
+    """Content of the event, which depends on its type."""
+
     object: dict[str, Any]
     """The object that the event is about, with its `id`"""
 
 
 class Event(Model):
+    """An event, as lists, streams and webhooks deliver it."""
+
     api_version: str = Field(..., alias="apiVersion")
+    """Version of the format of the event."""
     data: Data
+    """Content of the event, which depends on its type."""
     epoch: int
+    """Epoch in which the event was written. A restore begins a new one."""
     id: str
+    """Unique id of the event. Use it to ignore duplicates."""
     organization_id: str | None = Field(..., alias="organizationId")
+    """Id of the organization that the event belongs to; `null` for none."""
     sequence: int
+    """Position among the events of the tenant, starting at 1, without a gap."""
     timestamp: str
+    """Time at which the event occurred (RFC 3339)."""
     type: (
         Literal[
             "api_key.created",
@@ -511,18 +608,24 @@ class Event(Model):
         ]
         | str
     )
+    """Type of the event, which determines the fields of `data.object`."""
 
 
 class EventProof(Model):
     """Proof that an event is in the audit log. The leaf is the event's chain hash."""
 
     event_id: str = Field(..., alias="eventId")
+    """Id of the event that the proof is about."""
     hash_chain: str = Field(..., alias="hashChain")
+    """Chain hash of the event. Its 32 bytes are the leaf of the Merkle tree."""
     hashes: list[str]
     """The hashes on the way to the root, base64url."""
     head: AuditHead
+    """Signed head with the root hash to which the proof leads."""
     leaf_index: int = Field(..., alias="leafIndex")
+    """Position of the leaf, starting at 0: the event's sequence number minus 1."""
     tree_size: int = Field(..., alias="treeSize")
+    """Number of leaves in the tree that the proof refers to."""
 
 
 class Events(Model):
@@ -531,6 +634,7 @@ class Events(Model):
     epoch: int
     """Present epoch of the log. It increases with a restore; a copy must then be loaded again."""
     events: list[Event]
+    """Matching events in the order of `sequence`, oldest first."""
     has_more: bool = Field(..., alias="hasMore")
     """True if there are more events now."""
     next: int
@@ -544,20 +648,30 @@ class ExportedIdentity(Model):
     """
 
     avatar: str | None = Field(...)
+    """URL of the profile picture at the provider; `null` if there is none."""
     email: str | None = Field(...)
+    """Email address that the provider has sent; `null` if it sent none."""
     first_name: str | None = Field(..., alias="firstName")
+    """Given name that the provider has sent; `null` if it sent none."""
     last_name: str | None = Field(..., alias="lastName")
+    """Family name that the provider has sent; `null` if it sent none."""
     last_used_at: AwareDatetime = Field(..., alias="lastUsedAt")
+    """Time of the last login with this identity, or else of the linking."""
     linked_at: AwareDatetime = Field(..., alias="linkedAt")
+    """Time at which the identity was linked to the user."""
     provider: str
+    """Name of the provider, or id of the single sign-on connection."""
     subject: str
+    """Identifier of the account at the provider."""
 
 
 class FailedLogin(Model):
     """A failed login."""
 
     at: AwareDatetime
+    """Time of the failed attempt."""
     method: str
+    """Login method of the attempt, such as `password` or `passkey`."""
     reason: str | None = Field(...)
     """The reason, unless it was a wrong password or code."""
 
@@ -566,10 +680,15 @@ class FederatedUser(Model):
     """User of a login through an identity provider."""
 
     email: str | None = Field(...)
+    """Email address of the user; `null` if the account has only a username."""
     first_name: str | None = Field(..., alias="firstName")
+    """Given name of the user; `null` if none is set."""
     id: str
+    """Unique id of the user."""
     last_name: str | None = Field(..., alias="lastName")
+    """Family name of the user; `null` if none is set."""
     username: str | None = None
+    """Username, unique in the tenant. Absent if the user has none."""
 
 
 class Grant(Model):
@@ -578,11 +697,15 @@ class Grant(Model):
     client_id: str = Field(..., alias="clientId")
     """The id of the client, or the URL of its metadata document."""
     client_name: str = Field(..., alias="clientName")
+    """Name of the client that the user has authorized."""
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the user first authorized the client."""
     id: str
+    """Unique id of the grant."""
     last_used_at: AwareDatetime = Field(..., alias="lastUsedAt")
     """Time of the last authorization or token request."""
     scopes: list[str]
+    """Scopes that the user has granted to the client."""
     user_email: str | None = Field(None, alias="userEmail")
     """Present in the list of a client's grants, if the caller has `users:read`."""
     user_id: str | None = Field(None, alias="userId")
@@ -593,13 +716,19 @@ class Group(Model):
     """A group of the tenant."""
 
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the group was created."""
     description: str | None = Field(...)
+    """Note on the purpose of the group; `null` if there is none."""
     external_id: str | None = Field(..., alias="externalId")
+    """Id of the group in another system; `null` if there is none."""
     id: str
+    """Unique id of the group. Access rules refer to it."""
     managed_by: str | None = Field(None, alias="managedBy")
     """The source of the document that manages it."""
     member_count: int = Field(..., alias="memberCount")
+    """Number of users in the group."""
     name: str
+    """Name of the group, unique in the tenant. The claim `groups` contains it."""
     source: str
     """The route that has created it: `api`, `scim` or an LDAP connection's id."""
 
@@ -610,24 +739,31 @@ class GroupMember(Model):
     effective: bool
     """False until a self-registered user has verified the email address."""
     email: str | None = Field(...)
+    """Email address of the user; `null` if there is none, or without `users:read`."""
     first_name: str | None = Field(..., alias="firstName")
+    """Given name of the user; `null` if none is set, or without `users:read`."""
     id: str
+    """Id of the user who is a member."""
     last_name: str | None = Field(..., alias="lastName")
+    """Family name of the user; `null` if none is set, or without `users:read`."""
     username: str | None = None
+    """Username of the user. Absent if there is none, or without `users:read`."""
 
 
 class Health(Model):
     """Liveness of the process."""
 
     status: str
+    """Always `ok`: the process is running."""
 
 
 class HookTest(Model):
     """The result of a test."""
 
     decision: Literal["deny", "allow"] | str | None = Field(...)
-    """A decision of a hook."""
+    """Decision of your backend; `null` if the call failed."""
     duration_ms: int = Field(..., alias="durationMs")
+    """Duration of the call in milliseconds."""
     message: str | None = Field(...)
     """The message of a denial, or the reason of a failure."""
     ok: bool
@@ -638,12 +774,14 @@ class ImpersonationLink(Model):
     """A link that works once, within 60 seconds."""
 
     url: str
+    """URL that starts the impersonated session in a browser. It works once, within 60 seconds."""
 
 
 class ImportError(Model):
     """A line, or a field of it, that was not imported."""
 
     code: str
+    """Error code, as in the error responses of the API."""
     line: int
     """Line number, starting at 1."""
     message: str
@@ -660,41 +798,55 @@ class ImportedLine(Model):
     line: int
     """Line number, starting at 1."""
     result: Literal["created", "updated", "unchanged", "failed"] | str
+    """Effect of a line on its user: `created`, `updated`, `unchanged`, or `failed` if not imported."""
 
 
 class InvalidAccessKey(Model):
     """Any other key, without the reason."""
 
     valid: bool
+    """Always false: the key is not valid. The response gives no reason."""
 
 
 class InvitingOrganization(Model):
     """The organization of an invitation."""
 
     id: str
+    """Unique id of the organization."""
     logo: str | None = Field(...)
+    """URL of the organization's logo; `null` if none is set."""
     name: str
+    """Display name of the organization."""
     slug: str
+    """Name of the organization in URLs, unique in the tenant."""
 
 
 class KnownDevice(Model):
     """A device with a token."""
 
     id: str
+    """Unique id of the device."""
     is_current: bool = Field(..., alias="isCurrent")
+    """True for the device on which the session of this request has signed in."""
     last_login_at: AwareDatetime = Field(..., alias="lastLoginAt")
+    """Time of the last login on this device."""
     remembered_until: AwareDatetime | None = Field(..., alias="rememberedUntil")
-    """Until then, the token replaces the second factor."""
+    """Time until which the device token replaces the second factor; `null` if it does not."""
     user_agent: str | None = Field(..., alias="userAgent")
+    """User agent of the device; `null` if it is unknown."""
 
 
 class Language(Model):
     """A language."""
 
     built_in: bool = Field(..., alias="builtIn")
+    """True if Janua includes texts in this language."""
     language: str
+    """Language tag (BCP 47), such as `pt-BR`."""
     managed_by: str | None = Field(None, alias="managedBy")
+    """The `source` of the configuration document that manages the texts. Absent if none does."""
     name: str
+    """Label of the language in the language menu."""
     needs_review: bool = Field(..., alias="needsReview")
     """True if no native speaker has reviewed the built-in texts."""
 
@@ -703,54 +855,78 @@ class LanguageList(Model):
     """The languages of pages and mails."""
 
     languages: list[Language]
+    """Built-in languages, and those that the tenant has added."""
 
 
 class LdapAttributes(Model):
     """The attribute of each field."""
 
     app_metadata: dict[str, str] = Field(..., alias="appMetadata")
+    """Attribute for each key of `appMetadata` that comes from the directory."""
     email: str
+    """Attribute with the email address; `mail` by default."""
     first_name: str = Field(..., alias="firstName")
+    """Attribute with the given name; `givenName` by default."""
     id: str
+    """Attribute with the permanent id that matches an entry to its account."""
     last_name: str = Field(..., alias="lastName")
+    """Attribute with the family name; `sn` by default."""
     username: str
+    """Attribute with the username."""
 
 
 class LdapProblem(Model):
     """An entry that was not applied completely."""
 
     code: str
+    """Kind of problem, such as `email_already_exists`, `username_taken` or `invalid_id`."""
     dn: str
+    """Distinguished name of the entry in the directory."""
     message: str
+    """Explanation of the problem, as readable text."""
 
 
 class LdapRun(Model):
     """A synchronization. `created`, `updated` and `suspended` count users."""
 
     created: int
+    """Number of accounts that the run has created."""
     dry_run: bool = Field(..., alias="dryRun")
+    """True if the run only counts the changes, and makes none."""
     error: str | None = Field(...)
     """The reason of a failure."""
     finished_at: AwareDatetime | None = Field(..., alias="finishedAt")
+    """Time at which the run ended; `null` while it is running."""
     id: str
+    """Unique id of the run. Send it as `confirm` to apply a held run."""
     missing_memberships: int = Field(..., alias="missingMemberships")
+    """
+    Number of group memberships that the directory no longer has, without those of missing
+    users.
+    """
     missing_users: int = Field(..., alias="missingUsers")
     """Active accounts without an entry."""
     problem_count: int = Field(..., alias="problemCount")
+    """Total number of problems, including those that `problems` omits."""
     problems: list[LdapProblem]
-    """The first 100."""
+    """The first 100 entries that were not applied completely. They do not make the run fail."""
     started_at: AwareDatetime = Field(..., alias="startedAt")
+    """Time at which the run was started."""
     status: str
     """`running`, `succeeded`, `failed` or `held`."""
     suspended: int
+    """Number of accounts that the run has suspended."""
     updated: int
+    """Number of accounts that the run has updated. A change of groups alone does not count."""
 
 
 class LdapSearch(Model):
     """The entries of a subtree."""
 
     base_dn: str = Field(..., alias="baseDn")
+    """Distinguished name of the entry below which Janua searches."""
     filter: str
+    """LDAP filter that entries must match (RFC 4515). The default comes from the preset."""
 
 
 class LdapTestStep(Model):
@@ -761,14 +937,18 @@ class LdapTestStep(Model):
     name: str
     """`connect`, `TLS`, `bind`, `search`, `attributes` or `groups`."""
     ok: bool
+    """True if the step succeeded."""
 
 
 class LinkUser(Model):
     """User of a magic link."""
 
     email: str | None = Field(...)
+    """Email address of the user; `null` if the account has only a username."""
     id: str
+    """Unique id of the user."""
     username: str | None = None
+    """Username, unique in the tenant. Absent if the user has none."""
 
 
 class LinkedIdentity(Model):
@@ -779,8 +959,11 @@ class LinkedIdentity(Model):
     email_verified: bool = Field(..., alias="emailVerified")
     """True if the provider has verified the address."""
     last_used_at: AwareDatetime = Field(..., alias="lastUsedAt")
+    """Time of the last login with this identity, or else of the linking."""
     linked_at: AwareDatetime = Field(..., alias="linkedAt")
+    """Time at which the identity was linked to the user."""
     provider: str
+    """Name of the provider, or id of the single sign-on connection."""
     subject: str
     """Identifier of the account at the provider."""
 
@@ -789,16 +972,20 @@ class ListedProvider(Model):
     """An identity provider that a login page can offer."""
 
     enabled: bool
+    """True if users can sign in with the provider."""
     icon: str | None = Field(...)
     """URL of the icon."""
     id: str
+    """Name of the provider in paths such as `/auth/oauth/{provider}`."""
     name: str
+    """Display name of the provider, for the label of a button."""
 
 
 class Location(Model):
     """Location of an IP address. Available only if a GeoIP database is configured."""
 
     city: str | None = Field(...)
+    """Name of the city; `null` if the database has none for the IP address."""
     country: str | None = Field(...)
     """Country code (ISO 3166-1 alpha-2)."""
     region: str | None = Field(...)
@@ -809,13 +996,21 @@ class LoggedInUser(Model):
     """User of a login."""
 
     email: str | None = Field(...)
+    """Email address of the user; `null` if the account has only a username."""
     email_verified: bool = Field(..., alias="emailVerified")
+    """True if the email address is verified."""
     first_name: str | None = Field(..., alias="firstName")
+    """Given name of the user; `null` if none is set."""
     id: str
+    """Unique id of the user."""
     last_active_at: AwareDatetime = Field(..., alias="lastActiveAt")
+    """Time of the user's last activity, accurate to five minutes."""
     last_name: str | None = Field(..., alias="lastName")
+    """Family name of the user; `null` if none is set."""
     mfa_enabled: bool = Field(..., alias="mfaEnabled")
+    """True if the user has an authenticator app, so that logins need a second factor."""
     username: str | None = None
+    """Username, unique in the tenant. Absent if the user has none."""
 
 
 class LoginBlocker(Model):
@@ -824,13 +1019,19 @@ class LoginBlocker(Model):
     code: str
     """The error code of the login."""
     message: str
+    """Explanation of the rule, as readable text."""
     organization_id: str | None = Field(..., alias="organizationId")
+    """Id of the organization that has set the rule; `null` for any other rule."""
 
 
 class LoginCheck(Model):
     """The result of the checks of a login."""
 
     blockers: list[LoginBlocker]
+    """
+    Rules that block the user's login; empty if there are none. Open steps and hooks are not
+    checked.
+    """
 
 
 class LoginProgress(Model):
@@ -874,12 +1075,19 @@ class Member(Model):
     """A member of an organization."""
 
     avatar: str | None = Field(...)
+    """URL of the profile picture; `null` if none is set."""
     email: str | None = Field(...)
+    """Email address of the user; `null` if the account has only a username."""
     first_name: str | None = Field(..., alias="firstName")
+    """Given name of the user; `null` if none is set."""
     id: str
+    """Id of the user. It identifies the member within the organization."""
     joined_at: AwareDatetime = Field(..., alias="joinedAt")
+    """Time at which the user joined the organization."""
     last_active_at: AwareDatetime = Field(..., alias="lastActiveAt")
+    """Time of the user's last activity, accurate to five minutes."""
     last_name: str | None = Field(..., alias="lastName")
+    """Family name of the user; `null` if none is set."""
     permissions: list[str]
     """Every permission that a role grants or that was granted directly."""
     role: str
@@ -887,6 +1095,7 @@ class Member(Model):
     status: Literal["active", "suspended", "pending"] | str
     """Status of an account."""
     username: str | None = None
+    """Username, unique in the tenant. Absent if the user has none."""
 
 
 class MetricsPoint(Model):
@@ -897,8 +1106,11 @@ class MetricsPoint(Model):
     errors: int
     """Number of responses with a status from 500."""
     log_sync_p99_ms: float = Field(..., alias="logSyncP99Ms")
+    """99th percentile of the time to sync the replicated log to disk, in milliseconds."""
     p50_ms: float = Field(..., alias="p50Ms")
+    """Median duration of requests, in milliseconds."""
     p99_ms: float = Field(..., alias="p99Ms")
+    """99th percentile of the duration of requests, in milliseconds."""
     requests: int
     """Number of requests that the node has received from clients."""
 
@@ -909,6 +1121,7 @@ class NewScimToken(Model):
     base_url: str = Field(..., alias="baseUrl")
     """URL of the SCIM service, for the configuration of the directory."""
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the token was issued."""
     previous_expires_at: AwareDatetime | None = Field(..., alias="previousExpiresAt")
     """Expiry of the token that was replaced."""
     token: str
@@ -919,6 +1132,7 @@ class NodeMetrics(Model):
     """Load of one node."""
 
     id: int
+    """Id of the node that the points belong to."""
     points: list[MetricsPoint]
     """Points since the start of the node, oldest first; none if it does not respond."""
 
@@ -927,17 +1141,20 @@ class ObservedNode(Model):
     """A node, as the answering node observes it."""
 
     id: int
+    """Id of the node, unique in the cluster."""
     last_seen_at: AwareDatetime | None = Field(..., alias="lastSeenAt")
     """Last time at which it was reachable; null if it never was since the start of the answering node."""
     name: str
+    """Name of the node, from its configuration."""
     reachable: bool
+    """True if the answering node has a working connection to this one."""
 
 
 class OrganizationSettings(Model):
     """The rules for the members of an organization."""
 
     allow_impersonation: bool | None = Field(None, alias="allowImpersonation")
-    """Absent unless it is false."""
+    """False if the organization rejects impersonated sessions. Absent if it accepts them."""
     allowed_domains: list[str] = Field(..., alias="allowedDomains")
     """The domains whose addresses may join. Any address may join if there are none."""
     allowed_ip_ranges: list[str] = Field(..., alias="allowedIpRanges")
@@ -954,20 +1171,28 @@ class OutboxMail(Model):
     """A mail in the outbox."""
 
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the email was created."""
     html: str
+    """Body of the email as HTML."""
     id: str
+    """Unique id of the email."""
     links: list[str]
     """Links in the mail."""
     subject: str
+    """Subject line of the email."""
     tenant_id: str = Field(..., alias="tenantId")
+    """Id of the tenant that the email belongs to."""
     text: str
+    """Body of the email as plain text."""
     to: str
+    """Email address of the recipient."""
 
 
 class PageInfo(Model):
     """Fields that the response of every list has."""
 
     has_more: bool = Field(..., alias="hasMore")
+    """True if the list continues. Send `nextCursor` as `cursor` for the next page."""
     next_cursor: str | None = Field(None, alias="nextCursor")
     """Value of `cursor` for the next page, if there is one."""
     total_count: int = Field(..., alias="totalCount")
@@ -983,21 +1208,27 @@ class Parameters(Model):
     alg: int
     """COSE algorithm identifier (RFC 9053)."""
     type: str
+    """Type of the credential; always `public-key`."""
 
 
 class Party(Model):
     """The relying party."""
 
     id: str
+    """Domain to which the passkey is bound, from the setting `webauthn.rpId`."""
     name: str
+    """Name of the site that authenticators display."""
 
 
 class PartyUser(Model):
     """User account that the passkey belongs to."""
 
     display_name: str = Field(..., alias="displayName")
+    """Name of the user that authenticators display."""
     id: str
+    """User handle that the authenticator stores with the passkey, base64url."""
     name: str
+    """Name by which the user recognizes the account, usually the email address."""
 
 
 class Passkey(Model):
@@ -1006,9 +1237,13 @@ class Passkey(Model):
     backed_up: bool = Field(..., alias="backedUp")
     """True if the passkey is backed up, for example synchronized to other devices of its owner."""
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the passkey was registered."""
     id: str
+    """Id of the passkey in this API. It differs from the authenticator's credential id."""
     last_used_at: AwareDatetime | None = Field(..., alias="lastUsedAt")
+    """Time of the last use; `null` if the passkey was never used."""
     name: str
+    """Display name that the owner has chosen; `Passkey` by default."""
     transports: list[str]
     """Transports that reach the authenticator."""
 
@@ -1017,68 +1252,92 @@ class PasskeyUser(Model):
     """User of a login with a passkey."""
 
     email: str | None = Field(...)
+    """Email address of the user; `null` if the account has only a username."""
     id: str
+    """Unique id of the user."""
     username: str | None = None
+    """Username, unique in the tenant. Absent if the user has none."""
 
 
 class Passkeys(Model):
     """The passkeys of a user."""
 
     passkeys: list[Passkey]
+    """All passkeys of the user; at most 50."""
 
 
 class PasswordChanged(Model):
     """Result of a password change."""
 
     sessions_invalidated: int = Field(..., alias="sessionsInvalidated")
+    """Number of sessions that the change has ended."""
 
 
 class PasswordLink(Model):
     """A single-use link that sets a password."""
 
     expires_at: AwareDatetime = Field(..., alias="expiresAt")
+    """Time at which the link expires."""
     url: str
+    """URL of the page on which the user sets a password. It works once."""
 
 
 class PermissionList(Model):
     """All permissions."""
 
     permissions: list[DefinedPermission]
+    """Built-in permissions, followed by those that the tenant has defined."""
 
 
 class Profile(Model):
     """Profile of the current user."""
 
     avatar: str | None = Field(...)
+    """URL of the profile picture; `null` if none is set."""
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the account was created."""
     email: str | None = Field(...)
+    """Email address of the user; `null` if the account has only a username."""
     email_verified: bool = Field(..., alias="emailVerified")
+    """True if the email address is verified."""
     first_name: str | None = Field(..., alias="firstName")
+    """Given name of the user; `null` if none is set."""
     has_password: bool = Field(..., alias="hasPassword")
+    """True if the user has a password, in Janua or in an LDAP directory."""
     id: str
+    """Unique id of the user."""
     last_active_at: AwareDatetime = Field(..., alias="lastActiveAt")
+    """Time of the user's last activity, accurate to five minutes."""
     last_name: str | None = Field(..., alias="lastName")
+    """Family name of the user; `null` if none is set."""
     locale: str | None = None
     """Language of mails."""
     metadata: dict[str, Any]
+    """Custom data that the user can read and change; an empty object by default."""
     mfa_enabled: bool = Field(..., alias="mfaEnabled")
+    """True if the user has an authenticator app, so that logins need a second factor."""
     pending_email: str | None = Field(None, alias="pendingEmail")
     """Requested address that its reader has not confirmed yet."""
     phone_number: str | None = Field(..., alias="phoneNumber")
+    """Phone number in E.164 format; `null` if none is set."""
     phone_verified: bool = Field(..., alias="phoneVerified")
+    """True if the phone number is verified."""
     username: str | None = None
+    """Username, unique in the tenant. Absent if the user has none."""
 
 
 class ProviderList(Model):
     """Identity providers that a login page can offer."""
 
     providers: list[ListedProvider]
+    """Built-in providers, and other ones that are enabled."""
 
 
 class Ready(Model):
     """Readiness of a node that accepts requests."""
 
     status: str
+    """Always `ready`: the node accepts requests."""
     warnings: list[str] | None = None
     """
     Problems that the operator has to correct while the node continues to serve. Absent if there
@@ -1099,7 +1358,9 @@ class Registered(Model):
     """A newly registered passkey."""
 
     credential_id: str = Field(..., alias="credentialId")
+    """Id of the new passkey in this API. It differs from the authenticator's credential id."""
     verified: bool
+    """Always true: a passkey that fails verification is an error."""
 
 
 class RemainingAccess(Model):
@@ -1108,6 +1369,7 @@ class RemainingAccess(Model):
     id: str
     """Id of the resource; for a SCIM token, a setup link or an invitation, that of its organization."""
     tenant_id: str = Field(..., alias="tenantId")
+    """Id of the tenant that contains the resource."""
     type: str
     """`api_key`, `access_key`, `scim_token`, `setup_link`, `invitation`, `client`, `trusted_issuer`, `webhook`, `hook`, `connection` or `settings`."""
 
@@ -1123,7 +1385,9 @@ class Resource(Model):
     """The permissions of a member for a resource."""
 
     permissions: list[str]
+    """Permissions that the member was granted for this resource."""
     resource_id: str = Field(..., alias="resourceId")
+    """Id of the resource in your application."""
 
 
 class ResourceScope(Model):
@@ -1132,36 +1396,46 @@ class ResourceScope(Model):
     description: str | None = None
     """The text on the consent page."""
     name: str
+    """The scope as clients request it. Built-in names such as `profile` are not allowed."""
 
 
 class ResourceServer(Model):
     """An API for which clients request access tokens."""
 
     access_token_algorithm: Literal["RS256", "ES256"] | str | None = Field(..., alias="accessTokenAlgorithm")
-    """Signature algorithm of tokens."""
+    """Signature algorithm of its access tokens; `null` for that of the client."""
     access_ttl: int | None = Field(..., alias="accessTtl")
+    """Lifetime of its access tokens in seconds; `null` for that of the client or the tenant."""
     allows_self_registered: bool = Field(..., alias="allowsSelfRegistered")
+    """True if self-registered clients may use it, with all its scopes."""
     claims: list[CustomClaim]
+    """Custom claims of its access tokens."""
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the resource server was created."""
     id: str
+    """Unique id of the resource server."""
     identifier: str
     """The `aud` of its access tokens."""
     managed_by: str | None = Field(None, alias="managedBy")
     """The source of the document that manages it."""
     name: str
+    """Display name of the API."""
     scopes: list[ResourceScope]
+    """Scopes that the API defines."""
 
 
 class ResourceServers(PageInfo):
     """One page of resource servers."""
 
     resource_servers: list[ResourceServer] = Field(..., alias="resourceServers")
+    """Resource servers on this page."""
 
 
 class Resources(PageInfo):
     """A page of the resources for which a member has permissions."""
 
     resources: list[Resource]
+    """Resources on this page, each with the member's permissions for it."""
 
 
 class Revoked(Model):
@@ -1175,25 +1449,31 @@ class Role(Model):
     """A role."""
 
     description: str
+    """Note on the purpose of the role. It may be empty."""
     id: str
+    """Id of the role. System roles have fixed ids, such as `role_admin`."""
     is_system: bool = Field(..., alias="isSystem")
     """True for the roles that every organization has. They cannot be changed."""
     member_count: int | None = Field(None, alias="memberCount")
     """Number of members with the role. A new role has none."""
     name: str
+    """Display name of the role."""
     permissions: list[str]
+    """Permissions that the role grants. A custom role shows wildcards as you entered them."""
 
 
 class Roles(Model):
     """The roles of an organization."""
 
     roles: list[Role]
+    """System roles and custom roles of the organization."""
 
 
 class ScimState(Model):
     """State of the directory of an organization."""
 
     groups: int
+    """Number of the organization's SCIM groups."""
     last_request_at: AwareDatetime | None = Field(..., alias="lastRequestAt")
     """Time of the last request with a token, accurate to a minute."""
     token_issued_at: AwareDatetime | None = Field(..., alias="tokenIssuedAt")
@@ -1208,15 +1488,20 @@ class SentEmailCode(Model):
     """A requested code. The response is the same if no mail was sent."""
 
     challenge: str
+    """Token that identifies this login attempt. Send it back with the code that the user types."""
     expires_at: AwareDatetime = Field(..., alias="expiresAt")
+    """Time at which the code expires, ten minutes after the request."""
 
 
 class SentInvitation(Model):
     """An invitation that was sent."""
 
     email: str
+    """Email address of the invited person."""
     expires_at: AwareDatetime = Field(..., alias="expiresAt")
+    """Time at which the invitation expires, seven days after it was last sent."""
     invite_id: str = Field(..., alias="inviteId")
+    """Unique id of the invitation."""
     role: str
     """Main role of the new member."""
 
@@ -1225,7 +1510,9 @@ class SentLink(Model):
     """A requested magic link. The response is the same if no mail was sent."""
 
     expires_at: AwareDatetime = Field(..., alias="expiresAt")
+    """Time at which the link expires."""
     link_id: str = Field(..., alias="linkId")
+    """Id of the link. It is not the token, and cannot sign a user in."""
 
 
 class ServerFields(Model):
@@ -1238,6 +1525,7 @@ class ServerFields(Model):
     max_members: int | None = Field(..., alias="maxMembers")
     """Maximum number of members; `null` for no limit."""
     metadata: dict[str, Any]
+    """Custom data that your backend sets. Members can read it."""
 
 
 class Session(Model):
@@ -1250,29 +1538,43 @@ class Session(Model):
     client_id: str | None = Field(None, alias="clientId")
     """The OAuth client that holds the session for offline access."""
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the session began."""
     device_id: str = Field(..., alias="deviceId")
+    """Id of the device on which the session began."""
     expires_at: AwareDatetime = Field(..., alias="expiresAt")
+    """Time at which the session expires. With `tokens.slidingSession`, each refresh extends it."""
     id: str
+    """Unique id of the session, which is the claim `sid` of its tokens."""
     ip_address: str | None = Field(..., alias="ipAddress")
+    """IP address from which the login arrived; `null` if it is unknown."""
     is_current: bool = Field(..., alias="isCurrent")
+    """
+    True for the session of this request. Always false when your backend lists a user's
+    sessions.
+    """
     last_active_at: AwareDatetime = Field(..., alias="lastActiveAt")
+    """Time of the session's last activity, accurate to five minutes."""
     location: Location | None = Field(...)
     user_agent: str | None = Field(..., alias="userAgent")
+    """User agent of the login; `null` if it is unknown."""
 
 
 class SessionTokens(Refreshable):
     """The tokens of a session."""
 
     access_token: str = Field(..., alias="accessToken")
+    """Short-lived JWT. Send it as a bearer token in the header `Authorization`."""
     expires_at: AwareDatetime = Field(..., alias="expiresAt")
     """Expiry time of the access token."""
     refresh_token: str = Field(..., alias="refreshToken")
+    """Single-use token that obtains the next access token and refresh token."""
 
 
 class SetupLink(Model):
     """A setup link. It is valid for seven days, until the setup is completed or the link is revoked."""
 
     expires_at: AwareDatetime = Field(..., alias="expiresAt")
+    """Time at which the link expires, seven days after its creation."""
     url: str
     """URL of the page. Its token grants access to the domains and connections of the organization."""
 
@@ -1283,8 +1585,11 @@ class ShownInvitation(Model):
     email: str
     """The invited address."""
     expires_at: AwareDatetime = Field(..., alias="expiresAt")
+    """Time at which the invitation expires, seven days after it was last sent."""
     message: str | None = Field(...)
+    """Message to the invited person; `null` if there is none."""
     organization: InvitingOrganization
+    """The organization that the person is invited to."""
     role: str
     """Main role of the new member: `owner`, `admin`, `member`, `viewer` or the id of a custom role."""
     role_name: str = Field(..., alias="roleName")
@@ -1295,12 +1600,14 @@ class SigningKey(Model):
     """A signing key, identified by the `kid` in its tokens."""
 
     kid: str
+    """Id of the new signing key, as in the header `kid` of the tokens that it signs."""
 
 
 class StartedLink(Model):
     """Authorization URL that the page sends its browser to."""
 
     authorization_url: str = Field(..., alias="authorizationUrl")
+    """URL to open in the user's browser, which leads to the login at the provider."""
 
 
 class SteppedUp(Model):
@@ -1314,6 +1621,7 @@ class SwitchedSession(Model):
     """An access token for the selected organization. The refresh token of the session stays valid."""
 
     access_token: str = Field(..., alias="accessToken")
+    """New access token that names the organization. It expires no later than the previous one."""
     expires_at: AwareDatetime = Field(..., alias="expiresAt")
     """Expiry time of the access token."""
 
@@ -1326,144 +1634,259 @@ class TenantProvider(Model):
     enabled: bool
     """True if users can sign in with it."""
     id: str
+    """Name of the provider in paths and in the setting `oauth`."""
     name: str
+    """Display name of the provider."""
     source: Literal["cluster", "tenant"] | str | None = Field(...)
-    """Origin of the client id of a provider."""
+    """Origin of its client id; `null` if it has none."""
 
 
 class AccessKeys(Model):
+    """Access keys, with which your customers call your API."""
+
     enabled: bool
+    """True if users and organizations may have access keys; false by default."""
     max_ttl: int = Field(..., alias="maxTtl")
+    """Maximum and default lifetime of a new access key, in seconds; 365 days by default."""
 
 
 class Branding(Model):
+    """Appearance of the hosted pages and of emails."""
+
     dark_logo_url: str = Field(..., alias="darkLogoUrl")
+    """HTTPS URL of the logo in dark mode; empty for `logoUrl`."""
     favicon_url: str = Field(..., alias="faviconUrl")
+    """HTTPS URL of the icon in the browser's tab; empty for none."""
     logo_url: str = Field(..., alias="logoUrl")
+    """HTTPS URL of the logo on pages and in emails; empty for none."""
     primary_color: str = Field(..., alias="primaryColor")
+    """Colour of buttons and links, as `#rrggbb`; empty for the default."""
     privacy_url: str = Field(..., alias="privacyUrl")
+    """URL of your privacy policy, to which the hosted pages link; empty for none."""
     terms_url: str = Field(..., alias="termsUrl")
+    """URL of your terms of service, to which the hosted pages link; empty for none."""
 
 
 class Impersonation(Model):
+    """Sessions in which your support staff act as a user."""
+
     enabled: bool
+    """True if callers with `users:impersonate` may act as users; false by default."""
 
 
 class Lockout(Model):
+    """Lockout of accounts after failed logins."""
+
     attempts: int
+    """Number of failed logins that lock an account; 5 by default. 0 disables the lockout."""
     duration: int
+    """Duration of a lockout in seconds; 900 by default."""
     window: int
+    """Time within which failed logins count, in seconds; 900 by default."""
 
 
 class Login(Model):
+    """Methods and second factors of logins."""
+
     methods: list[Literal["password", "magicLink", "emailCode", "passkey", "provider"] | str]
+    """Methods with which users can sign in; all by default."""
     mfa: Literal["optional", "required"] | str
+    """Rule for second factors; `optional` by default. With `required`, every user needs one."""
     mfa_group_ids: list[str] = Field(..., alias="mfaGroupIds")
+    """Ids of up to 100 groups whose members need a second factor."""
     notify_new_device: bool = Field(..., alias="notifyNewDevice")
+    """True if a login on a new device sends the user an email; false by default."""
     remember_mfa_days: int = Field(..., alias="rememberMfaDays")
+    """Days for which a remembered device replaces the second factor; 0 by default."""
 
 
 class Mail(Model):
+    """Sender, language and delivery of emails."""
+
     brand: str
+    """Name of your product, which replaces `Janua` in emails and on pages."""
     from_: str = Field(..., alias="from")
+    """Sender of the tenant's emails. The default is that of the deployment."""
     locale: str
+    """Default language of emails and hosted pages, as a BCP 47 tag; English by default."""
     webhook_url: str = Field(..., alias="webhookUrl")
+    """URL that receives each email, in place of a mail server; empty for none. It needs `secret`."""
 
 
 class GroupMappingItem(Model):
     group: str
+    """Name of the group in the provider's claim. It must match exactly."""
     group_id: str = Field(..., alias="groupId")
+    """Id of the tenant's group that the user joins."""
 
 
 class Oauth(Model):
     client_id: str = Field(..., alias="clientId")
+    """Client id of your application at the provider."""
     enabled: bool
+    """True if users can sign in with the provider."""
     group_mapping: list[GroupMappingItem] = Field(..., alias="groupMapping")
+    """Groups of the provider whose members join a group of the tenant. Each login updates these memberships."""
     groups_claim: str = Field(..., alias="groupsClaim")
+    """Claim with the user's groups, as a name or a dotted path; empty for `groups` and `roles`."""
     issuer: str
+    """Issuer URL for OpenID Connect discovery. A built-in provider needs none."""
     require_nonce: bool = Field(..., alias="requireNonce")
+    """True if ID tokens must contain `nonce`; true by default."""
     trust_email: bool = Field(..., alias="trustEmail")
+    """True if an email address without a verification status counts as verified; false by default."""
     trust_mfa: bool = Field(..., alias="trustMfa")
+    """True if logins at the provider meet the rule for second factors; false by default."""
     trusted_audiences: list[str] = Field(..., alias="trustedAudiences")
+    """Audiences that an ID token may have beside the client id; `*` accepts all."""
 
 
 class OpenidProvider(Model):
+    """Policy for the OAuth clients of the tenant."""
+
     client_metadata_documents: bool = Field(..., alias="clientMetadataDocuments")
+    """True if a client may use the URL of its metadata document as its id; false by default."""
     dynamic_registration: bool = Field(..., alias="dynamicRegistration")
+    """True if clients may register themselves (RFC 7591); false by default."""
     offline_ttl: int = Field(..., alias="offlineTtl")
+    """Lifetime of offline access from its last refresh, in seconds; 30 days by default."""
 
 
 class Organizations1(Model):
+    """Policy for the organizations of the tenant."""
+
     creation: Literal["anyone", "servers"] | str
+    """Callers who may create organizations: `anyone` (the default), or only your backend (`servers`)."""
     self_service: list[Literal["sso", "scim", "webhooks"] | str] = Field(..., alias="selfService")
+    """Features that members of every organization may set up."""
     storage_quota: int = Field(..., alias="storageQuota")
+    """Maximum size of the records of an organization without its own quota, in bytes; 32 MiB by default."""
 
 
 class Passwords(Model):
+    """Requirements for new passwords."""
+
     breach_check: bool = Field(..., alias="breachCheck")
+    """True if passwords from known breaches are rejected; false by default."""
     min_length: int = Field(..., alias="minLength")
+    """Minimum number of characters; 8 by default."""
     min_score: int = Field(..., alias="minScore")
+    """Minimum strength as a zxcvbn score from 0 to 4; 2 by default."""
 
 
 class RegistrationDomains(Model):
+    """Email domains with which users can sign up. Set either `allow` or `deny`."""
+
     allow: list[str] | None = None
+    """The only email domains that are accepted. They do not cover subdomains."""
     deny: list[str] | None = None
+    """Email domains that are rejected. They do not cover subdomains."""
 
 
 class Sms(Model):
+    """Delivery of the text messages that verify phone numbers."""
+
     webhook_url: str = Field(..., alias="webhookUrl")
+    """URL to which Janua posts each text message; empty if none can be sent."""
 
 
 class Terms(Model):
+    """Terms of service that users accept when they sign in."""
+
     version: str | None = Field(...)
+    """Version of the terms that each user must accept; `null` for none."""
 
 
 class Tokens(Model):
+    """Lifetimes, signature and claims of session tokens."""
+
     access_ttl: int = Field(..., alias="accessTtl")
+    """Lifetime of an access token in seconds. The default is that of the deployment."""
     audience: str
+    """The claim `aud` of access tokens; empty for the issuer."""
     claims: list[CustomClaim]
+    """Custom claims of the access tokens of sessions."""
     session_ttl: int = Field(..., alias="sessionTtl")
+    """Lifetime of a session in seconds. The default is that of the deployment."""
     signing_algorithm: Literal["ES256", "EdDSA", "RS256", "HS256"] | str = Field(..., alias="signingAlgorithm")
+    """Signature algorithm of access tokens. A change replaces the signing key."""
     sliding_session: bool = Field(..., alias="slidingSession")
+    """True if each refresh, and each visit of a hosted page, extends the session; false by default."""
 
 
 class Usernames(Model):
+    """Usernames, and accounts without an email address."""
+
     assigned_by: Literal["servers", "users"] | str = Field(..., alias="assignedBy")
+    """Callers who set usernames: only your backend (`servers`, the default), or also `users` at registration."""
     email_optional: bool = Field(..., alias="emailOptional")
+    """True if your backend, imports and LDAP may create accounts without an email address; false by default."""
 
 
 class Webauthn(Model):
+    """Configuration of passkeys."""
+
     origins: list[str]
+    """Origins of the pages that may use passkeys."""
     rp_id: str = Field(..., alias="rpId")
+    """Domain to which passkeys are bound. Existing passkeys stop working if it changes."""
     rp_name: str = Field(..., alias="rpName")
+    """Name of the site that authenticators display. `mail.brand` replaces the default."""
 
 
 class TenantSettings(Model):
+    """Values of all tenant settings, without secrets."""
+
     access_keys: AccessKeys = Field(..., alias="accessKeys")
+    """Access keys, with which your customers call your API."""
     allowed_origins: list[str] = Field(..., alias="allowedOrigins")
+    """Origins of the pages that may call the API from a browser (CORS)."""
     application_url: str = Field(..., alias="applicationUrl")
+    """Home page of your application, to which the hosted pages lead back; empty for none."""
     audit_retention_days: int = Field(..., alias="auditRetentionDays")
+    """Days for which the audit log keeps events; 90 by default. 0 keeps them for ever."""
     bot_protection: Literal["off", "adaptive", "always"] | str = Field(..., alias="botProtection")
+    """Proof of work for registrations and anonymous requests for emails; `off` by default. `adaptive` requires it above 60 such requests a minute."""
     branding: Branding
+    """Appearance of the hosted pages and of emails."""
     hide_existing_accounts: bool = Field(..., alias="hideExistingAccounts")
+    """True if a registration does not reveal whether the email address has an account; false by default."""
     impersonation: Impersonation
+    """Sessions in which your support staff act as a user."""
     lockout: Lockout
+    """Lockout of accounts after failed logins."""
     login: Login
+    """Methods and second factors of logins."""
     magic_link_signup: bool = Field(..., alias="magicLinkSignup")
+    """True if a magic link or code for an unknown email address creates an account; false by default."""
     mail: Mail
+    """Sender, language and delivery of emails."""
     oauth: dict[str, Oauth]
+    """External identity providers by name, such as `google`."""
     openid_provider: OpenidProvider = Field(..., alias="openidProvider")
+    """Policy for the OAuth clients of the tenant."""
     organizations: Organizations1
+    """Policy for the organizations of the tenant."""
     passwords: Passwords
+    """Requirements for new passwords."""
     redirect_urls: list[str] = Field(..., alias="redirectUrls")
+    """URLs of your applications to which Janua may redirect after a login. Wildcards are not allowed."""
     registration: Literal["open", "approval", "invite", "closed"] | str
+    """Rule for new accounts: `open` to everybody (the default), with `approval`, by `invite` only, or `closed`."""
     registration_domains: RegistrationDomains = Field(..., alias="registrationDomains")
+    """Email domains with which users can sign up. Set either `allow` or `deny`."""
     require_verified_email: bool = Field(..., alias="requireVerifiedEmail")
+    """True if users must verify their email address before they receive a session; false by default."""
     sms: Sms
+    """Delivery of the text messages that verify phone numbers."""
     terms: Terms
+    """Terms of service that users accept when they sign in."""
     tokens: Tokens
+    """Lifetimes, signature and claims of session tokens."""
     usernames: Usernames
+    """Usernames, and accounts without an email address."""
     webauthn: Webauthn
+    """Configuration of passkeys."""
 
 
 class TenantStats(Model):
@@ -1472,14 +1895,18 @@ class TenantStats(Model):
     days: list[DayStats]
     """Every day of the period, oldest first."""
     organizations: int
+    """Current number of organizations in the tenant."""
     users: int
+    """Current number of users in the tenant."""
 
 
 class TenantWithKeys(Model):
     """A newly created tenant with its first API keys."""
 
     id: str
+    """Unique id of the tenant."""
     name: str
+    """Display name of the tenant."""
     publishable_key: str = Field(..., alias="publishableKey")
     """
     Publishable API key: identifies the tenant and is safe in a browser. Returned only in this
@@ -1489,7 +1916,12 @@ class TenantWithKeys(Model):
     """Secret API key for servers. Returned only in this response."""
     settings: TenantSettings
     slug: str
+    """Short name of the tenant, which requests can use in place of the id."""
     storage_quota: int | None = Field(None, alias="storageQuota")
+    """
+    Maximum size of the tenant's records and events in bytes. Absent unless the request has set
+    one.
+    """
 
 
 class TestMailResult(Model):
@@ -1505,9 +1937,13 @@ class Texts(Model):
     """The texts of a language, by their keys."""
 
     defaults: dict[str, str]
+    """Default text of every key. It applies where the tenant has no text of its own."""
     language: str
+    """Language tag (BCP 47), such as `pt-BR`."""
     managed_by: str | None = Field(None, alias="managedBy")
+    """The `source` of the configuration document that manages the texts. Absent if none does."""
     texts: dict[str, str]
+    """The tenant's own texts by key. They replace the defaults."""
 
 
 class TotpEnrolment(Model):
@@ -1525,60 +1961,86 @@ class TotpStatus(Model):
     """Authenticator app of a user."""
 
     enabled: bool
+    """True if the user has an active authenticator app."""
     enrolled_at: AwareDatetime | None = Field(..., alias="enrolledAt")
+    """Time at which the app was set up; `null` if the user has none."""
 
 
 class TrustedIssuer(Model):
     """A platform that signs tokens for its workloads."""
 
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the issuer was added."""
     id: str
+    """Unique id of the trusted issuer. Workloads of clients name it as `issuerId`."""
     issuer: str
+    """The claim `iss` of its tokens."""
     jwks: dict[str, Any] | None = Field(...)
+    """Public keys of the issuer, as a JWK Set; `null` if Janua fetches them."""
     jwks_uri: str | None = Field(..., alias="jwksUri")
+    """URL of the issuer's JWK Set; `null` if you have not set one."""
     managed_by: str | None = Field(None, alias="managedBy")
     """The source of the document that manages it."""
     max_ttl: int = Field(..., alias="maxTtl")
+    """Maximum lifetime (`exp - iat`) of an accepted token, in seconds."""
 
 
 class TrustedIssuers(PageInfo):
     """One page of trusted issuers."""
 
     trusted_issuers: list[TrustedIssuer] = Field(..., alias="trustedIssuers")
+    """Trusted issuers on this page."""
 
 
 class UpdatedProfile(Model):
     """Profile of the current user after an update."""
 
     avatar: str | None = Field(...)
+    """URL of the profile picture; `null` if none is set."""
     email: str | None = Field(...)
+    """Email address of the user; `null` if the account has only a username."""
     first_name: str | None = Field(..., alias="firstName")
+    """Given name of the user; `null` if none is set."""
     id: str
+    """Unique id of the user."""
     last_name: str | None = Field(..., alias="lastName")
+    """Family name of the user; `null` if none is set."""
     pending_email: str | None = Field(None, alias="pendingEmail")
     """Requested address that its reader has not confirmed yet."""
     phone_number: str | None = Field(..., alias="phoneNumber")
+    """Phone number in E.164 format; `null` if none is set."""
     username: str | None = None
+    """Username, unique in the tenant. Absent if the user has none."""
 
 
 class UserGroups(PageInfo):
     """One page of a user's groups."""
 
     effective: bool
-    """False while the groups grant nothing: the email address is unverified."""
+    """
+    False until a self-registered user has verified the email address. Until then, the groups
+    grant nothing.
+    """
     groups: list[Group]
+    """
+    Groups of the user on this page. `GET /users/me/groups` lists none while `effective` is
+    false.
+    """
 
 
 class ValidAccessKey(Model):
     """A valid key."""
 
     key_id: str = Field(..., alias="keyId")
+    """Id of the access key."""
     organization_id: str | None = Field(..., alias="organizationId")
+    """Id of the organization in which the key acts; `null` for a personal key without one."""
     permissions: list[str]
     """The present permissions, without wildcards."""
     user_id: str | None = Field(..., alias="userId")
-    """Null for the key of an organization."""
+    """Id of the user who owns a personal key; `null` for the key of an organization."""
     valid: bool
+    """Always true: the key is valid."""
 
 
 class Verified(Model):
@@ -1592,15 +2054,16 @@ class AccessKey(AccessKeyFields):
     """An access key."""
 
     permissions: list[str] | None = None
-    """Only of a personal key."""
+    """Permissions of a personal key. Absent for the key of an organization."""
     role: str | None = None
-    """Only of an organization's key."""
+    """Role whose permissions the key of an organization grants. Absent for a personal key."""
 
 
 class AccessKeyList(PageInfo):
     """A page of access keys."""
 
     access_keys: list[AccessKey] = Field(..., alias="accessKeys")
+    """Access keys on this page. Expired keys are omitted."""
 
 
 class AccessKeyVerification(RootModel[ValidAccessKey | InvalidAccessKey]):
@@ -1612,48 +2075,72 @@ class Administrator(Model):
     """An administrator of the console."""
 
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the account was created."""
     email: str
+    """Email address with which the administrator signs in."""
     grants: list[AdministratorGrant]
+    """Roles of the administrator. An `admin` sees only the grants for their own tenants."""
     id: str
+    """Unique id of the administrator."""
     last_login_at: AwareDatetime | None = Field(..., alias="lastLoginAt")
+    """Time of the last login to the console; `null` if there was none."""
     methods: list[Literal["passkey", "password", "totp"] | str]
+    """Login methods that the administrator has set up."""
     name: str
+    """Display name of the administrator."""
     status: Literal["invited", "active"] | str
+    """State of the account: `invited` until it is set up, then `active`."""
+    trial: bool | None = None
+    """True in `GET /admin/me` of a node that runs with `janua serve --dev`. Absent otherwise."""
 
 
 class Administrators(PageInfo):
     """A page of administrators."""
 
     administrators: list[Administrator]
+    """Administrators on this page."""
 
 
 class ApiKey(Model):
     """An API key."""
 
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the key was created."""
     expires_at: AwareDatetime | None = Field(..., alias="expiresAt")
+    """Time at which the key expires; `null` if it does not expire."""
     id: str
+    """Unique id of the key."""
     last_used_at: AwareDatetime | None = Field(..., alias="lastUsedAt")
+    """Time of the last use, accurate to five minutes; `null` if the key was never used."""
     managed_by: str | None = Field(None, alias="managedBy")
+    """The `source` of the configuration document that manages this resource. Absent if none does."""
     name: str
+    """Display name of the key."""
     prefix: str
     """First characters of the key."""
     rate_limit: str | None = Field(..., alias="rateLimit")
+    """
+    Rate limit that replaces the tenant's, such as `1000/hour`; `null` if the key has none of
+    its own.
+    """
     scopes: list[str]
+    """Permissions of a secret key; empty for a publishable key."""
     type: Literal["publishable", "secret"] | str
-    """Type of an API key."""
+    """Type of the key: `secret` for your backend, or `publishable` for browsers and mobile apps."""
 
 
 class ApiKeys(PageInfo):
     """A page of the tenant's API keys."""
 
     api_keys: list[ApiKey] = Field(..., alias="apiKeys")
+    """API keys on this page, without their secrets."""
 
 
 class AuditEvents(PageInfo):
     """A page of events."""
 
     events: list[AuditEvent]
+    """Matching events on this page, newest first."""
     names: dict[str, str]
     """Present names of the users, actors and organizations of these events, by id. Deleted ones are absent."""
 
@@ -1664,12 +2151,13 @@ class AuthenticatorSelection(Model):
     authenticator_attachment: Literal["platform", "cross-platform"] | str | None = Field(
         None, alias="authenticatorAttachment"
     )
-    """Attachment of an authenticator."""
+    """Kind of authenticator that the request has named. Absent if any kind is accepted."""
     require_resident_key: bool = Field(..., alias="requireResidentKey")
+    """True if `residentKey` is `required`. Older browsers read only this field."""
     resident_key: Literal["required", "preferred", "discouraged"] | str = Field(..., alias="residentKey")
-    """Level of a requirement."""
+    """Requirement for a discoverable credential, which needs no email address at login."""
     user_verification: Literal["required", "preferred", "discouraged"] | str = Field(..., alias="userVerification")
-    """Level of a requirement."""
+    """Always `required`: the device must verify the user, for example by PIN or fingerprint."""
 
 
 class Backup(Model):
@@ -1682,7 +2170,9 @@ class Backup(Model):
     error: str | None = Field(...)
     """Reason of a failure."""
     finished_at: AwareDatetime | None = Field(..., alias="finishedAt")
+    """Time at which the backup completed or failed; `null` while it is running."""
     id: str
+    """Unique id of the backup."""
     key_fingerprint: str = Field(..., alias="keyFingerprint")
     """Fingerprint of the recovery key."""
     location: str | None = Field(...)
@@ -1692,14 +2182,16 @@ class Backup(Model):
     sha256: str | None = Field(...)
     """Checksum of a complete backup."""
     started_at: AwareDatetime = Field(..., alias="startedAt")
+    """Time at which the backup began."""
     status: Literal["running", "complete", "failed"] | str
-    """State of a backup."""
+    """State of the backup: `running`, `complete` or `failed`."""
 
 
 class Backups(PageInfo):
     """A page of backups."""
 
     backups: list[Backup]
+    """Backups on this page, newest first."""
     schedule: BackupSchedule | None = Field(...)
 
 
@@ -1712,18 +2204,26 @@ class ClientAccess(Model):
     impersonation: bool | None = None
     """True if impersonated sessions may sign in."""
     mfa: Literal["optional", "required", "passkey"] | str | None = None
-    """The factor that a login needs."""
+    """
+    Factor that a login needs: any second factor with `required`, or a `passkey`. The default is
+    `optional`.
+    """
 
 
 class ClusterElection(Model):
     """A change of the leader of a shard."""
 
     at: AwareDatetime
+    """Time at which the new leader was observed."""
     cause: Literal["start", "failure", "transfer"] | str
-    """Cause of an election."""
+    """
+    Cause of the election: the `start` of the nodes, a `failure` of the former leader, or a
+    `transfer` of its leadership.
+    """
     from_: int | None = Field(..., alias="from")
-    """Id of the former leader."""
+    """Id of the former leader; `null` if none was observed."""
     shard: int
+    """Id of the shard whose leader changed."""
     to: int
     """Id of the new leader."""
 
@@ -1732,6 +2232,7 @@ class ClusterMetrics(Model):
     """Load of the nodes in the last hour."""
 
     nodes: list[NodeMetrics]
+    """Load of each node in the last hour."""
     step_seconds: int = Field(..., alias="stepSeconds")
     """Time that one point covers."""
 
@@ -1742,62 +2243,87 @@ class ClusterNode(Model):
     certificate_expires_at: AwareDatetime | None = Field(..., alias="certificateExpiresAt")
     """End of the certificate for clients; null without TLS."""
     cluster_address: str = Field(..., alias="clusterAddress")
+    """Host and port at which other nodes connect to this one."""
     disk_bytes: int | None = Field(..., alias="diskBytes")
     """Size of the log and of the state."""
     disk_capacity_bytes: int | None = Field(..., alias="diskCapacityBytes")
-    """Size of that file system."""
+    """Size of the file system of the data directory, in bytes."""
     disk_free_bytes: int | None = Field(..., alias="diskFreeBytes")
     """Free space in the file system of the data directory."""
     disk_path: str | None = Field(..., alias="diskPath")
     """The data directory."""
     disk_reserve_bytes: int | None = Field(..., alias="diskReserveBytes")
-    """Free space below which growth is rejected."""
+    """Free space in bytes below which writes that grow the data are rejected."""
     http_address: str = Field(..., alias="httpAddress")
+    """Host and port at which clients reach the node."""
     id: int
+    """Id of the node, unique in the cluster."""
     last_seen_at: AwareDatetime | None = Field(..., alias="lastSeenAt")
     """Last time at which it was reachable."""
     leads: list[int]
     """Shards that this node leads."""
     name: str
+    """Name of the node, from its configuration."""
     probation_ends_at: AwareDatetime | None = Field(..., alias="probationEndsAt")
-    """Time before which leadership does not return."""
+    """
+    Time before which leadership does not return to a node that was lost; `null` if the node is
+    not on probation.
+    """
     program_version: str = Field(..., alias="programVersion")
+    """Release of Janua that the node runs."""
     reachable: bool
     """True if the answering node has a working connection to this one."""
     round_trips: list[ClusterRoundTrip] = Field(..., alias="roundTrips")
+    """Round trips to the other nodes that it reaches; empty if the node does not respond."""
     started_at: AwareDatetime | None = Field(..., alias="startedAt")
     """Start of the process. This field and the following ones are null if the node does not respond."""
     state: Literal["joining", "member", "draining", "removed"] | str
-    """Membership state of a node."""
+    """
+    Membership state: `joining`, `member`, `draining` while its replicas move away, or
+    `removed`.
+    """
     version: ClusterVersion
+    """Versions of the protocol and of the data that the node's program supports."""
     zone: str | None = Field(...)
+    """Failure domain of the node, from `node.zone`; `null` if none is set."""
 
 
 class ClusterReplica(Model):
     """One replica of a shard."""
 
     caught_up: bool = Field(..., alias="caughtUp")
-    """True if it counts for `toleratedFailures`."""
+    """
+    True if the replica follows its leader closely. Only then does it count for
+    `toleratedFailures`.
+    """
     lag_entries: int = Field(..., alias="lagEntries")
     """Number of log entries that the replica lags behind."""
     matched_index: int = Field(..., alias="matchedIndex")
     """Index of the last log entry that the replica is known to have."""
     node: int
+    """Id of the node that stores the replica."""
     role: Literal["leader", "voter", "learner"] | str
-    """Role of a replica."""
+    """
+    Role of the replica. A `learner` replicates the log without a vote, or is still becoming a
+    `voter`.
+    """
 
 
 class ClusterShard(Model):
     """A shard, as reported by its leader."""
 
     applied_index: int | None = Field(..., alias="appliedIndex")
+    """Index of the last log entry that the leader has applied; `null` if the shard has no leader."""
     id: int
+    """Number of the shard, starting at 0."""
     leader: int | None = Field(...)
-    """Id of the leader; absent if no node reports itself as leader."""
+    """Id of the leader; `null` if no node reports itself as leader."""
     replicas: list[ClusterReplica]
+    """Replicas of the shard; empty if it has no leader."""
     tenants: int
     """Number of tenants in the shard."""
     term: int | None = Field(...)
+    """Current Raft term; `null` if the shard has no leader."""
 
 
 class ClusterView(Model):
@@ -1806,6 +2332,7 @@ class ClusterView(Model):
     node: int
     """Id of the answering node."""
     nodes: list[ObservedNode]
+    """Nodes of the cluster, as the answering node observes them."""
     shards_without_quorum: list[int] = Field(..., alias="shardsWithoutQuorum")
     """Shards of which the node reaches no majority of voters."""
 
@@ -1816,28 +2343,40 @@ class CompletedLogIn(LoginProgress):
     backup_codes: list[str] | None = Field(None, alias="backupCodes")
     """Backup codes of a new authenticator app, returned only here."""
     session: SessionTokens | None = None
+    """Tokens of the new session. Absent while the login has open steps."""
 
 
 class Connection(Model):
     """A connection of an organization to its identity provider. The fields of the other protocol are `null` or empty."""
 
     acs_alias: str | None = Field(..., alias="acsAlias")
+    """
+    SAML: URL of a former service provider that your proxy forwards to `acsUrl`; `null` if there
+    is none.
+    """
     acs_url: str | None = Field(..., alias="acsUrl")
     """SAML: URL of the assertion consumer service."""
     attribute_mapping: AttributeMapping | None = Field(..., alias="attributeMapping")
     certificates: list[ConnectionCertificate]
+    """SAML: signing certificates from the identity provider's metadata."""
     client_id: str | None = Field(..., alias="clientId")
+    """OIDC: client id at the provider; `null` until it is set."""
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the connection was created."""
     default_role: str = Field(..., alias="defaultRole")
+    """Role of users who join by their first login or by SCIM; `member` by default."""
     enabled: bool
+    """True if members can sign in through the connection."""
     groups_claim: str | None = Field(..., alias="groupsClaim")
     """Claim with the groups; `null` for `groups` and `roles`."""
     id: str
+    """Unique id of the connection. Logins use it as the name of the provider."""
     idp_entity_id: str | None = Field(..., alias="idpEntityId")
     """SAML: entity id of the identity provider."""
     idp_initiated_redirect_uri: str | None = Field(..., alias="idpInitiatedRedirectUri")
     """SAML: page that receives IdP-initiated logins; `null` if they are off."""
     issuer: str | None = Field(...)
+    """OIDC: issuer URL of the provider; `null` until it is set."""
     jit_provisioning: bool = Field(..., alias="jitProvisioning")
     """True if a login adds new members."""
     last_failure: ConnectionFailure | None = Field(..., alias="lastFailure")
@@ -1846,6 +2385,10 @@ class Connection(Model):
     redirect_uri: str = Field(..., alias="redirectUri")
     """OIDC: URL to register at the provider."""
     role_mapping: dict[str, str] = Field(..., alias="roleMapping")
+    """
+    Role by the group that the provider sends, or by SCIM group. The first entry that applies
+    counts.
+    """
     sp_entity_id: str | None = Field(..., alias="spEntityId")
     """SAML: entity id of the service provider, also called audience."""
     sp_metadata_url: str | None = Field(..., alias="spMetadataUrl")
@@ -1853,26 +2396,35 @@ class Connection(Model):
     sso_url: str | None = Field(..., alias="ssoUrl")
     """SAML: login URL of the identity provider."""
     trust_mfa: bool = Field(..., alias="trustMfa")
+    """True if logins through the connection meet the tenant's rule for second factors."""
     trusted_audiences: list[str] = Field(..., alias="trustedAudiences")
+    """OIDC: audiences that an ID token may have beside the client id."""
     type: Literal["oidc", "saml"] | str
-    """Protocol of a connection."""
+    """Protocol of the connection: `oidc` for OpenID Connect, or `saml` for SAML 2.0."""
     warnings: list[ConnectionWarning]
+    """SAML: problems with the metadata or the certificates that an owner should correct."""
 
 
 class Connections(PageInfo):
     """The connections of an organization."""
 
     connections: list[Connection]
+    """Single sign-on connections on this page."""
 
 
 class CreatedOrganization(ServerFields):
     """A new organization, or one that the current user has joined."""
 
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the organization was created."""
     domain: str | None = Field(...)
+    """Main domain of the organization; `null` if none is set. Setting it does not verify it."""
     id: str
+    """Unique id of the organization."""
     name: str
+    """Display name of the organization."""
     slug: str
+    """Name of the organization in URLs, unique in the tenant."""
     user_role: str | None = Field(..., alias="userRole")
     """Role of the current user, or of the owner whom a server has named."""
 
@@ -1883,13 +2435,19 @@ class CreationOptions(Model):
     attestation: str
     """Always `none`."""
     authenticator_selection: AuthenticatorSelection = Field(..., alias="authenticatorSelection")
+    """Requirements for the authenticator that creates the passkey."""
     challenge: str
+    """Random value for this registration, base64url. It allows one attempt."""
     exclude_credentials: list[Descriptor] = Field(..., alias="excludeCredentials")
+    """Existing passkeys of the user. Their authenticators create no second one."""
     pub_key_cred_params: list[Parameters] = Field(..., alias="pubKeyCredParams")
+    """Accepted signature algorithms, best first."""
     rp: Party
+    """The relying party: the site that the passkey is for."""
     timeout: int
     """Timeout in milliseconds."""
     user: PartyUser
+    """The account that the passkey will belong to."""
 
 
 class Delivery(Model):
@@ -1904,14 +2462,18 @@ class Delivery(Model):
     error: str | None = Field(...)
     """Reason for a missing response."""
     event_id: str = Field(..., alias="eventId")
+    """Id of the event, as in the header `webhook-id`. All attempts have the same one."""
     event_type: str = Field(..., alias="eventType")
+    """Type of the event that the delivery contains."""
     id: str
+    """Unique id of the delivery."""
     next_attempt_at: AwareDatetime | None = Field(..., alias="nextAttemptAt")
     """Time of the next attempt."""
     request: DeliveryRequest
+    """Request that Janua has sent in the last attempt."""
     response: DeliveryResponse | None = Field(...)
     status: Literal["delivered", "retrying", "dead"] | str
-    """State of a delivery."""
+    """State of the delivery: `delivered`, `retrying`, or `dead` after the last attempt has failed."""
 
 
 class DescribedType(Model):
@@ -1920,6 +2482,7 @@ class DescribedType(Model):
     audit_type: str = Field(..., alias="auditType")
     """Name in the audit log."""
     description: str
+    """Explanation of when the event occurs."""
     example: Event
     fields: list[DescribedField]
     """Fields of `data.object` besides `id` and those of the resource."""
@@ -1931,24 +2494,28 @@ class DeviceList(Model):
     """At most 20 devices, the most recent one first."""
 
     devices: list[KnownDevice]
+    """Devices that have a device token, the most recent one first; at most 20."""
 
 
 class DeviceSession(SessionTokens):
     """A new session and its device."""
 
     device_id: str = Field(..., alias="deviceId")
+    """Id of the device on which the session began."""
 
 
 class Domains(PageInfo):
     """The domains of an organization."""
 
     domains: list[Domain]
+    """Domains on this page, verified or not."""
 
 
 class EventTypes(Model):
     """The types of events."""
 
     event_types: list[DescribedType] = Field(..., alias="eventTypes")
+    """All types of events that a tenant can receive."""
 
 
 class FederatedLogIn(LoginProgress):
@@ -1962,52 +2529,65 @@ class FederatedLogIn(LoginProgress):
     is_new_user: bool = Field(..., alias="isNewUser")
     """True if this login created the account."""
     session: SessionTokens | None = None
+    """Tokens of the new session. Absent while the login has open steps, and after a linking."""
     user: FederatedUser
+    """The user who is signing in, or who has linked the identity."""
 
 
 class Grants(PageInfo):
     """One page of grants."""
 
     grants: list[Grant]
+    """Grants on this page. Each records that a user has authorized a client."""
 
 
 class GroupList(PageInfo):
     """One page of groups."""
 
     groups: list[Group]
+    """Groups of the tenant on this page."""
 
 
 class GroupMembers(PageInfo):
     """One page of a group's members."""
 
     members: list[GroupMember]
+    """Members of the group on this page."""
 
 
 class Hook(Model):
     """A hook."""
 
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the hook was first set."""
     enabled: bool
+    """True if Janua calls the hook. You can also test a disabled hook."""
     managed_by: str | None = Field(None, alias="managedBy")
+    """The `source` of the configuration document that manages this resource. Absent if none does."""
     on_failure: Literal["deny", "allow"] | str = Field(..., alias="onFailure")
-    """A decision of a hook."""
+    """Decision that applies if the call fails or times out."""
     point: str
+    """Point at which the hook runs: `registration`, `login` or `password`."""
     secret: str | None = None
-    """Returned once, after creation or rotation."""
+    """Secret that signs the calls. Only the response to a creation or rotation contains it."""
     timeout_ms: int = Field(..., alias="timeoutMs")
+    """Time that Janua waits for the response, in milliseconds."""
     url: str
+    """URL to which Janua posts the signed request."""
 
 
 class Hooks(PageInfo):
     """A page of hooks."""
 
     hooks: list[Hook]
+    """Hooks of the tenant, at most one for each point."""
 
 
 class IdentityList(Model):
     """The identities of the user."""
 
     identities: list[LinkedIdentity]
+    """Accounts at identity providers that are linked to the user."""
 
 
 class Imported(Model):
@@ -2022,6 +2602,7 @@ class Imported(Model):
     without this field.
     """
     failed: int
+    """Number of lines that were not imported."""
     imported: int
     """Number of users who were created, updated, or imported before."""
     results: list[ImportedLine] | None = None
@@ -2032,9 +2613,11 @@ class Invitation(SentInvitation):
     """An invitation in a list."""
 
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the invitation was created."""
     invited_by: str | None = Field(..., alias="invitedBy")
     """The inviting member; `null` for a server."""
     message: str | None = Field(...)
+    """Message to the invited person; `null` if there is none."""
     permissions: list[str]
     """Permissions of the new member that no role grants."""
 
@@ -2043,6 +2626,7 @@ class Invitations(PageInfo):
     """A page of invitations."""
 
     invites: list[Invitation]
+    """Invitations on this page. Accepted ones are omitted."""
 
 
 class InvitedAdministrator(Administrator):
@@ -2056,40 +2640,66 @@ class LdapConnection(Model):
     """A connection to a directory."""
 
     attributes: LdapAttributes
+    """LDAP attribute for each field of a user."""
     bind_dn: str = Field(..., alias="bindDn")
+    """Name of the service account with which Janua searches the directory."""
     ca_certificate: str | None = Field(..., alias="caCertificate")
+    """Your certificate authority for the directory's servers, as PEM; `null` if none is set."""
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the connection was created."""
     enabled: bool
+    """True if the directory's users can sign in."""
     groups: LdapSearch | None = Field(...)
     id: str
+    """Unique id of the connection."""
     managed_by: str | None = Field(None, alias="managedBy")
     """The source of the document that manages it."""
     max_staleness: int = Field(..., alias="maxStaleness")
+    """
+    Seconds after a complete synchronization in which passkeys work while the directory is down;
+    86400 by default.
+    """
     name: str
+    """Display name of the connection."""
     preset: str
+    """
+    Kind of directory, which sets the default filters and attributes: `activeDirectory`,
+    `openLdap` or `freeIpa`.
+    """
     sync_interval: int = Field(..., alias="syncInterval")
+    """Time between two synchronizations, in seconds; 600 by default."""
     trust_email: bool = Field(..., alias="trustEmail")
+    """
+    True if the directory's email addresses count as verified. An entry then takes over the
+    local account with its email address.
+    """
     updated_at: AwareDatetime = Field(..., alias="updatedAt")
+    """Time of the last change of the connection."""
     urls: list[str]
+    """URLs of the directory's replicas, in the order of preference."""
     users: LdapSearch
+    """Search that finds the users."""
 
 
 class LdapConnections(PageInfo):
     """A page of LDAP connections."""
 
     connections: list[LdapConnection]
+    """LDAP connections on this page. A tenant has at most five."""
 
 
 class LdapRuns(PageInfo):
     """A page of runs."""
 
     runs: list[LdapRun]
+    """Synchronization runs of the connection on this page."""
 
 
 class LdapTest(Model):
     """The steps of a test, up to the first failure."""
 
     steps: list[LdapTestStep]
+    """Steps of the test in their order, up to the first failure."""
 
 
 class LinkLogIn(LoginProgress):
@@ -2107,41 +2717,50 @@ class LinkLogIn(LoginProgress):
     /auth/oauth/exchange`.
     """
     session: SessionTokens | None = None
+    """Tokens of the new session. Absent while the login has open steps, and with `redirectTo`."""
     user: LinkUser | None = None
+    """The user who is signing in. Absent if the response has `redirectTo`."""
 
 
 class LogIn(LoginProgress):
     """Result of a login: a session, or its open steps."""
 
     session: DeviceSession | None = None
+    """Tokens of the new session. Absent while the login has open steps."""
     user: LoggedInUser
+    """The user who is signing in."""
 
 
 class ManagedUser(Profile):
     app_metadata: dict[str, Any] = Field(..., alias="appMetadata")
     """Custom data that only servers change."""
     device_count: int = Field(..., alias="deviceCount")
+    """Number of known devices on which the user has signed in."""
     external_id: str | None = Field(..., alias="externalId")
     """Id in another system."""
     identity_count: int = Field(..., alias="identityCount")
+    """Number of linked accounts at identity providers."""
     ldap_connection_id: str | None = Field(None, alias="ldapConnectionId")
     """The directory that verifies the password."""
     locked_until: AwareDatetime | None = Field(..., alias="lockedUntil")
     """End of the lockout after too many wrong passwords. Until then every password is rejected."""
     passkey_count: int = Field(..., alias="passkeyCount")
+    """Number of passkeys that the user has registered."""
     password_migration: bool = Field(..., alias="passwordMigration")
     """True if the hook `password` verifies the next password."""
     providers: list[str]
     """The providers and connections at which an account is linked."""
     session_count: int = Field(..., alias="sessionCount")
+    """Number of the user's active sessions."""
     status: Literal["active", "suspended", "pending"] | str
-    """Status of an account."""
+    """Status of the account: `active`, `suspended`, or `pending` while it waits for approval."""
 
 
 class Members(PageInfo):
     """A page of members."""
 
     members: list[Member]
+    """Members of the organization on this page."""
 
 
 class NewKey(ApiKey):
@@ -2155,40 +2774,58 @@ class NewUser(Model):
     """A newly registered user."""
 
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the account was created."""
     email: str | None = Field(...)
+    """Email address of the user; `null` if the account has only a username."""
     email_verified: bool = Field(..., alias="emailVerified")
+    """True if the email address is verified."""
     first_name: str | None = Field(..., alias="firstName")
+    """Given name of the user; `null` if none is set."""
     id: str
+    """Unique id of the user."""
     last_active_at: AwareDatetime = Field(..., alias="lastActiveAt")
+    """Time of the user's last activity, accurate to five minutes."""
     last_name: str | None = Field(..., alias="lastName")
+    """Family name of the user; `null` if none is set."""
     status: Literal["active", "suspended", "pending"] | str | None = None
-    """Present only as `pending`."""
+    """Present, with the value `pending`, only if the account waits for approval."""
     username: str | None = None
+    """Username, unique in the tenant. Absent if the user has none."""
 
 
 class OAuthClient(Model):
     """An OAuth client."""
 
     access: ClientAccess
+    """Rule for the users who may sign in to the client."""
     access_token_algorithm: Literal["RS256", "ES256"] | str = Field(..., alias="accessTokenAlgorithm")
-    """Signature algorithm of tokens."""
+    """Signature algorithm of access tokens, unless the resource server sets one."""
     access_ttl: int | None = Field(..., alias="accessTtl")
     """Lifetime of access tokens in seconds; `null` for that of the tenant."""
     audience_includes_client: bool = Field(..., alias="audienceIncludesClient")
+    """True if the `aud` of access tokens also names the client."""
     auth_method: (
         Literal["client_secret_basic", "client_secret_post", "private_key_jwt", "none", "federated_jwt"] | str
     ) = Field(..., alias="authMethod")
-    """Authentication method of a client. The two methods with a secret accept each other."""
+    """Method by which the client authenticates; `none` for a public client."""
     backchannel_logout_uri: str | None = Field(..., alias="backchannelLogoutUri")
+    """URL that receives a logout token when a session ends; `null` if there is none."""
     claims: list[CustomClaim]
+    """Custom claims of the client's tokens."""
     client_id: str = Field(..., alias="clientId")
-    """The `client_id`."""
+    """The `client_id` in OAuth requests. It equals `id`, unless you chose one at creation."""
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the client was created."""
     default_scopes: list[str] = Field(..., alias="defaultScopes")
+    """Scopes that Janua adds to every authorization request."""
     enabled: bool
+    """True if the client can obtain tokens. Disabling it revokes its codes and tokens."""
     exchanges: list[ClientExchange]
+    """Token exchanges that the client may perform."""
     federation: list[ClientWorkload]
+    """Workloads that authenticate as the client with `federated_jwt`."""
     first_party: bool = Field(..., alias="firstParty")
+    """True if users are not asked for consent."""
     forward_auth: ClientForwardAuth | None = Field(..., alias="forwardAuth")
     grant_types: list[
         Literal[
@@ -2200,30 +2837,50 @@ class OAuthClient(Model):
         ]
         | str
     ] = Field(..., alias="grantTypes")
+    """Grant types that the client may use."""
     home_url: str | None = Field(..., alias="homeUrl")
+    """Link on the page of a user's applications; `null` if the client has none."""
     id: str
+    """Unique id of the client, which Janua assigns."""
     id_token_algorithm: Literal["RS256", "ES256"] | str = Field(..., alias="idTokenAlgorithm")
-    """Signature algorithm of tokens."""
+    """Signature algorithm of ID tokens."""
     introspects: list[str]
+    """Identifiers of the resource servers whose access tokens the client may introspect."""
     jwks: dict[str, Any] | None = Field(...)
+    """Public keys for `private_key_jwt`, as a JWK Set; `null` if none are stored."""
     jwks_uri: str | None = Field(..., alias="jwksUri")
+    """URL of the client's JWK Set, instead of `jwks`; `null` if there is none."""
     logo_url: str | None = Field(..., alias="logoUrl")
+    """URL of the application's logo; `null` if there is none."""
     managed_by: str | None = Field(None, alias="managedBy")
     """The source of the document that manages it."""
     name: str
+    """Name of the application, as the consent page shows it."""
     organization_id: str | None = Field(..., alias="organizationId")
+    """Id of the only organization whose members may use the client; `null` for no such limit."""
     post_logout_redirect_uris: list[str] = Field(..., alias="postLogoutRedirectUris")
+    """URIs to which Janua may redirect the browser after a logout."""
     redirect_uris: list[str] = Field(..., alias="redirectUris")
+    """
+    URIs to which Janua may send authorization responses. They must match exactly, except for a
+    loopback port.
+    """
     require_dpop: bool = Field(..., alias="requireDpop")
+    """True if the client must bind its tokens to a key with DPoP (RFC 9449)."""
     require_par: bool = Field(..., alias="requirePar")
+    """True if the client must push its authorization requests (RFC 9126)."""
     require_pkce: bool = Field(..., alias="requirePkce")
+    """True if authorization requests need PKCE. Public and self-registered clients always need it."""
     require_verified_email: bool = Field(..., alias="requireVerifiedEmail")
+    """True if users must verify their email address before the client receives a code."""
     resources: list[ClientResource]
+    """Resource servers that the client may use, each with its scopes."""
     rotates_refresh_tokens: bool = Field(..., alias="rotatesRefreshTokens")
+    """True if each refresh returns a new refresh token. A public client always rotates."""
     source: Literal["api", "registration"] | str
-    """Origin of a client."""
+    """Origin of the client: `api` if you created it, or `registration` if it registered itself."""
     subject: Literal["id", "externalId"] | str
-    """Source of the claim `sub`. A user without an `externalId` has the id."""
+    """Source of the claim `sub`. With `externalId`, users without one keep their id."""
     username: Literal["username", "email", "id"] | str
     """Source of the claim `preferred_username`. `username` and `email` fall back to each other."""
 
@@ -2232,31 +2889,48 @@ class Organization(ServerFields):
     """An organization with its settings."""
 
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the organization was created."""
     domain: str | None = Field(...)
+    """Main domain of the organization; `null` if none is set. Setting it does not verify it."""
     id: str
+    """Unique id of the organization."""
     logo: str | None = Field(...)
+    """URL of the organization's logo; `null` if none is set."""
     member_count: int = Field(..., alias="memberCount")
+    """Number of members, including suspended ones."""
     name: str
+    """Display name of the organization."""
     plan: str
+    """Name of the subscription plan, which your backend sets; `free` by default."""
     settings: OrganizationSettings
+    """Rules for the members of the organization."""
     slug: str
+    """Name of the organization in URLs, unique in the tenant."""
     storage_quota: int = Field(..., alias="storageQuota")
     """Maximum size of the organization's records in bytes: its own quota, or the default of the tenant."""
     storage_used: int = Field(..., alias="storageUsed")
     """Size of its records in bytes."""
     subscription_status: str = Field(..., alias="subscriptionStatus")
+    """Status of the subscription, which your backend sets; `active` by default."""
 
 
 class OrganizationSummary(ServerFields):
     """An organization in a list."""
 
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the organization was created."""
     id: str
+    """Unique id of the organization."""
     logo: str | None = Field(...)
+    """URL of the organization's logo; `null` if none is set."""
     member_count: int = Field(..., alias="memberCount")
+    """Number of members, including suspended ones."""
     name: str
+    """Display name of the organization."""
     plan: str
+    """Name of the subscription plan, which your backend sets; `free` by default."""
     slug: str
+    """Name of the organization in URLs, unique in the tenant."""
     user_permissions: list[str] | None = Field(..., alias="userPermissions")
     """Every permission of that user in the organization. `null` without a user."""
     user_role: str | None = Field(..., alias="userRole")
@@ -2267,24 +2941,28 @@ class Organizations(PageInfo):
     """A page of organizations."""
 
     organizations: list[OrganizationSummary]
+    """Organizations on this page."""
 
 
 class Outbox(PageInfo):
     """A page of mails."""
 
     mails: list[OutboxMail]
+    """Stored emails on this page."""
 
 
 class OwnInvitation(ShownInvitation):
     """An invitation of the current user."""
 
     invite_id: str = Field(..., alias="inviteId")
+    """Unique id of the invitation."""
 
 
 class OwnInvitations(PageInfo):
     """A page of the invitations of the current user."""
 
     invites: list[OwnInvitation]
+    """Invitations on this page. The list is empty until the user has verified the email address."""
 
 
 class OwnSessions(Model):
@@ -2298,14 +2976,21 @@ class PasskeyLogIn(LoginProgress):
     """Result of a login with a passkey."""
 
     session: SessionTokens | None = None
+    """Tokens of the new session. Absent while the login has open steps."""
     user: PasskeyUser
+    """The user who is signing in."""
 
 
 class Registration(LoginProgress):
     """A new account. It includes a session unless the tenant's settings prevent one at registration."""
 
     session: SessionTokens | None = None
+    """
+    Tokens of the first session. Absent if the user must first verify the email address, wait
+    for approval or complete further steps.
+    """
     user: NewUser
+    """The new account."""
 
 
 class RequestOptions(Model):
@@ -2314,23 +2999,28 @@ class RequestOptions(Model):
     allow_credentials: list[Descriptor] = Field(..., alias="allowCredentials")
     """Accepted passkeys; empty if any passkey is accepted."""
     challenge: str
+    """Random value that the passkey signs, base64url. It allows one attempt."""
     rp_id: str = Field(..., alias="rpId")
+    """Domain to which the passkeys are bound, from the setting `webauthn.rpId`."""
     timeout: int
     """Timeout in milliseconds."""
     user_verification: Literal["required", "preferred", "discouraged"] | str = Field(..., alias="userVerification")
-    """Level of a requirement."""
+    """Always `required`: the device must verify the user, for example by PIN or fingerprint."""
 
 
 class SecondFactorStatus(Model):
     """Second factors of a user."""
 
     backup_codes_remaining: int = Field(..., alias="backupCodesRemaining")
+    """Number of backup codes that are still unused."""
     enabled: bool
     """True if login requires a second factor."""
     methods: list[str]
     """Accepted second factors: `totp`, `backup_code`, `passkey`."""
     passkeys: int
+    """Number of passkeys that the user has registered."""
     totp: TotpStatus
+    """State of the user's authenticator app."""
 
 
 class Sessions(PageInfo, OwnSessions):
@@ -2341,16 +3031,20 @@ class Tenant(Model):
     """A tenant with its settings."""
 
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the tenant was created."""
     etag: str
     """Version of name and settings, as in the header `ETag`. With it as `If-Match`, an update overwrites no other one."""
     id: str
+    """Unique id of the tenant."""
     managed_by: dict[str, str] | None = Field(None, alias="managedBy")
     """The sources of the documents that manage settings."""
     name: str
+    """Display name of the tenant."""
     settings: TenantSettings
     shard: int
     """The shard that contains its data."""
     slug: str
+    """Short name of the tenant, which requests can use in place of the id."""
     storage_quota: int | None = Field(..., alias="storageQuota")
     """Maximum of `storageUsed`; `null` for none."""
     storage_used: int = Field(..., alias="storageUsed")
@@ -2363,6 +3057,7 @@ class Tenants(PageInfo):
     """A page of tenants."""
 
     tenants: list[Tenant]
+    """Tenants on this page. Administrators see only those in which they have a role."""
 
 
 class UserOverview(Model):
@@ -2371,50 +3066,68 @@ class UserOverview(Model):
     codes_locked_until: AwareDatetime | None = Field(..., alias="codesLockedUntil")
     """End of the lock after too many wrong codes of a second factor."""
     identities: list[LinkedIdentity]
+    """Accounts at identity providers that are linked to the user."""
     last_failed_login: FailedLogin | None = Field(..., alias="lastFailedLogin")
     mfa: SecondFactorStatus
+    """Second factors that the user has set up."""
     organizations: list[OrganizationSummary]
+    """Organizations of which the user is a member."""
     passkeys: list[Passkey]
+    """Passkeys that the user has registered."""
     sessions: list[Session]
+    """Active sessions of the user."""
     user: ManagedUser
+    """The account, as `GET /users/{userId}` returns it."""
 
 
 class Users(PageInfo):
     """A page of users."""
 
     users: list[ManagedUser]
+    """Matching users on this page."""
 
 
 class Webhook(Model):
     """A webhook."""
 
     active: bool
+    """True if the webhook receives events. Janua turns it off after five days of failures."""
     backlog: int
     """Number of its events that have had no attempt yet."""
     created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the webhook was created."""
     description: str | None = None
+    """Note on the purpose of the webhook. Absent if there is none."""
     disabled_at: AwareDatetime | None = Field(None, alias="disabledAt")
     """Time at which it was switched off, because all deliveries had failed for five days."""
     events: list[str]
+    """Names of the events that the webhook receives. `*` and `user.*` are wildcards."""
     failing_since: AwareDatetime | None = Field(..., alias="failingSince")
     """Time of the first failed attempt after the last successful one."""
     header_names: list[str] | None = Field(None, alias="headerNames")
     """Names of the further headers of deliveries. Absent if there are none."""
     id: str
+    """Unique id of the webhook."""
     last_success_at: AwareDatetime | None = Field(..., alias="lastSuccessAt")
     """Time of the last successful attempt."""
     managed_by: str | None = Field(None, alias="managedBy")
+    """The `source` of the configuration document that manages this resource. Absent if none does."""
     ordering: Literal["strict", "window", "none"] | str
-    """Rule for the events after a failed delivery."""
+    """
+    Rule for the events after a failed delivery. They wait until it ends (`strict`), for at most
+    an hour (`window`), or not at all (`none`).
+    """
     organization_id: str | None = Field(None, alias="organizationId")
     """The organization whose events it receives. Absent if it receives those of the whole tenant."""
     url: str
+    """URL to which Janua posts each event."""
 
 
 class Webhooks(PageInfo):
     """A page of webhooks."""
 
     webhooks: list[Webhook]
+    """Webhooks on this page, without their secrets."""
 
 
 class ClientWithSecret(OAuthClient):
@@ -2428,6 +3141,7 @@ class Clients(PageInfo):
     """One page of clients."""
 
     clients: list[OAuthClient]
+    """OAuth clients on this page."""
 
 
 class Cluster(Model):
@@ -2436,17 +3150,22 @@ class Cluster(Model):
     agreed_version: int = Field(..., alias="agreedVersion")
     """Version of commands and records that all nodes have agreed on."""
     balanced: bool
-    """True if no shard has to move."""
+    """True if all replicas and leaders are on their planned nodes."""
     cluster_id: str = Field(..., alias="clusterId")
+    """Unique id of the cluster, in hexadecimal."""
     deliveries_paused_at: AwareDatetime | None = Field(..., alias="deliveriesPausedAt")
     """Time of the restore since which webhooks, mail and other deliveries are paused."""
     elections: list[ClusterElection]
     """The last 50 elections that running nodes have observed, newest first."""
     health: Literal["healthy", "degraded", "unavailable"] | str
-    """Verdict about the cluster."""
+    """
+    Verdict about the cluster. It is `degraded` if a node has failed or is behind, and
+    `unavailable` if a shard has no quorum.
+    """
     leader_zones: list[str] = Field(..., alias="leaderZones")
-    """Empty for all zones."""
+    """Zones whose nodes lead the shards; empty for all zones."""
     nodes: list[ClusterNode]
+    """Nodes of the cluster, with their state and disk usage."""
     read_replicas: int | Literal["all"] = Field(..., alias="readReplicas")
     """Further replicas of each shard, which answer session checks and do not vote"""
     replicas: int
@@ -2455,10 +3174,11 @@ class Cluster(Model):
     each.
     """
     shards: list[ClusterShard]
+    """Shards of the cluster, with their leaders and replicas."""
     tolerated_failures: int = Field(..., alias="toleratedFailures")
     """Number of further nodes that may fail, whichever they are."""
     tolerated_zone_failures: int = Field(..., alias="toleratedZoneFailures")
-    """Number of further zones that may fail."""
+    """Number of further zones that may fail. All nodes without a zone count as one zone."""
     warnings: list[str]
     """Problems that the operator has to correct."""
 
@@ -2475,10 +3195,14 @@ class CurrentTenant(Tenant):
 
     defaults: TenantSettings
     mail_server: Literal["none", "working", "failing", "own"] | str = Field(..., alias="mailServer")
-    """State of the deployment's mail server."""
+    """
+    State of the deployment's mail server: `none`, `working` or `failing`. It is `own` if the
+    tenant has its own delivery.
+    """
     overrides: list[str]
     """Paths of the settings that the tenant has set, including secrets. All others have their default."""
     providers: list[TenantProvider]
+    """Identity providers that the tenant can use, enabled or not."""
     public_url: str = Field(..., alias="publicUrl")
     """Base URL of the API and of the hosted pages."""
 
@@ -2487,6 +3211,10 @@ class Deliveries(PageInfo):
     """A page of deliveries."""
 
     deliveries: list[Delivery]
+    """
+    Deliveries on this page. Janua keeps the last 50 successful ones, and up to 1,000 failed
+    ones for 30 days.
+    """
 
 
 class ExchangedLogIn(LogIn):
@@ -2517,17 +3245,23 @@ class Exported(Model):
     identities: list[ExportedIdentity]
     """Accounts at identity providers that are login methods of the user."""
     mfa: SecondFactorStatus
+    """Second factors that the user has set up, without their secrets."""
     next: int | None = None
     """Value of `after` for the next page of events. Absent on the last page."""
     passkeys: list[Passkey]
+    """Passkeys that the user has registered."""
     sessions: list[Session]
+    """Active sessions of the user."""
     user: ManagedUser
+    """The account with its profile and custom data."""
 
 
 class JoinedOrganization(LoginProgress):
     """Result of an accepted invitation."""
 
     organization: CreatedOrganization
+    """The organization that the user has joined."""
     session: SessionTokens | None = None
     """Tokens of a new account. A user who was signed in keeps the session."""
     user: NewUser
+    """The new member: the current user, or the account that the request has created."""

@@ -7,22 +7,34 @@ from typing_extensions import NotRequired, TypedDict
 
 class DefinedPermission(TypedDict):
     category: str
+    """Group in which the permission is listed."""
     description: str
+    """Explanation of what the permission allows. It may be empty."""
     id: str
+    """The permission as `resource:action`, as roles and checks name it."""
     managedBy: NotRequired[str]
+    """The `source` of the configuration document that manages this resource. Absent if none does."""
     name: str
+    """Display name of the permission."""
     roles: NotRequired[list[str]]
     """The system roles that the tenant has named. Absent for the permissions of every tenant."""
 
 
 class Member(TypedDict):
     avatar: str | None
+    """URL of the profile picture; `null` if none is set."""
     email: str | None
+    """Email address of the user; `null` if the account has only a username."""
     firstName: str | None
+    """Given name of the user; `null` if none is set."""
     id: str
+    """Id of the user. It identifies the member within the organization."""
     joinedAt: str
+    """Time at which the user joined the organization."""
     lastActiveAt: str
+    """Time of the user's last activity, accurate to five minutes."""
     lastName: str | None
+    """Family name of the user; `null` if none is set."""
     permissions: list[str]
     """Every permission that a role grants or that was granted directly."""
     role: str
@@ -30,6 +42,7 @@ class Member(TypedDict):
     status: Literal["active", "suspended", "pending"] | str
     """Status of an account."""
     username: NotRequired[str]
+    """Username, unique in the tenant. Absent if the user has none."""
     previousRole: NotRequired[str]
     roles: list[str]
     directPermissions: list[str]
@@ -39,7 +52,7 @@ class OrganizationSettings(TypedDict):
     """The rules for the members of an organization."""
 
     allowImpersonation: NotRequired[bool]
-    """Absent unless it is false."""
+    """False if the organization rejects impersonated sessions. Absent if it accepts them."""
     allowedDomains: list[str]
     """The domains whose addresses may join. Any address may join if there are none."""
     allowedIpRanges: list[str]
@@ -56,42 +69,63 @@ class Profile(TypedDict):
     """Profile of the current user."""
 
     avatar: str | None
+    """URL of the profile picture; `null` if none is set."""
     createdAt: str
+    """Time at which the account was created."""
     email: str | None
+    """Email address of the user; `null` if the account has only a username."""
     emailVerified: bool
+    """True if the email address is verified."""
     firstName: str | None
+    """Given name of the user; `null` if none is set."""
     hasPassword: bool
+    """True if the user has a password, in Janua or in an LDAP directory."""
     id: str
+    """Unique id of the user."""
     lastActiveAt: str
+    """Time of the user's last activity, accurate to five minutes."""
     lastName: str | None
+    """Family name of the user; `null` if none is set."""
     locale: NotRequired[str]
     """Language of mails."""
     metadata: dict[str, Any]
+    """Custom data that the user can read and change; an empty object by default."""
     mfaEnabled: bool
+    """True if the user has an authenticator app, so that logins need a second factor."""
     pendingEmail: NotRequired[str]
     """Requested address that its reader has not confirmed yet."""
     phoneNumber: str | None
+    """Phone number in E.164 format; `null` if none is set."""
     phoneVerified: bool
+    """True if the phone number is verified."""
     username: NotRequired[str]
+    """Username, unique in the tenant. Absent if the user has none."""
 
 
 class Role(TypedDict):
     description: str
+    """Note on the purpose of the role. It may be empty."""
     id: str
+    """Id of the role. System roles have fixed ids, such as `role_admin`."""
     isSystem: bool
     """True for the roles that every organization has. They cannot be changed."""
     memberCount: NotRequired[int]
     """Number of members with the role. A new role has none."""
     name: str
+    """Display name of the role."""
     permissions: list[str]
+    """Permissions that the role grants. A custom role shows wildcards as you entered them."""
 
 
 class SentInvitation(TypedDict):
     """An invitation that was sent."""
 
     email: str
+    """Email address of the invited person."""
     expiresAt: str
+    """Time at which the invitation expires, seven days after it was last sent."""
     inviteId: str
+    """Unique id of the invitation."""
     role: str
     """Main role of the new member."""
 
@@ -106,28 +140,42 @@ class ServerFields(TypedDict):
     maxMembers: int | None
     """Maximum number of members; `null` for no limit."""
     metadata: dict[str, Any]
+    """Custom data that your backend sets. Members can read it."""
 
 
 class ApiKey(TypedDict):
     createdAt: str
+    """Time at which the key was created."""
     expiresAt: str | None
+    """Time at which the key expires; `null` if it does not expire."""
     id: str
+    """Unique id of the key."""
     lastUsedAt: str | None
+    """Time of the last use, accurate to five minutes; `null` if the key was never used."""
     managedBy: NotRequired[str]
+    """The `source` of the configuration document that manages this resource. Absent if none does."""
     name: str
+    """Display name of the key."""
     prefix: str
     """First characters of the key."""
     rateLimit: str | None
+    """
+    Rate limit that replaces the tenant's, such as `1000/hour`; `null` if the key has none of
+    its own.
+    """
     scopes: list[str]
+    """Permissions of a secret key; empty for a publishable key."""
     type: Literal["publishable", "secret"] | str
-    """Type of an API key."""
+    """Type of the key: `secret` for your backend, or `publishable` for browsers and mobile apps."""
 
 
 class Invitation(SentInvitation):
     createdAt: str
+    """Time at which the invitation was created."""
     invitedBy: str | None
     """The inviting member; `null` for a server."""
     message: str | None
+    """Message to the invited person; `null` if there is none."""
     permissions: list[str]
     """Permissions of the new member that no role grants."""
     id: str
@@ -137,21 +185,25 @@ class ManagedUser(Profile):
     appMetadata: dict[str, Any]
     """Custom data that only servers change."""
     deviceCount: int
+    """Number of known devices on which the user has signed in."""
     externalId: str | None
     """Id in another system."""
     identityCount: int
+    """Number of linked accounts at identity providers."""
     ldapConnectionId: NotRequired[str]
     """The directory that verifies the password."""
     lockedUntil: str | None
     """End of the lockout after too many wrong passwords. Until then every password is rejected."""
     passkeyCount: int
+    """Number of passkeys that the user has registered."""
     passwordMigration: bool
     """True if the hook `password` verifies the next password."""
     providers: list[str]
     """The providers and connections at which an account is linked."""
     sessionCount: int
+    """Number of the user's active sessions."""
     status: Literal["active", "suspended", "pending"] | str
-    """Status of an account."""
+    """Status of the account: `active`, `suspended`, or `pending` while it waits for approval."""
     method: NotRequired[str]
     provider: NotRequired[str]
     fields: NotRequired[str]
@@ -160,41 +212,61 @@ class ManagedUser(Profile):
 
 class Organization(ServerFields):
     createdAt: str
+    """Time at which the organization was created."""
     domain: str | None
+    """Main domain of the organization; `null` if none is set. Setting it does not verify it."""
     id: str
+    """Unique id of the organization."""
     logo: str | None
+    """URL of the organization's logo; `null` if none is set."""
     memberCount: int
+    """Number of members, including suspended ones."""
     name: str
+    """Display name of the organization."""
     plan: str
+    """Name of the subscription plan, which your backend sets; `free` by default."""
     settings: OrganizationSettings
+    """Rules for the members of the organization."""
     slug: str
+    """Name of the organization in URLs, unique in the tenant."""
     storageQuota: int
     """Maximum size of the organization's records in bytes: its own quota, or the default of the tenant."""
     storageUsed: int
     """Size of its records in bytes."""
     subscriptionStatus: str
+    """Status of the subscription, which your backend sets; `active` by default."""
     fields: NotRequired[str]
 
 
 class Webhook(TypedDict):
     active: bool
+    """True if the webhook receives events. Janua turns it off after five days of failures."""
     backlog: int
     """Number of its events that have had no attempt yet."""
     createdAt: str
+    """Time at which the webhook was created."""
     description: NotRequired[str]
+    """Note on the purpose of the webhook. Absent if there is none."""
     disabledAt: NotRequired[str]
     """Time at which it was switched off, because all deliveries had failed for five days."""
     events: list[str]
+    """Names of the events that the webhook receives. `*` and `user.*` are wildcards."""
     failingSince: str | None
     """Time of the first failed attempt after the last successful one."""
     headerNames: NotRequired[list[str]]
     """Names of the further headers of deliveries. Absent if there are none."""
     id: str
+    """Unique id of the webhook."""
     lastSuccessAt: str | None
     """Time of the last successful attempt."""
     managedBy: NotRequired[str]
+    """The `source` of the configuration document that manages this resource. Absent if none does."""
     ordering: Literal["strict", "window", "none"] | str
-    """Rule for the events after a failed delivery."""
+    """
+    Rule for the events after a failed delivery. They wait until it ends (`strict`), for at most
+    an hour (`window`), or not at all (`none`).
+    """
     organizationId: NotRequired[str]
     """The organization whose events it receives. Absent if it receives those of the whole tenant."""
     url: str
+    """URL to which Janua posts each event."""

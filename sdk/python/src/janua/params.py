@@ -12,25 +12,31 @@ class AcceptInvitationRequest(TypedDict):
     accepted_terms: NotRequired[str | None]
     """The `terms.version` that the person has accepted."""
     first_name: NotRequired[str | None]
+    """Given name for a new account."""
     last_name: NotRequired[str | None]
+    """Family name for a new account."""
     password: NotRequired[str | None]
     """Password of the new account. The tenant's password policy applies too: 8 to 256 characters by default."""
     token: str
+    """Token from the link in the invitation email."""
     username: NotRequired[str | None]
-    """Needs `usernames.assignedBy: users`."""
+    """Username of a new account. It needs the tenant setting `usernames.assignedBy: users`."""
 
 
 class AcceptTermsRequest(TypedDict):
     """Request to accept the terms."""
 
     temp_token: str
+    """The `tempToken` from the response of the unfinished login."""
     version: str
+    """Version of the terms that the user accepts. It must be the current `terms.version`."""
 
 
 class AccessCheckRequest(TypedDict):
     """The user whose access is checked."""
 
     user_id: str
+    """Id of the user whose access is checked."""
 
 
 class AddMemberRequest(TypedDict):
@@ -41,12 +47,14 @@ class AddMemberRequest(TypedDict):
     role: NotRequired[str | None]
     """Main role; `member` by default."""
     user_id: str
+    """Id of the user who becomes a member."""
 
 
 class AssignRoleRequest(TypedDict):
     """Request to give a member a role."""
 
     user_id: str
+    """Id of the member who receives the role."""
 
 
 class Attestation(TypedDict):
@@ -64,11 +72,13 @@ class AttestedCredential(TypedDict):
     """A new passkey with its attestation."""
 
     id: str
+    """Credential id from the result of `navigator.credentials.create()`, base64url."""
     name: NotRequired[str | None]
     """Name that the user gives to the passkey."""
     raw_id: str
     """Same value as `id`, base64url."""
     response: Attestation
+    """Response of the authenticator, with the new public key and its attestation."""
     type: str
     """Always `public-key`."""
 
@@ -77,9 +87,13 @@ class AttributeMapping(TypedDict):
     """Names of SAML attributes. Each one replaces the default names of its field."""
 
     email: NotRequired[str | None]
+    """Attribute with the email address. Without it, default names such as `mail` apply."""
     first_name: NotRequired[str | None]
+    """Attribute with the given name. Without it, default names such as `givenName` apply."""
     groups: NotRequired[str | None]
+    """Attribute with the groups. Without it, default names such as `memberOf` apply."""
     last_name: NotRequired[str | None]
+    """Attribute with the family name. Without it, default names such as `sn` apply."""
 
 
 class AuditQuery(TypedDict):
@@ -92,8 +106,11 @@ class AuditQuery(TypedDict):
     end_date: NotRequired[datetime | None]
     """Latest time, inclusive."""
     event_type: NotRequired[str | None]
+    """Types of events, or patterns such as `user.*`, separated by commas; all by default."""
     limit: NotRequired[int | None]
+    """Maximum number of events on the page; 50 by default."""
     offset: NotRequired[int | None]
+    """Number of matching events to skip; 0 by default."""
     organization_id: NotRequired[str | None]
     """The organization that the events belong to. The header `X-Organization-ID` restricts the query in the same way."""
     start_date: NotRequired[datetime | None]
@@ -115,23 +132,28 @@ class CallbackRequest(TypedDict):
     """Authorization response that the provider sent to the page."""
 
     code: str
+    """Authorization code that the provider has sent to your page."""
     code_verifier: NotRequired[str | None]
     """
     PKCE code verifier (RFC 7636). Required if the login was started with a code challenge, and
     forbidden otherwise. A wrong verifier consumes `state`.
     """
     device_token: NotRequired[str | None]
-    """From an earlier login."""
+    """The `deviceToken` of an earlier login on this device. An invalid token is ignored."""
     iss: NotRequired[str | None]
     """Issuer identifier, if the provider sends one (RFC 9207)."""
     state: str
+    """The parameter `state` that the provider has sent with the code."""
 
 
 class ChangeClusterRequest(TypedDict):
     """Changes to the cluster. A field that is absent keeps its value."""
 
     leader_zones: NotRequired[list[str] | None]
-    """Zones whose nodes lead; empty for all."""
+    """
+    Zones whose nodes lead the shards, in no particular order; empty for all zones. A zone that
+    you add must already have a node.
+    """
     read_replicas: NotRequired[int | Literal["all"]]
     """Further replicas of each shard, which answer session checks and do not vote"""
     replicas: NotRequired[Literal[1, 3, 5] | int | None]
@@ -166,21 +188,27 @@ class CheckPermissionsRequest(TypedDict):
 
     context: NotRequired[CheckContext | None]
     permissions: list[str]
+    """Permissions to check, such as `members:write`."""
 
 
 class ClaimFailure(TypedDict):
     """The last error that has omitted a claim. Requests do not change it."""
 
     at: datetime
+    """Time at which the evaluation failed."""
     message: str
+    """Reason why the evaluation failed."""
 
 
 class ClientAllowList(TypedDict):
     """One match admits. A missing list is empty, and empty lists admit nobody."""
 
     group_ids: NotRequired[list[str] | None]
+    """Ids of the groups whose members may sign in."""
     organization_ids: NotRequired[list[str] | None]
+    """Ids of the organizations whose members may sign in, unless they are suspended."""
     user_ids: NotRequired[list[str] | None]
+    """Ids of the users who may sign in, even with an unverified email address."""
 
 
 class ClientExchange(TypedDict):
@@ -189,7 +217,9 @@ class ClientExchange(TypedDict):
     from_: str
     """The `aud` of the subject token."""
     scopes: NotRequired[list[str]]
+    """Scopes of that resource server that the new token may have."""
     to: str
+    """Identifier of the resource server for which the client obtains the new token."""
 
 
 class ClientForwardAuth(TypedDict):
@@ -205,6 +235,7 @@ class ClientResource(TypedDict):
     """A resource server that a client may use."""
 
     identifier: str
+    """Identifier of the resource server, which is the `aud` of its access tokens."""
     scopes: NotRequired[list[str]]
     """The scopes of the resource server that the client may obtain."""
 
@@ -215,13 +246,16 @@ class ClientWorkload(TypedDict):
     claims: NotRequired[dict[str, Any] | None]
     """Further top-level claims of its token."""
     issuer_id: str
+    """Id of the trusted issuer that signs the workload's tokens."""
     subject: str
+    """The claim `sub` of the workload's tokens. It must match exactly."""
 
 
 class CodeRequest(TypedDict):
     """Request with a second-factor code."""
 
     code: str
+    """Current code of the authenticator app. A step-up also accepts a backup code."""
 
 
 class ConfigurationDocument(TypedDict):
@@ -239,6 +273,7 @@ class ConfirmPhoneRequest(TypedDict):
     """Request to verify a phone number with the code from the message."""
 
     code: str
+    """Six-digit code from the text message. It is valid for ten minutes."""
 
 
 class ConnectionRequest(TypedDict):
@@ -282,7 +317,7 @@ class ConnectionRequest(TypedDict):
     trusted_audiences: NotRequired[list[str] | None]
     """OIDC: audiences that an ID token may have beside the client id."""
     type: NotRequired[Literal["oidc", "saml"] | str | None]
-    """Protocol of a connection."""
+    """Protocol, which cannot be changed; `oidc` by default."""
 
 
 class CreateApiKeyRequest(TypedDict):
@@ -294,6 +329,7 @@ class CreateApiKeyRequest(TypedDict):
     request.
     """
     name: str
+    """Display name of the key."""
     rate_limit: NotRequired[str | int | None]
     """
     Rate limit that replaces the tenant's: "N/second", "N/min", "N/hour", "N/day"; "0" for none.
@@ -366,44 +402,65 @@ class CreateApiKeyRequest(TypedDict):
     ]
     """Permissions of the key; only for secret keys."""
     type: Literal["publishable", "secret"] | str
-    """Type of an API key."""
+    """Type of the key: `secret` for your backend, or `publishable` for browsers and mobile apps."""
 
 
 class CreateGroupRequest(TypedDict):
     """Request to create a group."""
 
     description: NotRequired[str | None]
+    """Note on the purpose of the group."""
     external_id: NotRequired[str | None]
+    """Id of the group in another system, such as your directory."""
     name: str
-    """Unique, ignoring case. It must not begin with `org_`."""
+    """Name of the group, unique in the tenant regardless of case. It must not begin with `org_`."""
 
 
 class CreateOrganizationKeyRequest(TypedDict):
     """A new key of an organization."""
 
     expires_at: NotRequired[datetime | None]
-    """By default, and at most, after `accessKeys.maxTtl`."""
+    """
+    Expiry of the key. The tenant setting `accessKeys.maxTtl` is the default and the maximum
+    lifetime.
+    """
     name: str
+    """Display name of the key."""
     role: str
+    """Role whose current permissions the key grants: a system role, or the id of a custom role."""
 
 
 class CreatePersonalKeyRequest(TypedDict):
     """A new personal key."""
 
     expires_at: NotRequired[datetime | None]
-    """By default, and at most, after `accessKeys.maxTtl`."""
+    """
+    Expiry of the key. The tenant setting `accessKeys.maxTtl` is the default and the maximum
+    lifetime.
+    """
     name: str
+    """Display name of the key."""
     organization_id: NotRequired[str | None]
-    """Without it, the key has no permissions."""
+    """Id of the organization in which the key acts. Without it, the key has no permissions."""
     permissions: NotRequired[list[str] | None]
+    """
+    Permissions of the key; none by default. Each counts only while the user holds it in the
+    organization.
+    """
 
 
 class CreateRoleRequest(TypedDict):
     """Request to create a role."""
 
     description: NotRequired[str | None]
+    """Note on the purpose of the role; empty by default."""
     name: str
+    """Display name of the role. It cannot be that of a system role."""
     permissions: NotRequired[list[str] | None]
+    """
+    Permissions that the role grants; none by default. Wildcards such as `content:*` are
+    allowed.
+    """
 
 
 class CreateUserRequest(TypedDict):
@@ -412,25 +469,34 @@ class CreateUserRequest(TypedDict):
     app_metadata: NotRequired[dict[str, Any] | None]
     """Custom data that users cannot change."""
     avatar: NotRequired[str | None]
+    """HTTPS URL of the profile picture."""
     email: NotRequired[str | None]
-    """Required, unless the user has a username and `usernames.emailOptional` is on."""
+    """
+    Email address of the user. Required, unless the user has a username and
+    `usernames.emailOptional` is on.
+    """
     email_verified: NotRequired[bool | None]
     """True if the address is already verified."""
     external_id: NotRequired[str | None]
     """Id in another system."""
     first_name: NotRequired[str | None]
+    """Given name of the user."""
     last_name: NotRequired[str | None]
+    """Family name of the user."""
     locale: NotRequired[str | None]
+    """Language of the user's emails, as a BCP 47 tag such as `pt-BR`."""
     metadata: NotRequired[dict[str, Any] | None]
-    """Custom data; at most 16 KiB as JSON."""
+    """Custom data that the user can read and change; at most 16 KiB as JSON."""
     password: NotRequired[str | None]
     """Password. Absent for users who log in by other methods."""
     password_migration: NotRequired[bool | None]
     """True if the hook `password` verifies the next password."""
     phone_number: NotRequired[str | None]
+    """Phone number in E.164 format."""
     phone_verified: NotRequired[bool | None]
     """True if the phone number is already verified."""
     username: NotRequired[str | None]
+    """Username with which the user can sign in, unique in the tenant."""
 
 
 class CreateWebhookRequest(TypedDict):
@@ -568,7 +634,7 @@ class CreateWebhookRequest(TypedDict):
     headers: NotRequired[dict[str, str] | None]
     """Further headers of deliveries, for the receiver's own authentication. Their values are never returned."""
     ordering: NotRequired[Literal["strict", "window", "none"] | str | None]
-    """Rule for the events after a failed delivery."""
+    """Rule for the events after a failed delivery; `window` by default."""
     secret: NotRequired[str | None]
     """The secret that signs deliveries: 8 to 256 printable characters. If it is absent, one is generated."""
     url: str
@@ -582,6 +648,7 @@ class CustomClaim(TypedDict):
     """Some of `accessToken`, `idToken` and `userinfo`; all by default."""
     last_failure: NotRequired[ClaimFailure | None]
     name: str
+    """Name of the claim in tokens."""
     scope: NotRequired[str | None]
     """The scope without which the claim is absent."""
     user_input: NotRequired[bool]
@@ -596,9 +663,11 @@ class DefinePermissionRequest(TypedDict):
     category: NotRequired[str | None]
     """Group in which the permission is listed; `Application` by default."""
     description: NotRequired[str | None]
+    """Explanation of what the permission allows; empty by default."""
     id: str
     """Resource and action."""
     name: str
+    """Display name of the permission."""
     roles: NotRequired[list[str] | None]
     """System roles that have the permission in every organization, with the higher ones; `admin` by default."""
 
@@ -622,21 +691,25 @@ class DeviceInfo(TypedDict):
     """
 
     device_fingerprint: NotRequired[str | None]
+    """Stable value of your choice that identifies the device. Without it, the user agent does."""
     ip_address: NotRequired[str | None]
+    """IP address of the user. It is ignored unless the request has a secret key."""
     user_agent: NotRequired[str | None]
+    """User agent of the user's browser or app, which the session shows."""
 
 
 class DiscoverRequest(TypedDict):
     """Request to find the identity provider for an address."""
 
     email: str
-    """Email address"""
+    """Email address that the user has entered. Only its domain counts."""
 
 
 class DomainRequest(TypedDict):
     """Request to add a domain."""
 
     domain: str
+    """Email domain of the organization. Subdomains are separate domains."""
     verified: NotRequired[bool | None]
     """True to verify the domain without a TXT record. It needs a secret key with `users:write`."""
 
@@ -645,6 +718,7 @@ class ExchangeRequest(TypedDict):
     """Request to exchange a single-use code."""
 
     code: str
+    """Login code from the redirect to your application. It works once, within 60 seconds."""
     code_verifier: NotRequired[str | None]
     """
     PKCE code verifier (RFC 7636). Required if the login was started with a code challenge, and
@@ -652,20 +726,21 @@ class ExchangeRequest(TypedDict):
     it.
     """
     device_token: NotRequired[str | None]
-    """From an earlier login."""
+    """The `deviceToken` of an earlier login on this device. An invalid token is ignored."""
 
 
 class ForgotPasswordRequest(TypedDict):
     """Request for a password-reset mail."""
 
     email: str
-    """Email address"""
+    """Email address of the account. The response is the same if it has no account."""
 
 
 class GrantRequest(TypedDict):
     """A role to grant."""
 
     role: Literal["operator", "admin", "support", "viewer"] | str
+    """Role in the console. `operator` covers the cluster; `admin`, `support` and `viewer` cover one tenant."""
     tenant_id: NotRequired[str | None]
     """Id or slug of the tenant. Only the role `operator` has none."""
 
@@ -674,18 +749,18 @@ class GrantResourceRequest(TypedDict):
     """Request to set the permissions of a member for a resource."""
 
     permissions: list[str]
-    """They replace the previous ones."""
+    """Permissions of the member for this resource. They replace the previous ones."""
 
 
 class ImpersonationRequest(TypedDict):
     """Request to impersonate a user."""
 
     reason: str
-    """For the audit log."""
+    """Reason for the impersonation. It stays in the audit log, so include no personal data."""
     redirect_url: NotRequired[str | None]
     """One of `redirectUrls`; by default the account page."""
     ttl: NotRequired[int | None]
-    """Seconds; 1800 by default."""
+    """Lifetime of the session in seconds, from the use of the link; 1800 by default."""
 
 
 class ImportedIdentity(TypedDict):
@@ -701,7 +776,7 @@ class InviteAdministratorRequest(TypedDict):
     """Request to invite an administrator."""
 
     email: str
-    """Email address"""
+    """Email address to invite. An existing administrator receives the grants, and no link."""
     grants: list[GrantRequest]
     """Each grant replaces the role in its tenant."""
     name: NotRequired[str | None]
@@ -712,7 +787,7 @@ class InviteRequest(TypedDict):
     """Request to invite an address."""
 
     email: str
-    """Email address"""
+    """Email address to invite. An earlier invitation to it is revoked."""
     message: NotRequired[str | None]
     """Message to the invited person. The mail omits it if it could contain a link or a telephone number."""
     permissions: NotRequired[list[str] | None]
@@ -732,26 +807,35 @@ class LdapAttributesRequest(TypedDict):
     """Attributes that differ from the preset."""
 
     app_metadata: NotRequired[dict[str, str] | None]
-    """Replaces all keys."""
+    """Attribute for each of up to 20 keys of `appMetadata`. The object replaces the previous one."""
     email: NotRequired[str | None]
+    """Attribute with the email address; `mail` by default."""
     first_name: NotRequired[str | None]
+    """Attribute with the given name; `givenName` by default."""
     id: NotRequired[str | None]
+    """Attribute with the permanent id that matches an entry to its account."""
     last_name: NotRequired[str | None]
+    """Attribute with the family name; `sn` by default."""
     username: NotRequired[str | None]
+    """Attribute with the username."""
 
 
 class LdapSearchRequest(TypedDict):
     """A subtree. The preset has a filter."""
 
     base_dn: NotRequired[str | None]
+    """Distinguished name of the entry below which Janua searches."""
     filter: NotRequired[str | None]
+    """LDAP filter that entries must match (RFC 4515). The default comes from the preset."""
 
 
 class LdapTestRequest(TypedDict):
     """A user of the directory."""
 
     password: str
+    """Password of that user. A wrong one counts toward the lockout."""
     username: str
+    """Name with which a user of the directory signs in."""
 
 
 class LinkProviderRequest(TypedDict):
@@ -783,21 +867,25 @@ class LogInRequest(TypedDict):
     An invalid token is ignored.
     """
     email: NotRequired[str | None]
-    """Send either this or `username`."""
+    """Email address of the account. Send either this or `username`."""
     password: str
+    """Current password of the account."""
     username: NotRequired[str | None]
+    """Username of the account. Send either this or `email`."""
 
 
 class LogOutRequest(TypedDict):
     """Request to log out. Without a refresh token, the session of the access token ends."""
 
     refresh_token: NotRequired[str | None]
+    """Refresh token of the session to end. Without it, the session of the access token ends."""
 
 
 class LoginStepRequest(TypedDict):
     """Request that names an unfinished login."""
 
     temp_token: str
+    """The `tempToken` from the response of the unfinished login."""
 
 
 class MemberRoleRequest(TypedDict):
@@ -837,15 +925,21 @@ class PreviewClaimsRequest(TypedDict):
     claims: NotRequired[list[CustomClaim] | None]
     """The saved claims by default."""
     client_id: NotRequired[str | None]
-    """Absent for a session token."""
+    """Id or `clientId` of the client that would receive the token. Omit it for a session token."""
     organization_id: NotRequired[str | None]
+    """
+    Id of the organization that the token would name; by default that of the client, if it has
+    one.
+    """
     user_id: str
+    """Id of the user for whom the claims are evaluated."""
 
 
 class RefreshTokenRequest(TypedDict):
     """Request with a refresh token."""
 
     refresh_token: str
+    """Latest refresh token of the session. It works once; the response has the next one."""
 
 
 class RegisterRequest(TypedDict):
@@ -854,17 +948,19 @@ class RegisterRequest(TypedDict):
     accepted_terms: NotRequired[str | None]
     """The `terms.version` that the person has accepted."""
     email: str
-    """Email address"""
+    """Email address of the new account."""
     first_name: NotRequired[str | None]
+    """Given name of the user."""
     last_name: NotRequired[str | None]
+    """Family name of the user."""
     locale: NotRequired[str | None]
-    """Default: from `Accept-Language`."""
+    """Language of the user's emails, as a BCP 47 tag. The default comes from `Accept-Language`."""
     metadata: NotRequired[dict[str, Any] | None]
-    """Custom data; at most 16 KiB as JSON."""
+    """Custom data that the user can read and change; at most 16 KiB as JSON."""
     password: str
     """Password. The tenant's password policy applies too: 8 to 256 characters by default."""
     username: NotRequired[str | None]
-    """Needs `usernames.assignedBy: users`."""
+    """Username of the new account. It needs the tenant setting `usernames.assignedBy: users`."""
 
 
 class RemovePasskeyRequest(TypedDict):
@@ -874,12 +970,14 @@ class RemovePasskeyRequest(TypedDict):
     """
 
     password: NotRequired[str | None]
+    """Current password, for a session without a recent login and without a second factor."""
 
 
 class RenameRequest(TypedDict):
     """Request to rename a passkey."""
 
     name: str
+    """New display name of the passkey."""
 
 
 class ReplayRequest(TypedDict):
@@ -897,6 +995,7 @@ class ResetPasswordRequest(TypedDict):
     new_password: str
     """New password. The tenant's password policy applies too: 8 to 256 characters by default."""
     token: str
+    """Token from the link in the password reset email."""
 
 
 class ResourceScope(TypedDict):
@@ -905,6 +1004,7 @@ class ResourceScope(TypedDict):
     description: NotRequired[str]
     """The text on the consent page."""
     name: str
+    """The scope as clients request it. Built-in names such as `profile` are not allowed."""
 
 
 class SamlResponseForm(TypedDict):
@@ -920,25 +1020,31 @@ class Selection(TypedDict):
     """Requirements for the authenticator that creates the passkey."""
 
     authenticator_attachment: NotRequired[Literal["platform", "cross-platform"] | str | None]
-    """Attachment of an authenticator."""
+    """
+    Kind of authenticator: `platform` if built into the device, or `cross-platform` such as a
+    security key. By default, both are accepted.
+    """
     resident_key: NotRequired[Literal["required", "preferred", "discouraged"] | str | None]
-    """Level of a requirement."""
+    """
+    Requirement for a discoverable credential, which needs no email address at login;
+    `preferred` by default.
+    """
     user_verification: NotRequired[Literal["required", "preferred", "discouraged"] | str | None]
-    """Level of a requirement."""
+    """Ignored: user verification is always required."""
 
 
 class SendEmailCodeRequest(TypedDict):
     """Request for a code."""
 
     email: str
-    """Email address"""
+    """Email address that receives the code."""
 
 
 class SendLinkRequest(TypedDict):
     """Request for a magic link."""
 
     email: str
-    """Email address"""
+    """Email address that receives the link."""
     expires_in: NotRequired[int | None]
     """Lifetime of the link in seconds; 15 minutes by default."""
     redirect_url: NotRequired[str | None]
@@ -949,19 +1055,26 @@ class SendVerificationRequest(TypedDict):
     """Request for a verification mail to an address."""
 
     email: str
-    """Email address"""
+    """Email address to verify. The response does not reveal whether it has an account."""
 
 
 class SetHookRequest(TypedDict):
     """Settings of a hook. Absent fields have their defaults."""
 
     enabled: NotRequired[bool | None]
-    """True by default."""
+    """True if Janua calls the hook; true by default. You can also test a disabled hook."""
     on_failure: NotRequired[Literal["deny", "allow"] | str | None]
-    """A decision of a hook."""
+    """
+    Decision if the call fails or times out; `deny` by default. The point `password` accepts
+    only `deny`.
+    """
     timeout_ms: NotRequired[int | None]
-    """2000 by default."""
+    """Time that Janua waits for the response, in milliseconds; 2000 by default."""
     url: str
+    """
+    URL that Janua calls: `https` with a public IP address, or one in
+    `outbound.allowed_networks`.
+    """
 
 
 class SetRecoveryKeyRequest(TypedDict):
@@ -982,6 +1095,10 @@ class SetTextsRequest(TypedDict):
     """All own texts of a language."""
 
     texts: dict[str, str]
+    """
+    Plain texts by key, which replace all of the tenant's texts in this language. Omitted keys
+    have their defaults.
+    """
 
 
 class SettingsRequest(TypedDict):
@@ -997,6 +1114,7 @@ class SettingsRequest(TypedDict):
     Only an owner or a server changes them.
     """
     mfa_required: NotRequired[bool | None]
+    """True if members need a second factor to act in the organization; false by default."""
     session_timeout: NotRequired[int | None]
     """Seconds without activity after which the session of a managed member ends, and a guest must sign in again; `null` for no limit."""
     sso_required: NotRequired[bool | None]
@@ -1034,155 +1152,273 @@ class SyncLdapRequest(TypedDict):
 
 
 class AccessKeys(TypedDict):
+    """Access keys, with which your customers call your API."""
+
     enabled: NotRequired[bool | None]
+    """True if users and organizations may have access keys; false by default."""
     max_ttl: NotRequired[int | None]
+    """Maximum and default lifetime of a new access key, in seconds; 365 days by default."""
 
 
 class Branding(TypedDict):
+    """Appearance of the hosted pages and of emails."""
+
     dark_logo_url: NotRequired[str | None]
+    """HTTPS URL of the logo in dark mode; empty for `logoUrl`."""
     favicon_url: NotRequired[str | None]
+    """HTTPS URL of the icon in the browser's tab; empty for none."""
     logo_url: NotRequired[str | None]
+    """HTTPS URL of the logo on pages and in emails; empty for none."""
     primary_color: NotRequired[str | None]
+    """Colour of buttons and links, as `#rrggbb`; empty for the default."""
     privacy_url: NotRequired[str | None]
+    """URL of your privacy policy, to which the hosted pages link; empty for none."""
     terms_url: NotRequired[str | None]
+    """URL of your terms of service, to which the hosted pages link; empty for none."""
 
 
 class Impersonation(TypedDict):
+    """Sessions in which your support staff act as a user."""
+
     enabled: NotRequired[bool | None]
+    """True if callers with `users:impersonate` may act as users; false by default."""
 
 
 class Lockout(TypedDict):
+    """Lockout of accounts after failed logins."""
+
     attempts: NotRequired[int | None]
+    """Number of failed logins that lock an account; 5 by default. 0 disables the lockout."""
     duration: NotRequired[int | None]
+    """Duration of a lockout in seconds; 900 by default."""
     window: NotRequired[int | None]
+    """Time within which failed logins count, in seconds; 900 by default."""
 
 
 class Login(TypedDict):
+    """Methods and second factors of logins."""
+
     methods: NotRequired[list[Literal["password", "magicLink", "emailCode", "passkey", "provider"] | str] | None]
+    """Methods with which users can sign in; all by default."""
     mfa: NotRequired[Literal["optional", "required"] | str | None]
+    """Rule for second factors; `optional` by default. With `required`, every user needs one."""
     mfa_group_ids: NotRequired[list[str] | None]
+    """Ids of up to 100 groups whose members need a second factor."""
     notify_new_device: NotRequired[bool | None]
+    """True if a login on a new device sends the user an email; false by default."""
     remember_mfa_days: NotRequired[int | None]
+    """Days for which a remembered device replaces the second factor; 0 by default."""
 
 
 class Mail(TypedDict):
+    """Sender, language and delivery of emails."""
+
     brand: NotRequired[str | None]
+    """Name of your product, which replaces `Janua` in emails and on pages."""
     from_: NotRequired[str | None]
+    """Sender of the tenant's emails. The default is that of the deployment."""
     locale: NotRequired[str | None]
+    """Default language of emails and hosted pages, as a BCP 47 tag; English by default."""
     secret: NotRequired[str | None]
+    """Secret that signs the requests to `webhookUrl`. It is never returned."""
     smtp_url: NotRequired[str | None]
+    """URL of the tenant's own mail server, with its credentials. It is never returned."""
     webhook_url: NotRequired[str | None]
+    """URL that receives each email, in place of a mail server; empty for none. It needs `secret`."""
 
 
 class GroupMappingItem(TypedDict):
     group: str
+    """Name of the group in the provider's claim. It must match exactly."""
     group_id: str
+    """Id of the tenant's group that the user joins."""
 
 
 class Oauth(TypedDict):
     client_id: NotRequired[str | None]
+    """Client id of your application at the provider."""
     client_secret: NotRequired[str | None]
+    """Client secret of your application at the provider. It is never returned."""
     enabled: NotRequired[bool | None]
+    """True if users can sign in with the provider."""
     group_mapping: NotRequired[list[GroupMappingItem] | None]
+    """Groups of the provider whose members join a group of the tenant. Each login updates these memberships."""
     groups_claim: NotRequired[str | None]
+    """Claim with the user's groups, as a name or a dotted path; empty for `groups` and `roles`."""
     issuer: NotRequired[str | None]
+    """Issuer URL for OpenID Connect discovery. A built-in provider needs none."""
     require_nonce: NotRequired[bool | None]
+    """True if ID tokens must contain `nonce`; true by default."""
     trust_email: NotRequired[bool | None]
+    """True if an email address without a verification status counts as verified; false by default."""
     trust_mfa: NotRequired[bool | None]
+    """True if logins at the provider meet the rule for second factors; false by default."""
     trusted_audiences: NotRequired[list[str] | None]
+    """Audiences that an ID token may have beside the client id; `*` accepts all."""
 
 
 class OpenidProvider(TypedDict):
+    """Policy for the OAuth clients of the tenant."""
+
     client_metadata_documents: NotRequired[bool | None]
+    """True if a client may use the URL of its metadata document as its id; false by default."""
     dynamic_registration: NotRequired[bool | None]
+    """True if clients may register themselves (RFC 7591); false by default."""
     offline_ttl: NotRequired[int | None]
+    """Lifetime of offline access from its last refresh, in seconds; 30 days by default."""
 
 
 class Organizations(TypedDict):
+    """Policy for the organizations of the tenant."""
+
     creation: NotRequired[Literal["anyone", "servers"] | str | None]
+    """Callers who may create organizations: `anyone` (the default), or only your backend (`servers`)."""
     self_service: NotRequired[list[Literal["sso", "scim", "webhooks"] | str] | None]
+    """Features that members of every organization may set up."""
     storage_quota: NotRequired[int | None]
+    """Maximum size of the records of an organization without its own quota, in bytes; 32 MiB by default."""
 
 
 class Passwords(TypedDict):
+    """Requirements for new passwords."""
+
     breach_check: NotRequired[bool | None]
+    """True if passwords from known breaches are rejected; false by default."""
     min_length: NotRequired[int | None]
+    """Minimum number of characters; 8 by default."""
     min_score: NotRequired[int | None]
+    """Minimum strength as a zxcvbn score from 0 to 4; 2 by default."""
 
 
 class RegistrationDomains(TypedDict):
+    """Email domains with which users can sign up. Set either `allow` or `deny`."""
+
     allow: NotRequired[list[str] | None]
+    """The only email domains that are accepted. They do not cover subdomains."""
     deny: NotRequired[list[str] | None]
+    """Email domains that are rejected. They do not cover subdomains."""
 
 
 class Sms(TypedDict):
+    """Delivery of the text messages that verify phone numbers."""
+
     secret: NotRequired[str | None]
+    """Secret that signs the requests to `webhookUrl`. It is never returned."""
     webhook_url: NotRequired[str | None]
+    """URL to which Janua posts each text message; empty if none can be sent."""
 
 
 class Terms(TypedDict):
+    """Terms of service that users accept when they sign in."""
+
     version: NotRequired[str | None]
+    """Version of the terms that each user must accept; `null` for none."""
 
 
 class Tokens(TypedDict):
+    """Lifetimes, signature and claims of session tokens."""
+
     access_ttl: NotRequired[int | None]
+    """Lifetime of an access token in seconds. The default is that of the deployment."""
     audience: NotRequired[str | None]
+    """The claim `aud` of access tokens; empty for the issuer."""
     claims: NotRequired[list[CustomClaim] | None]
+    """Custom claims of the access tokens of sessions."""
     session_ttl: NotRequired[int | None]
+    """Lifetime of a session in seconds. The default is that of the deployment."""
     signing_algorithm: NotRequired[Literal["ES256", "EdDSA", "RS256", "HS256"] | str | None]
+    """Signature algorithm of access tokens. A change replaces the signing key."""
     sliding_session: NotRequired[bool | None]
+    """True if each refresh, and each visit of a hosted page, extends the session; false by default."""
 
 
 class Usernames(TypedDict):
+    """Usernames, and accounts without an email address."""
+
     assigned_by: NotRequired[Literal["servers", "users"] | str | None]
+    """Callers who set usernames: only your backend (`servers`, the default), or also `users` at registration."""
     email_optional: NotRequired[bool | None]
+    """True if your backend, imports and LDAP may create accounts without an email address; false by default."""
 
 
 class Webauthn(TypedDict):
+    """Configuration of passkeys."""
+
     origins: NotRequired[list[str] | None]
+    """Origins of the pages that may use passkeys."""
     rp_id: NotRequired[str | None]
+    """Domain to which passkeys are bound. Existing passkeys stop working if it changes."""
     rp_name: NotRequired[str | None]
+    """Name of the site that authenticators display. `mail.brand` replaces the default."""
 
 
 class TenantSettingsRequest(TypedDict):
+    """Settings to change, as a JSON merge patch (RFC 7396). Absent settings stay unchanged, and `null` restores a default."""
+
     access_keys: NotRequired[AccessKeys | None]
+    """Access keys, with which your customers call your API."""
     allowed_origins: NotRequired[list[str] | None]
+    """Origins of the pages that may call the API from a browser (CORS)."""
     application_url: NotRequired[str | None]
+    """Home page of your application, to which the hosted pages lead back; empty for none."""
     audit_retention_days: NotRequired[int | None]
+    """Days for which the audit log keeps events; 90 by default. 0 keeps them for ever."""
     bot_protection: NotRequired[Literal["off", "adaptive", "always"] | str | None]
+    """Proof of work for registrations and anonymous requests for emails; `off` by default. `adaptive` requires it above 60 such requests a minute."""
     branding: NotRequired[Branding | None]
+    """Appearance of the hosted pages and of emails."""
     hide_existing_accounts: NotRequired[bool | None]
+    """True if a registration does not reveal whether the email address has an account; false by default."""
     impersonation: NotRequired[Impersonation | None]
+    """Sessions in which your support staff act as a user."""
     lockout: NotRequired[Lockout | None]
+    """Lockout of accounts after failed logins."""
     login: NotRequired[Login | None]
+    """Methods and second factors of logins."""
     magic_link_signup: NotRequired[bool | None]
+    """True if a magic link or code for an unknown email address creates an account; false by default."""
     mail: NotRequired[Mail | None]
+    """Sender, language and delivery of emails."""
     oauth: NotRequired[dict[str, Oauth | None] | None]
+    """External identity providers by name, such as `google`."""
     openid_provider: NotRequired[OpenidProvider | None]
+    """Policy for the OAuth clients of the tenant."""
     organizations: NotRequired[Organizations | None]
+    """Policy for the organizations of the tenant."""
     passwords: NotRequired[Passwords | None]
+    """Requirements for new passwords."""
     redirect_urls: NotRequired[list[str] | None]
+    """URLs of your applications to which Janua may redirect after a login. Wildcards are not allowed."""
     registration: NotRequired[Literal["open", "approval", "invite", "closed"] | str | None]
+    """Rule for new accounts: `open` to everybody (the default), with `approval`, by `invite` only, or `closed`."""
     registration_domains: NotRequired[RegistrationDomains | None]
+    """Email domains with which users can sign up. Set either `allow` or `deny`."""
     require_verified_email: NotRequired[bool | None]
+    """True if users must verify their email address before they receive a session; false by default."""
     sms: NotRequired[Sms | None]
+    """Delivery of the text messages that verify phone numbers."""
     terms: NotRequired[Terms | None]
+    """Terms of service that users accept when they sign in."""
     tokens: NotRequired[Tokens | None]
+    """Lifetimes, signature and claims of session tokens."""
     usernames: NotRequired[Usernames | None]
+    """Usernames, and accounts without an email address."""
     webauthn: NotRequired[Webauthn | None]
+    """Configuration of passkeys."""
 
 
 class TestMailRequest(TypedDict):
     """Request for a test mail."""
 
     to: str
-    """Email address"""
+    """Email address that receives the test email."""
 
 
 class TransferRequest(TypedDict):
     """Request to make another member the owner."""
 
     user_id: str
+    """Id of the member who becomes the owner. The member must not be suspended."""
 
 
 class TrustedIssuerRequest(TypedDict):
@@ -1191,7 +1427,12 @@ class TrustedIssuerRequest(TypedDict):
     issuer: NotRequired[str | None]
     """The `iss` of its tokens. A new issuer needs it, and it cannot be changed."""
     jwks: NotRequired[dict[str, Any] | None]
+    """
+    Public keys of the issuer, as a JWK Set. Without it and `jwksUri`, the discovery document
+    names the keys.
+    """
     jwks_uri: NotRequired[str | None]
+    """URL of the issuer's JWK Set, instead of `jwks`."""
     max_ttl: NotRequired[int | None]
     """Maximum of `exp - iat` in seconds; 3600 by default."""
 
@@ -1200,6 +1441,7 @@ class UnlinkProviderRequest(TypedDict):
     """Request to unlink an identity provider. A session without a recent login confirms the password."""
 
     password: NotRequired[str | None]
+    """Current password, for a session without a recent login."""
 
 
 class UpdateAdministratorRequest(TypedDict):
@@ -1208,14 +1450,21 @@ class UpdateAdministratorRequest(TypedDict):
     grants: NotRequired[list[GrantRequest] | None]
     """Replaces all grants that the caller can see."""
     name: NotRequired[str | None]
+    """New display name of the administrator."""
 
 
 class UpdateApiKeyRequest(TypedDict):
     """Changes to an API key: absent fields stay unchanged, `null` clears a field."""
 
     expires_at: NotRequired[datetime | None]
+    """New expiry of the key; `null` for none. It cannot be later than that of the calling key."""
     name: NotRequired[str | None]
+    """New display name of the key."""
     rate_limit: NotRequired[str | int | None]
+    """
+    Rate limit that replaces the tenant's, such as `1000/hour`; `null` removes it. A number
+    means requests per hour, and `0` no limit.
+    """
     scopes: NotRequired[
         list[
             Literal[
@@ -1281,34 +1530,42 @@ class UpdateApiKeyRequest(TypedDict):
         ]
         | None
     ]
+    """Permissions of a secret key. They replace the previous ones."""
 
 
 class UpdateGroupRequest(TypedDict):
     """Changes of a group: absent fields stay unchanged."""
 
     description: NotRequired[str | None]
+    """Note on the purpose of the group; `null` removes it."""
     external_id: NotRequired[str | None]
+    """Id of the group in another system; `null` removes it."""
     name: NotRequired[str | None]
+    """New name, unique in the tenant regardless of case. The claim `groups` changes with it."""
 
 
 class UpdateOrganizationRequest(TypedDict):
     """Changes to an organization: absent fields stay unchanged, `null` clears a field."""
 
     domain: NotRequired[str | None]
+    """Main domain of the organization; `null` removes it. Setting it does not verify it."""
     external_id: NotRequired[str | None]
     """Id in the tenant's application, unique in the tenant. Only a server changes it."""
     features: NotRequired[list[Literal["sso", "scim", "webhooks"] | str] | None]
     """Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server changes them."""
     logo: NotRequired[str | None]
+    """HTTPS URL of the organization's logo; `null` removes it."""
     max_members: NotRequired[int | None]
     """Maximum number of members; `null` for no limit. Only a server changes it."""
     metadata: NotRequired[dict[str, Any] | None]
     """Custom data, which members can read. It replaces the previous object. Only a server changes it."""
     name: NotRequired[str | None]
+    """New display name of the organization."""
     plan: NotRequired[str | None]
     """Name of the subscription plan. It is ignored unless a server sends it."""
     settings: NotRequired[SettingsRequest | None]
     slug: NotRequired[str | None]
+    """New name in URLs, unique in the tenant."""
     storage_quota: NotRequired[int | None]
     """Maximum size of the organization's records in bytes; `null` for the default of the tenant. Only a server changes it."""
     subscription_status: NotRequired[str | None]
@@ -1319,8 +1576,11 @@ class UpdatePermissionRequest(TypedDict):
     """Changes to a permission: absent fields stay unchanged."""
 
     category: NotRequired[str | None]
+    """New group in which the permission is listed."""
     description: NotRequired[str | None]
+    """Explanation of what the permission allows; `null` clears it."""
     name: NotRequired[str | None]
+    """New display name of the permission."""
     roles: NotRequired[list[str] | None]
     """System roles that have the permission, with the higher ones. An empty list restores the default."""
 
@@ -1332,6 +1592,7 @@ class UpdateRequest(TypedDict):
     """
 
     avatar: NotRequired[str | None]
+    """HTTPS URL of the profile picture; `null` removes it."""
     current_password: NotRequired[str | None]
     """Current password. Required for a new address, if the last login is not recent."""
     email: NotRequired[str | None]
@@ -1340,11 +1601,18 @@ class UpdateRequest(TypedDict):
     the mail. The response contains it as `pendingEmail`.
     """
     first_name: NotRequired[str | None]
+    """Given name of the user; `null` removes it."""
     last_name: NotRequired[str | None]
+    """Family name of the user; `null` removes it."""
     locale: NotRequired[str | None]
+    """Language of the user's emails, as a BCP 47 tag such as `pt-BR`; `null` removes it."""
     metadata: NotRequired[dict[str, Any] | None]
-    """Custom data; at most 16 KiB as JSON."""
+    """
+    Custom data that the user can read and change; at most 16 KiB as JSON. It replaces the
+    previous object.
+    """
     phone_number: NotRequired[str | None]
+    """Phone number in E.164 format; `null` removes it. A new number is unverified."""
     username: NotRequired[str | None]
     """Only the present value is accepted: users cannot rename themselves."""
 
@@ -1353,14 +1621,17 @@ class UpdateResourceServerRequest(TypedDict):
     """Changes of a resource server: absent fields stay unchanged."""
 
     access_token_algorithm: NotRequired[Literal["RS256", "ES256"] | str | None]
-    """Signature algorithm of tokens."""
+    """Signature algorithm of its access tokens; `null` for that of the client."""
     access_ttl: NotRequired[int | None]
     """Lifetime of its access tokens in seconds; `null` for that of the client or the tenant."""
     allows_self_registered: NotRequired[bool | None]
+    """True if self-registered clients may use it, with all its scopes."""
     claims: NotRequired[list[CustomClaim] | None]
+    """Custom claims of its access tokens. They replace the previous ones."""
     identifier: NotRequired[str | None]
     """Only the present identifier is accepted."""
     name: NotRequired[str | None]
+    """New display name of the API."""
     scopes: NotRequired[list[ResourceScope] | None]
     """Scopes that replace all others."""
 
@@ -1369,7 +1640,9 @@ class UpdateRoleRequest(TypedDict):
     """Changes to a role: absent fields stay unchanged."""
 
     description: NotRequired[str | None]
+    """New note on the purpose of the role."""
     name: NotRequired[str | None]
+    """New display name of the role. It cannot be that of a system role."""
     permissions: NotRequired[list[str] | None]
     """Permissions that the role grants. They replace the previous ones."""
 
@@ -1380,16 +1653,24 @@ class UpdateUserRequest(TypedDict):
     app_metadata: NotRequired[dict[str, Any] | None]
     """Custom data that users cannot change. It is replaced."""
     avatar: NotRequired[str | None]
+    """HTTPS URL of the profile picture; `null` removes it."""
     email: NotRequired[str | None]
     """New email address. It is unverified unless `emailVerified` is true."""
     email_verified: NotRequired[bool | None]
+    """True marks the email address as verified, and false as unverified."""
     external_id: NotRequired[str | None]
     """Id in another system."""
     first_name: NotRequired[str | None]
+    """Given name of the user; `null` removes it."""
     last_name: NotRequired[str | None]
+    """Family name of the user; `null` removes it."""
     locale: NotRequired[str | None]
+    """Language of the user's emails, as a BCP 47 tag such as `pt-BR`; `null` removes it."""
     metadata: NotRequired[dict[str, Any] | None]
-    """Custom data; at most 16 KiB as JSON."""
+    """
+    Custom data that the user can read and change; at most 16 KiB as JSON. It replaces the
+    previous object.
+    """
     password: NotRequired[str | None]
     """New password. Setting it revokes all sessions."""
     password_migration: NotRequired[bool | None]
@@ -1397,7 +1678,9 @@ class UpdateUserRequest(TypedDict):
     phone_number: NotRequired[str | None]
     """Phone number. A new number is unverified unless `phoneVerified` is true."""
     phone_verified: NotRequired[bool | None]
+    """True marks the phone number as verified, and false as unverified."""
     username: NotRequired[str | None]
+    """New username, unique in the tenant; `null` removes it."""
 
 
 class UpdateWebhookRequest(TypedDict):
@@ -1551,15 +1834,18 @@ class VerifyAccessKeyRequest(TypedDict):
     ip_address: NotRequired[str | None]
     """The IP address of its sender, for `allowedIpRanges` and the rate limit."""
     key: str
+    """The access key (`jak_…`), as your API has received it."""
 
 
 class VerifyEmailCodeRequest(TypedDict):
     """Request to log in with a code."""
 
     challenge: str
+    """The `challenge` from the response to the request for the code."""
     code: str
+    """Eight-digit code from the email. Spaces are ignored."""
     device_token: NotRequired[str | None]
-    """From an earlier login."""
+    """The `deviceToken` of an earlier login on this device. An invalid token is ignored."""
 
 
 class VerifyEmailLinkRequest(TypedDict):
@@ -1568,12 +1854,14 @@ class VerifyEmailLinkRequest(TypedDict):
     password: NotRequired[str | None]
     """Password of the account. It proves that the reader of the mail uses the account."""
     token: str
+    """Token from the link in the verification email."""
 
 
 class VerifyEmailRequest(TypedDict):
     """Request to verify an address with the token of a mail."""
 
     token: str
+    """Token from the link in the verification email."""
 
 
 class VerifyLinkRequest(TypedDict):
@@ -1584,10 +1872,11 @@ class VerifyLinkRequest(TypedDict):
     code_challenge_method: NotRequired[str | None]
     """`S256`; required with a challenge"""
     device_token: NotRequired[str | None]
-    """From an earlier login."""
+    """The `deviceToken` of an earlier login on this device. An invalid token is ignored."""
     redirect_uri: NotRequired[str | None]
     """One of the tenant's `redirectUrls`. It replaces the one from the request for the link."""
     token: str
+    """Token from the link in the email. It works once."""
 
 
 class VerifyWebhookRequest(TypedDict):
@@ -1598,6 +1887,7 @@ class VerifyWebhookRequest(TypedDict):
     signature: str
     """The header `X-Janua-Signature`."""
     timestamp: str | int
+    """The header `X-Janua-Timestamp`."""
     webhook_id: str
     """The webhook that has received it."""
 
@@ -1736,10 +2026,13 @@ class CallbackQuery(TypedDict):
     """Parameters of `GET /auth/oauth/{provider}/callback`."""
 
     code: NotRequired[str]
+    """Authorization code of the provider. Required without `error`."""
     error: NotRequired[str]
+    """Error code of the provider, if it has denied the request."""
     iss: NotRequired[str]
     """Issuer identifier (RFC 9207)."""
     state: str
+    """The `state` of the authorization request, which identifies the login."""
 
 
 class SsoQuery(TypedDict):
@@ -1805,6 +2098,7 @@ class EventsQuery(TypedDict):
     limit: NotRequired[int]
     """Maximum number of events."""
     types: NotRequired[str]
+    """Types of events, or patterns such as `user.*`, separated by commas; all by default."""
 
 
 class StreamQuery(TypedDict):
@@ -1813,6 +2107,7 @@ class StreamQuery(TypedDict):
     after: NotRequired[int]
     """Starts behind this sequence number; by default, with the next event. The header `Last-Event-ID` replaces it."""
     types: NotRequired[str]
+    """Types of events, or patterns such as `user.*`, separated by commas; all by default."""
 
 
 class GroupsQuery(TypedDict):
@@ -2096,6 +2391,7 @@ class UsersQuery(TypedDict):
     email: NotRequired[str]
     """Exact email address."""
     email_verified: NotRequired[bool]
+    """True for users with a verified email address, false for all others."""
     external_id: NotRequired[str]
     """Id in another system."""
     limit: NotRequired[int]
@@ -2227,7 +2523,10 @@ class ClientAccess(TypedDict):
     impersonation: NotRequired[bool | None]
     """True if impersonated sessions may sign in."""
     mfa: NotRequired[Literal["optional", "required", "passkey"] | str | None]
-    """The factor that a login needs."""
+    """
+    Factor that a login needs: any second factor with `required`, or a `passkey`. The default is
+    `optional`.
+    """
 
 
 class ClientRequest(TypedDict):
@@ -2235,7 +2534,10 @@ class ClientRequest(TypedDict):
 
     access: NotRequired[ClientAccess | None]
     access_token_algorithm: NotRequired[Literal["RS256", "ES256"] | str | None]
-    """Signature algorithm of tokens."""
+    """
+    Signature algorithm of access tokens, unless the resource server sets one; `RS256` by
+    default.
+    """
     access_ttl: NotRequired[int | None]
     """Lifetime of access tokens in seconds; `null` for that of the tenant."""
     audience_includes_client: NotRequired[bool | None]
@@ -2243,10 +2545,14 @@ class ClientRequest(TypedDict):
     auth_method: NotRequired[
         Literal["client_secret_basic", "client_secret_post", "private_key_jwt", "none", "federated_jwt"] | str | None
     ]
-    """Authentication method of a client. The two methods with a secret accept each other."""
+    """
+    Method by which the client authenticates; `client_secret_basic` by default. The two methods
+    with a secret accept each other.
+    """
     backchannel_logout_uri: NotRequired[str | None]
     """URL that receives a logout token when a session ends."""
     claims: NotRequired[list[CustomClaim] | None]
+    """Custom claims of the client's tokens. They replace the previous ones."""
     client_id: NotRequired[str | None]
     """The `client_id` of a new client; `id` by default."""
     default_scopes: NotRequired[list[str] | None]
@@ -2254,6 +2560,7 @@ class ClientRequest(TypedDict):
     enabled: NotRequired[bool | None]
     """True by default. Disabling a client ends all its tokens."""
     exchanges: NotRequired[list[ClientExchange] | None]
+    """Token exchanges that the client may perform. They replace the previous ones."""
     federation: NotRequired[list[ClientWorkload] | None]
     """The workloads for `federated_jwt`."""
     first_party: NotRequired[bool | None]
@@ -2272,11 +2579,11 @@ class ClientRequest(TypedDict):
         ]
         | None
     ]
-    """`authorization_code` and `refresh_token` by default."""
+    """Grant types that the client may use; `authorization_code` and `refresh_token` by default."""
     home_url: NotRequired[str | None]
     """The link on the page of a user's applications."""
     id_token_algorithm: NotRequired[Literal["RS256", "ES256"] | str | None]
-    """Signature algorithm of tokens."""
+    """Signature algorithm of ID tokens; `RS256` by default."""
     introspects: NotRequired[list[str] | None]
     """Identifiers of the resource servers whose access tokens the client may introspect."""
     jwks: NotRequired[dict[str, Any] | None]
@@ -2284,36 +2591,61 @@ class ClientRequest(TypedDict):
     jwks_uri: NotRequired[str | None]
     """URL of that set, instead of `jwks`."""
     logo_url: NotRequired[str | None]
+    """URL of the application's logo; `null` removes it."""
     name: NotRequired[str | None]
     """The name on the consent page."""
     organization_id: NotRequired[str | None]
     """The only organization whose members may use the client."""
     post_logout_redirect_uris: NotRequired[list[str] | None]
+    """URIs to which Janua may redirect the browser after a logout."""
     redirect_uris: NotRequired[list[str] | None]
     """URIs with `https`, with `http` on loopback, or with the private scheme of an application."""
     require_dpop: NotRequired[bool | None]
+    """True if the client must bind its tokens to a key with DPoP (RFC 9449); false by default."""
     require_par: NotRequired[bool | None]
+    """True if the client must push its authorization requests (RFC 9126); false by default."""
     require_pkce: NotRequired[bool | None]
+    """
+    True if authorization requests need PKCE; false by default. Public and self-registered
+    clients always need it.
+    """
     require_verified_email: NotRequired[bool | None]
     """True by default: users verify their address before the client receives a code."""
     resources: NotRequired[list[ClientResource] | None]
+    """
+    Resource servers that the client may use, each with its scopes. They replace the previous
+    ones.
+    """
     rotates_refresh_tokens: NotRequired[bool | None]
-    """True by default, and for every public client."""
+    """
+    True if each refresh returns a new refresh token; true by default. A public client always
+    rotates.
+    """
     secret: NotRequired[str | None]
     """The secret of a new client; generated by default."""
     subject: NotRequired[Literal["id", "externalId"] | str | None]
-    """Source of the claim `sub`. A user without an `externalId` has the id."""
+    """
+    Source of the claim `sub`; `id` by default. With `externalId`, users without one keep their
+    id.
+    """
     username: NotRequired[Literal["username", "email", "id"] | str | None]
-    """Source of the claim `preferred_username`. `username` and `email` fall back to each other."""
+    """
+    Source of the claim `preferred_username`; `username` by default. `username` and `email` fall
+    back to each other.
+    """
 
 
 class ConfigureRequest(TypedDict):
     """Changes to a tenant."""
 
     name: NotRequired[str | None]
+    """New display name of the tenant."""
     settings: NotRequired[TenantSettingsRequest | None]
     storage_quota: NotRequired[int | None]
-    """Maximum of `storageUsed`; `null` for none. Only for operators."""
+    """
+    Maximum size of the tenant's records and events in bytes; `null` for no limit. Only an
+    operator changes it.
+    """
 
 
 class CreateOrganizationRequest(TypedDict):
@@ -2326,11 +2658,13 @@ class CreateOrganizationRequest(TypedDict):
     features: NotRequired[list[Literal["sso", "scim", "webhooks"] | str] | None]
     """Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server sets them."""
     logo: NotRequired[str | None]
+    """HTTPS URL of the organization's logo."""
     max_members: NotRequired[int | None]
     """Maximum number of members. Only a server sets it."""
     metadata: NotRequired[dict[str, Any] | None]
     """Custom data, which members can read. Only a server sets it."""
     name: str
+    """Display name of the organization."""
     owner_id: NotRequired[str | None]
     """First owner of an organization that a server creates. It is ignored if a user creates one."""
     plan: NotRequired[str | None]
@@ -2348,16 +2682,19 @@ class CreateResourceServerRequest(TypedDict):
     """Request to create a resource server."""
 
     access_token_algorithm: NotRequired[Literal["RS256", "ES256"] | str | None]
-    """Signature algorithm of tokens."""
+    """Signature algorithm of its access tokens; by default that of the client."""
     access_ttl: NotRequired[int | None]
     """Lifetime of its access tokens in seconds, instead of that of the client or the tenant."""
     allows_self_registered: NotRequired[bool | None]
     """True if self-registered clients may use it, with all its scopes."""
     claims: NotRequired[list[CustomClaim] | None]
+    """Custom claims of its access tokens; none by default."""
     identifier: str
     """The `aud` of its access tokens: an absolute URI without a fragment. It cannot be changed."""
     name: str
+    """Display name of the API."""
     scopes: NotRequired[list[ResourceScope] | None]
+    """Scopes that the API defines; none by default."""
 
 
 class CreateTenantRequest(TypedDict):
@@ -2369,8 +2706,9 @@ class CreateTenantRequest(TypedDict):
     """Name of the tenant; the slug by default."""
     settings: NotRequired[TenantSettingsRequest | None]
     slug: str
+    """Unique short name that is valid as a subdomain. Requests can use it in place of the id."""
     storage_quota: NotRequired[int | None]
-    """Maximum of `storageUsed` in bytes."""
+    """Maximum size of the tenant's records and events in bytes; no limit by default."""
 
 
 class ImportLine(TypedDict):
@@ -2379,22 +2717,35 @@ class ImportLine(TypedDict):
     app_metadata: NotRequired[dict[str, Any] | None]
     """Custom data that users cannot change."""
     avatar: NotRequired[str | None]
+    """HTTPS URL of the profile picture."""
     created_at: NotRequired[datetime | None]
     """Time of creation in the former system."""
     email: NotRequired[str | None]
-    """Required, unless the user has a username and `usernames.emailOptional` is on."""
+    """
+    Email address of the user. Required, unless the user has a username and
+    `usernames.emailOptional` is on.
+    """
     email_verified: NotRequired[bool | None]
+    """
+    True if the former system has verified the email address. Otherwise the first login by magic
+    link removes the imported password.
+    """
     external_id: NotRequired[str | int | None]
+    """Id in the former system. It identifies the user in a later import. An `id` of the form `usr_…` remains the id of the user."""
     first_name: NotRequired[str | None]
+    """Given name of the user."""
     group_ids: NotRequired[list[str] | None]
     """Groups that the user joins. A secret key needs `groups:write` for them."""
     id: NotRequired[str | int | None]
+    """Id in the former system. It identifies the user in a later import. An `id` of the form `usr_…` remains the id of the user."""
     identities: NotRequired[list[ImportedIdentity] | None]
     """Accounts at providers with which the user signs in; at most one for each provider."""
     last_name: NotRequired[str | None]
+    """Family name of the user."""
     locale: NotRequired[str | None]
+    """Language of the user's emails, as a BCP 47 tag such as `pt-BR`."""
     metadata: NotRequired[dict[str, Any] | None]
-    """Custom data; at most 16 KiB as JSON."""
+    """Custom data that the user can read and change; at most 16 KiB as JSON."""
     organization_ids: NotRequired[list[str] | None]
     """Organizations in which the user becomes a `member`. A secret key needs `members:write` for them."""
     password_hash: NotRequired[str | None]
@@ -2405,12 +2756,15 @@ class ImportLine(TypedDict):
     the hash with Argon2id.
     """
     phone_number: NotRequired[str | None]
+    """Phone number in E.164 format."""
     phone_verified: NotRequired[bool | None]
+    """True if the former system has verified the phone number."""
     suspended: NotRequired[bool | None]
     """True if the user cannot sign in."""
     totp_secret: NotRequired[str | None]
     """Secret of an authenticator app (RFC 6238 with SHA-1, 6 digits and 30 seconds): Base32 of at least 80 bits."""
     username: NotRequired[str | None]
+    """Username with which the user can sign in, unique in the tenant."""
 
 
 class LdapConnectionRequest(TypedDict):
@@ -2418,21 +2772,32 @@ class LdapConnectionRequest(TypedDict):
 
     attributes: NotRequired[LdapAttributesRequest | None]
     bind_dn: NotRequired[str | None]
+    """Name of the service account with which Janua searches the directory."""
     bind_password: NotRequired[str | None]
-    """Required with other `urls`, `bindDn` or `caCertificate`."""
+    """
+    Password of the service account; it is never returned. Send it again when you change `urls`,
+    `bindDn` or `caCertificate`.
+    """
     ca_certificate: NotRequired[str | None]
+    """Your certificate authority for the directory's servers, as PEM; `null` removes it."""
     enabled: NotRequired[bool | None]
+    """True if the directory's users can sign in; true by default. Disabling ends their sessions."""
     groups: NotRequired[LdapSearchRequest | None]
     max_staleness: NotRequired[int | None]
     """Seconds after a run in which passkeys work without the directory."""
     name: NotRequired[str | None]
+    """Display name of the connection."""
     preset: NotRequired[str | None]
-    """`activeDirectory`, `openLdap` or `freeIpa`."""
+    """
+    Kind of directory, which sets the default filters and attributes: `activeDirectory`,
+    `openLdap` or `freeIpa`.
+    """
     sync_interval: NotRequired[int | None]
     """Seconds between runs."""
     trust_email: NotRequired[bool | None]
     """True if an entry takes the account with its email address."""
     urls: NotRequired[list[str] | None]
+    """URLs of up to five replicas of one directory, with `ldaps://` or `ldap://`."""
     users: NotRequired[LdapSearchRequest | None]
 
 
@@ -2440,7 +2805,10 @@ class SendMailRequest(TypedDict):
     """Request to send a mail to a user."""
 
     kind: Literal["password_reset", "verification", "magic_link"] | str
-    """Purpose of a mail to a user."""
+    """
+    Email to send: a link that resets the password, verifies the email address or signs the user
+    in.
+    """
 
 
 class SignedCredential(TypedDict):
@@ -2449,9 +2817,11 @@ class SignedCredential(TypedDict):
     device_token: NotRequired[str | None]
     """The `deviceToken` of an earlier login."""
     id: str
+    """Credential id from the result of `navigator.credentials.get()`, base64url."""
     raw_id: str
     """Same value as `id`, base64url."""
     response: SignedResponse
+    """Response of the authenticator, with the signature and the signed data."""
     type: str
     """Always `public-key`."""
 
@@ -2464,7 +2834,11 @@ class SecondFactorRequest(TypedDict):
     credential: NotRequired[SignedCredential | None]
     device_info: NotRequired[DeviceInfo | None]
     method: Literal["totp", "backup_code", "passkey"] | str
-    """Method of a second factor."""
+    """
+    Second factor that the user presents: `totp` for an authenticator app, `backup_code` or
+    `passkey`.
+    """
     remember_device: NotRequired[bool | None]
     """Lets the new `deviceToken` replace the second factor for `login.rememberMfaDays`."""
     temp_token: str
+    """The `tempToken` from the response of the unfinished login."""

@@ -12,15 +12,24 @@ export type AcceptInvitationRequest = {
      * The `terms.version` that the person has accepted.
      */
     acceptedTerms?: string | null;
+    /**
+     * Given name for a new account.
+     */
     firstName?: string | null;
+    /**
+     * Family name for a new account.
+     */
     lastName?: string | null;
     /**
      * Password of the new account. The tenant's password policy applies too: 8 to 256 characters by default.
      */
     password?: string | null;
+    /**
+     * Token from the link in the invitation email.
+     */
     token: string;
     /**
-     * Needs `usernames.assignedBy: users`.
+     * Username of a new account. It needs the tenant setting `usernames.assignedBy: users`.
      */
     username?: string | null;
 };
@@ -29,7 +38,13 @@ export type AcceptInvitationRequest = {
  * Request to accept the terms.
  */
 export type AcceptTermsRequest = {
+    /**
+     * The `tempToken` from the response of the unfinished login.
+     */
     tempToken: string;
+    /**
+     * Version of the terms that the user accepts. It must be the current `terms.version`.
+     */
     version: string;
 };
 
@@ -37,6 +52,9 @@ export type AcceptTermsRequest = {
  * The access of a user. Each login must also meet `mfa` and `allowedIpRanges`.
  */
 export type AccessCheck = {
+    /**
+     * True if the client admits the user. The check ignores `mfa` and `allowedIpRanges`.
+     */
     granted: boolean;
     /**
      * `everyone`, `user`, `group`, `organization`; `not_allowed`, `not_member`, `user_inactive`, `client_disabled`.
@@ -48,6 +66,9 @@ export type AccessCheck = {
  * The user whose access is checked.
  */
 export type AccessCheckRequest = {
+    /**
+     * Id of the user whose access is checked.
+     */
     userId: string;
 };
 
@@ -56,11 +77,11 @@ export type AccessCheckRequest = {
  */
 export type AccessKey = AccessKeyFields & {
     /**
-     * Only of a personal key.
+     * Permissions of a personal key. Absent for the key of an organization.
      */
     permissions?: Array<string>;
     /**
-     * Only of an organization's key.
+     * Role whose permissions the key of an organization grants. Absent for a personal key.
      */
     role?: string;
 };
@@ -73,19 +94,37 @@ export type AccessKeyFields = {
      * The user who has created or last rotated it; null for a server.
      */
     authorId: string | null;
+    /**
+     * Time at which the key was created.
+     */
     createdAt: string;
+    /**
+     * Time at which the key expires. A rotation keeps it.
+     */
     expiresAt: string;
+    /**
+     * Unique id of the key. A rotation keeps it.
+     */
     id: string;
     /**
-     * Returned once, after creation or rotation.
+     * The key itself. Only the response to a creation or rotation contains it.
      */
     key?: string;
+    /**
+     * Display name of the key.
+     */
     name: string;
+    /**
+     * Id of the organization in which the key acts; `null` for a personal key without one.
+     */
     organizationId: string | null;
     /**
      * The first characters of the secret.
      */
     prefix: string;
+    /**
+     * Id of the user who owns a personal key; `null` for the key of an organization.
+     */
     userId: string | null;
 };
 
@@ -93,6 +132,9 @@ export type AccessKeyFields = {
  * A page of access keys.
  */
 export type AccessKeyList = PageInfo & {
+    /**
+     * Access keys on this page. Expired keys are omitted.
+     */
     accessKeys: Array<AccessKey>;
 };
 
@@ -113,6 +155,9 @@ export type AddMemberRequest = {
      * Main role; `member` by default.
      */
     role?: string | null;
+    /**
+     * Id of the user who becomes a member.
+     */
     userId: string;
 };
 
@@ -120,20 +165,51 @@ export type AddMemberRequest = {
  * An administrator of the console.
  */
 export type Administrator = {
+    /**
+     * Time at which the account was created.
+     */
     createdAt: string;
+    /**
+     * Email address with which the administrator signs in.
+     */
     email: string;
+    /**
+     * Roles of the administrator. An `admin` sees only the grants for their own tenants.
+     */
     grants: Array<AdministratorGrant>;
+    /**
+     * Unique id of the administrator.
+     */
     id: string;
+    /**
+     * Time of the last login to the console; `null` if there was none.
+     */
     lastLoginAt: string | null;
+    /**
+     * Login methods that the administrator has set up.
+     */
     methods: Array<'passkey' | 'password' | 'totp'>;
+    /**
+     * Display name of the administrator.
+     */
     name: string;
+    /**
+     * State of the account: `invited` until it is set up, then `active`.
+     */
     status: 'invited' | 'active';
+    /**
+     * True in `GET /admin/me` of a node that runs with `janua serve --dev`. Absent otherwise.
+     */
+    trial?: boolean;
 };
 
 /**
  * A role of an administrator.
  */
 export type AdministratorGrant = {
+    /**
+     * Role in the console. `operator` covers the cluster; `admin`, `support` and `viewer` cover one tenant.
+     */
     role: 'operator' | 'admin' | 'support' | 'viewer';
     /**
      * The tenant; `null` for the role `operator`.
@@ -145,7 +221,13 @@ export type AdministratorGrant = {
  * A single-use link that sets the login methods of an administrator.
  */
 export type AdministratorLink = {
+    /**
+     * Time at which the link expires.
+     */
     expiresAt: string;
+    /**
+     * URL of the page that sets up the login methods. It works once.
+     */
     url: string;
 };
 
@@ -153,6 +235,9 @@ export type AdministratorLink = {
  * A page of administrators.
  */
 export type Administrators = PageInfo & {
+    /**
+     * Administrators on this page.
+     */
     administrators: Array<Administrator>;
 };
 
@@ -160,18 +245,46 @@ export type Administrators = PageInfo & {
  * An API key.
  */
 export type ApiKey = {
+    /**
+     * Time at which the key was created.
+     */
     createdAt: string;
+    /**
+     * Time at which the key expires; `null` if it does not expire.
+     */
     expiresAt: string | null;
+    /**
+     * Unique id of the key.
+     */
     id: string;
+    /**
+     * Time of the last use, accurate to five minutes; `null` if the key was never used.
+     */
     lastUsedAt: string | null;
+    /**
+     * The `source` of the configuration document that manages this resource. Absent if none does.
+     */
     managedBy?: string;
+    /**
+     * Display name of the key.
+     */
     name: string;
     /**
      * First characters of the key.
      */
     prefix: string;
+    /**
+     * Rate limit that replaces the tenant's, such as `1000/hour`; `null` if the key has none of
+     * its own.
+     */
     rateLimit: string | null;
+    /**
+     * Permissions of a secret key; empty for a publishable key.
+     */
     scopes: Array<string>;
+    /**
+     * Type of the key: `secret` for your backend, or `publishable` for browsers and mobile apps.
+     */
     type: ApiKeyType;
 };
 
@@ -184,6 +297,9 @@ export type ApiKeyType = 'publishable' | 'secret';
  * A page of the tenant's API keys.
  */
 export type ApiKeys = PageInfo & {
+    /**
+     * API keys on this page, without their secrets.
+     */
     apiKeys: Array<ApiKey>;
 };
 
@@ -191,6 +307,9 @@ export type ApiKeys = PageInfo & {
  * Request to give a member a role.
  */
 export type AssignRoleRequest = {
+    /**
+     * Id of the member who receives the role.
+     */
     userId: string;
 };
 
@@ -221,6 +340,9 @@ export type Attestation = {
  * A new passkey with its attestation.
  */
 export type AttestedCredential = {
+    /**
+     * Credential id from the result of `navigator.credentials.create()`, base64url.
+     */
     id: string;
     /**
      * Name that the user gives to the passkey.
@@ -230,6 +352,9 @@ export type AttestedCredential = {
      * Same value as `id`, base64url.
      */
     rawId: string;
+    /**
+     * Response of the authenticator, with the new public key and its attestation.
+     */
     response: Attestation;
     /**
      * Always `public-key`.
@@ -241,9 +366,21 @@ export type AttestedCredential = {
  * Names of SAML attributes. Each one replaces the default names of its field.
  */
 export type AttributeMapping = {
+    /**
+     * Attribute with the email address. Without it, default names such as `mail` apply.
+     */
     email?: string | null;
+    /**
+     * Attribute with the given name. Without it, default names such as `givenName` apply.
+     */
     firstName?: string | null;
+    /**
+     * Attribute with the groups. Without it, default names such as `memberOf` apply.
+     */
     groups?: string | null;
+    /**
+     * Attribute with the family name. Without it, default names such as `sn` apply.
+     */
     lastName?: string | null;
 };
 
@@ -251,23 +388,50 @@ export type AttributeMapping = {
  * An event in the audit log. Personal values of deleted users are null.
  */
 export type AuditEvent = {
+    /**
+     * Further values, which depend on the type. `actor` names a key or an administrator that
+     * caused the event.
+     */
     details: {
         [key: string]: unknown;
     };
+    /**
+     * Type of the event, by its name in the audit log.
+     */
     eventType: string;
     /**
      * Hash over this event and all events before it.
      */
     hashChain: string;
+    /**
+     * Unique id of the event.
+     */
     id: string;
+    /**
+     * IP address of the request that caused the event; `null` if it is unknown, withheld or
+     * erased.
+     */
     ipAddress: string | null;
+    /**
+     * Id of the organization that the event belongs to; `null` if there is none.
+     */
     organizationId: string | null;
     /**
      * Sequence number in the tenant, without a gap.
      */
     sequence: number;
+    /**
+     * Time at which the event occurred.
+     */
     timestamp: string;
+    /**
+     * User agent of the request that caused the event; `null` if it is unknown, withheld or
+     * erased.
+     */
     userAgent: string | null;
+    /**
+     * Id of the user whom the event is about; `null` if there is none.
+     */
     userId: string | null;
     /**
      * True if the hash is correct.
@@ -279,6 +443,9 @@ export type AuditEvent = {
  * A page of events.
  */
 export type AuditEvents = PageInfo & {
+    /**
+     * Matching events on this page, newest first.
+     */
     events: Array<AuditEvent>;
     /**
      * Present names of the users, actors and organizations of these events, by id. Deleted ones are absent.
@@ -312,7 +479,13 @@ export type AuditHead = {
      * Ed25519 signature of the canonical JSON (RFC 8785) of the other fields, base64url.
      */
     signature: string;
+    /**
+     * Id of the tenant that the audit log belongs to.
+     */
     tenantId: string;
+    /**
+     * Time at which the head was signed.
+     */
     time: string;
 };
 
@@ -332,8 +505,17 @@ export type AuditQuery = {
      * Latest time, inclusive.
      */
     endDate?: string | null;
+    /**
+     * Types of events, or patterns such as `user.*`, separated by commas; all by default.
+     */
     eventType?: string | null;
+    /**
+     * Maximum number of events on the page; 50 by default.
+     */
     limit?: number | null;
+    /**
+     * Number of matching events to skip; 0 by default.
+     */
     offset?: number | null;
     /**
      * The organization that the events belong to. The header `X-Organization-ID` restricts the query in the same way.
@@ -361,7 +543,13 @@ export type AuditVerification = {
      * Sequence number of the first event that does not match its hash.
      */
     firstInvalid: number | null;
+    /**
+     * Signed record of the last event in the audit log.
+     */
     head: AuditHead;
+    /**
+     * True if every checked event matches its hash.
+     */
     valid: boolean;
 };
 
@@ -369,9 +557,21 @@ export type AuditVerification = {
  * Requirements for the authenticator that creates the passkey.
  */
 export type AuthenticatorSelection = {
+    /**
+     * Kind of authenticator that the request has named. Absent if any kind is accepted.
+     */
     authenticatorAttachment?: Attachment;
+    /**
+     * True if `residentKey` is `required`. Older browsers read only this field.
+     */
     requireResidentKey: boolean;
+    /**
+     * Requirement for a discoverable credential, which needs no email address at login.
+     */
     residentKey: Requirement;
+    /**
+     * Always `required`: the device must verify the user, for example by PIN or fingerprint.
+     */
     userVerification: Requirement;
 };
 
@@ -391,7 +591,13 @@ export type Backup = {
      * Reason of a failure.
      */
     error: string | null;
+    /**
+     * Time at which the backup completed or failed; `null` while it is running.
+     */
     finishedAt: string | null;
+    /**
+     * Unique id of the backup.
+     */
     id: string;
     /**
      * Fingerprint of the recovery key.
@@ -409,7 +615,13 @@ export type Backup = {
      * Checksum of a complete backup.
      */
     sha256: string | null;
+    /**
+     * Time at which the backup began.
+     */
     startedAt: string;
+    /**
+     * State of the backup: `running`, `complete` or `failed`.
+     */
     status: BackupStatus;
 };
 
@@ -427,6 +639,9 @@ export type BackupCodes = {
  * Configuration of scheduled backups.
  */
 export type BackupSchedule = {
+    /**
+     * Time between two scheduled backups, in seconds.
+     */
     intervalSeconds: number;
     /**
      * Number of backups that are kept.
@@ -447,11 +662,17 @@ export type BackupStatus = 'running' | 'complete' | 'failed';
  * A page of backups.
  */
 export type Backups = PageInfo & {
+    /**
+     * Backups on this page, newest first.
+     */
     backups: Array<Backup>;
     /**
-     * Configuration of scheduled backups.
+     * Configuration of scheduled backups; `null` if none are scheduled.
      */
     schedule: {
+        /**
+         * Time between two scheduled backups, in seconds.
+         */
         intervalSeconds: number;
         /**
          * Number of backups that are kept.
@@ -483,19 +704,22 @@ export type BeginLogInRequest = {
  */
 export type BeginRegistrationRequest = {
     /**
-     * Requirements for the authenticator that creates the passkey.
+     * Requirements for the authenticator that creates the passkey. By default, any kind is
+     * accepted.
      */
     authenticatorSelection?: {
         /**
-         * Attachment of an authenticator.
+         * Kind of authenticator: `platform` if built into the device, or `cross-platform` such as a
+         * security key. By default, both are accepted.
          */
         authenticatorAttachment?: 'platform' | 'cross-platform' | null;
         /**
-         * Level of a requirement.
+         * Requirement for a discoverable credential, which needs no email address at login;
+         * `preferred` by default.
          */
         residentKey?: 'required' | 'preferred' | 'discouraged' | null;
         /**
-         * Level of a requirement.
+         * Ignored: user verification is always required.
          */
         userVerification?: 'required' | 'preferred' | 'discouraged' | null;
     } | null;
@@ -514,6 +738,9 @@ export type BeginRegistrationRequest = {
  * Authorization response that the provider sent to the page.
  */
 export type CallbackRequest = {
+    /**
+     * Authorization code that the provider has sent to your page.
+     */
     code: string;
     /**
      * PKCE code verifier (RFC 7636). Required if the login was started with a code challenge, and
@@ -521,13 +748,16 @@ export type CallbackRequest = {
      */
     codeVerifier?: string | null;
     /**
-     * From an earlier login.
+     * The `deviceToken` of an earlier login on this device. An invalid token is ignored.
      */
     deviceToken?: string | null;
     /**
      * Issuer identifier, if the provider sends one (RFC 9207).
      */
     iss?: string | null;
+    /**
+     * The parameter `state` that the provider has sent with the code.
+     */
     state: string;
 };
 
@@ -536,7 +766,8 @@ export type CallbackRequest = {
  */
 export type ChangeClusterRequest = {
     /**
-     * Zones whose nodes lead; empty for all.
+     * Zones whose nodes lead the shards, in no particular order; empty for all zones. A zone that
+     * you add must already have a node.
      */
     leaderZones?: Array<string> | null;
     /**
@@ -587,7 +818,7 @@ export type CheckContext = {
  */
 export type CheckPermissionsRequest = {
     /**
-     * Context of a permission check.
+     * Organization and resource for which the permissions are checked.
      */
     context?: {
         /**
@@ -599,6 +830,9 @@ export type CheckPermissionsRequest = {
          */
         resourceId?: string | null;
     } | null;
+    /**
+     * Permissions to check, such as `members:write`.
+     */
     permissions: Array<string>;
 };
 
@@ -606,7 +840,13 @@ export type CheckPermissionsRequest = {
  * Result for one permission.
  */
 export type CheckedPermission = {
+    /**
+     * True if the user has the permission.
+     */
     granted: boolean;
+    /**
+     * The permission that was checked.
+     */
     permission: string;
     /**
      * `insufficient_privileges`, `not_a_member`, `unknown_permission` or `account_suspended`.
@@ -622,6 +862,9 @@ export type CheckedPermission = {
  * Results of a permission check, in the order of the request.
  */
 export type CheckedPermissions = {
+    /**
+     * One result for each checked permission.
+     */
     results: Array<CheckedPermission>;
 };
 
@@ -629,7 +872,13 @@ export type CheckedPermissions = {
  * An error that omits a claim.
  */
 export type ClaimError = {
+    /**
+     * Reason why the evaluation failed.
+     */
     message: string;
+    /**
+     * Name of the omitted claim.
+     */
     name: string;
 };
 
@@ -637,7 +886,13 @@ export type ClaimError = {
  * The last error that has omitted a claim. Requests do not change it.
  */
 export type ClaimFailure = {
+    /**
+     * Time at which the evaluation failed.
+     */
     at: string;
+    /**
+     * Reason why the evaluation failed.
+     */
     message: string;
 };
 
@@ -645,9 +900,15 @@ export type ClaimFailure = {
  * The values of custom claims.
  */
 export type ClaimsPreview = {
+    /**
+     * Values of the custom claims, by name.
+     */
     claims: {
         [key: string]: unknown;
     };
+    /**
+     * Claims that are omitted because their evaluation failed.
+     */
     errors: Array<ClaimError>;
 };
 
@@ -656,11 +917,21 @@ export type ClaimsPreview = {
  */
 export type ClientAccess = {
     /**
-     * One match admits. A missing list is empty, and empty lists admit nobody.
+     * Groups, users and organizations that may sign in; `null` admits every user. Empty lists
+     * admit nobody.
      */
     allow?: {
+        /**
+         * Ids of the groups whose members may sign in.
+         */
         groupIds?: Array<string> | null;
+        /**
+         * Ids of the organizations whose members may sign in, unless they are suspended.
+         */
         organizationIds?: Array<string> | null;
+        /**
+         * Ids of the users who may sign in, even with an unverified email address.
+         */
         userIds?: Array<string> | null;
     } | null;
     /**
@@ -672,7 +943,8 @@ export type ClientAccess = {
      */
     impersonation?: boolean | null;
     /**
-     * The factor that a login needs.
+     * Factor that a login needs: any second factor with `required`, or a `passkey`. The default is
+     * `optional`.
      */
     mfa?: 'optional' | 'required' | 'passkey' | null;
 };
@@ -681,8 +953,17 @@ export type ClientAccess = {
  * One match admits. A missing list is empty, and empty lists admit nobody.
  */
 export type ClientAllowList = {
+    /**
+     * Ids of the groups whose members may sign in.
+     */
     groupIds?: Array<string> | null;
+    /**
+     * Ids of the organizations whose members may sign in, unless they are suspended.
+     */
     organizationIds?: Array<string> | null;
+    /**
+     * Ids of the users who may sign in, even with an unverified email address.
+     */
     userIds?: Array<string> | null;
 };
 
@@ -699,7 +980,13 @@ export type ClientExchange = {
      * The `aud` of the subject token.
      */
     from: string;
+    /**
+     * Scopes of that resource server that the new token may have.
+     */
     scopes?: Array<string>;
+    /**
+     * Identifier of the resource server for which the client obtains the new token.
+     */
     to: string;
 };
 
@@ -734,15 +1021,26 @@ export type ClientMfa = 'optional' | 'required' | 'passkey';
  */
 export type ClientRequest = {
     /**
-     * The rule for the users of a client. In a change, absent fields stay.
+     * Rule for the users who may sign in; by default all. Absent fields stay, and `null` restores
+     * the defaults.
      */
     access?: {
         /**
-         * One match admits. A missing list is empty, and empty lists admit nobody.
+         * Groups, users and organizations that may sign in; `null` admits every user. Empty lists
+         * admit nobody.
          */
         allow?: {
+            /**
+             * Ids of the groups whose members may sign in.
+             */
             groupIds?: Array<string> | null;
+            /**
+             * Ids of the organizations whose members may sign in, unless they are suspended.
+             */
             organizationIds?: Array<string> | null;
+            /**
+             * Ids of the users who may sign in, even with an unverified email address.
+             */
             userIds?: Array<string> | null;
         } | null;
         /**
@@ -754,12 +1052,14 @@ export type ClientRequest = {
          */
         impersonation?: boolean | null;
         /**
-         * The factor that a login needs.
+         * Factor that a login needs: any second factor with `required`, or a `passkey`. The default is
+         * `optional`.
          */
         mfa?: 'optional' | 'required' | 'passkey' | null;
     } | null;
     /**
-     * Signature algorithm of tokens.
+     * Signature algorithm of access tokens, unless the resource server sets one; `RS256` by
+     * default.
      */
     accessTokenAlgorithm?: 'RS256' | 'ES256' | null;
     /**
@@ -771,13 +1071,17 @@ export type ClientRequest = {
      */
     audienceIncludesClient?: boolean | null;
     /**
-     * Authentication method of a client. The two methods with a secret accept each other.
+     * Method by which the client authenticates; `client_secret_basic` by default. The two methods
+     * with a secret accept each other.
      */
     authMethod?: 'client_secret_basic' | 'client_secret_post' | 'private_key_jwt' | 'none' | 'federated_jwt' | null;
     /**
      * URL that receives a logout token when a session ends.
      */
     backchannelLogoutUri?: string | null;
+    /**
+     * Custom claims of the client's tokens. They replace the previous ones.
+     */
     claims?: Array<CustomClaim> | null;
     /**
      * The `client_id` of a new client; `id` by default.
@@ -791,6 +1095,9 @@ export type ClientRequest = {
      * True by default. Disabling a client ends all its tokens.
      */
     enabled?: boolean | null;
+    /**
+     * Token exchanges that the client may perform. They replace the previous ones.
+     */
     exchanges?: Array<ClientExchange> | null;
     /**
      * The workloads for `federated_jwt`.
@@ -801,7 +1108,8 @@ export type ClientRequest = {
      */
     firstParty?: boolean | null;
     /**
-     * An application behind a reverse proxy. In a change, absent fields stay.
+     * Forward authentication for an application behind a reverse proxy; `null` turns it off. It
+     * makes the client first-party.
      */
     forwardAuth?: {
         /**
@@ -816,7 +1124,7 @@ export type ClientRequest = {
         origin?: string | null;
     } | null;
     /**
-     * `authorization_code` and `refresh_token` by default.
+     * Grant types that the client may use; `authorization_code` and `refresh_token` by default.
      */
     grantTypes?: Array<ClientGrantType> | null;
     /**
@@ -824,7 +1132,7 @@ export type ClientRequest = {
      */
     homeUrl?: string | null;
     /**
-     * Signature algorithm of tokens.
+     * Signature algorithm of ID tokens; `RS256` by default.
      */
     idTokenAlgorithm?: 'RS256' | 'ES256' | null;
     /**
@@ -841,6 +1149,9 @@ export type ClientRequest = {
      * URL of that set, instead of `jwks`.
      */
     jwksUri?: string | null;
+    /**
+     * URL of the application's logo; `null` removes it.
+     */
     logoUrl?: string | null;
     /**
      * The name on the consent page.
@@ -850,21 +1161,39 @@ export type ClientRequest = {
      * The only organization whose members may use the client.
      */
     organizationId?: string | null;
+    /**
+     * URIs to which Janua may redirect the browser after a logout.
+     */
     postLogoutRedirectUris?: Array<string> | null;
     /**
      * URIs with `https`, with `http` on loopback, or with the private scheme of an application.
      */
     redirectUris?: Array<string> | null;
+    /**
+     * True if the client must bind its tokens to a key with DPoP (RFC 9449); false by default.
+     */
     requireDpop?: boolean | null;
+    /**
+     * True if the client must push its authorization requests (RFC 9126); false by default.
+     */
     requirePar?: boolean | null;
+    /**
+     * True if authorization requests need PKCE; false by default. Public and self-registered
+     * clients always need it.
+     */
     requirePkce?: boolean | null;
     /**
      * True by default: users verify their address before the client receives a code.
      */
     requireVerifiedEmail?: boolean | null;
+    /**
+     * Resource servers that the client may use, each with its scopes. They replace the previous
+     * ones.
+     */
     resources?: Array<ClientResource> | null;
     /**
-     * True by default, and for every public client.
+     * True if each refresh returns a new refresh token; true by default. A public client always
+     * rotates.
      */
     rotatesRefreshTokens?: boolean | null;
     /**
@@ -872,11 +1201,13 @@ export type ClientRequest = {
      */
     secret?: string | null;
     /**
-     * Source of the claim `sub`. A user without an `externalId` has the id.
+     * Source of the claim `sub`; `id` by default. With `externalId`, users without one keep their
+     * id.
      */
     subject?: 'id' | 'externalId' | null;
     /**
-     * Source of the claim `preferred_username`. `username` and `email` fall back to each other.
+     * Source of the claim `preferred_username`; `username` by default. `username` and `email` fall
+     * back to each other.
      */
     username?: 'username' | 'email' | 'id' | null;
 };
@@ -885,6 +1216,9 @@ export type ClientRequest = {
  * A resource server that a client may use.
  */
 export type ClientResource = {
+    /**
+     * Identifier of the resource server, which is the `aud` of its access tokens.
+     */
     identifier: string;
     /**
      * The scopes of the resource server that the client may obtain.
@@ -896,6 +1230,10 @@ export type ClientResource = {
  * The new secret of a client.
  */
 export type ClientSecret = {
+    /**
+     * The new secret, returned only in this response. The previous one stays valid for 24 hours,
+     * or until the next rotation.
+     */
     secret: string;
 };
 
@@ -934,7 +1272,13 @@ export type ClientWorkload = {
     claims?: {
         [key: string]: unknown;
     } | null;
+    /**
+     * Id of the trusted issuer that signs the workload's tokens.
+     */
     issuerId: string;
+    /**
+     * The claim `sub` of the workload's tokens. It must match exactly.
+     */
     subject: string;
 };
 
@@ -942,6 +1286,9 @@ export type ClientWorkload = {
  * One page of clients.
  */
 export type Clients = PageInfo & {
+    /**
+     * OAuth clients on this page.
+     */
     clients: Array<OAuthClient>;
 };
 
@@ -954,9 +1301,12 @@ export type Cluster = {
      */
     agreedVersion: number;
     /**
-     * True if no shard has to move.
+     * True if all replicas and leaders are on their planned nodes.
      */
     balanced: boolean;
+    /**
+     * Unique id of the cluster, in hexadecimal.
+     */
     clusterId: string;
     /**
      * Time of the restore since which webhooks, mail and other deliveries are paused.
@@ -966,11 +1316,18 @@ export type Cluster = {
      * The last 50 elections that running nodes have observed, newest first.
      */
     elections: Array<ClusterElection>;
+    /**
+     * Verdict about the cluster. It is `degraded` if a node has failed or is behind, and
+     * `unavailable` if a shard has no quorum.
+     */
     health: ClusterHealth;
     /**
-     * Empty for all zones.
+     * Zones whose nodes lead the shards; empty for all zones.
      */
     leaderZones: Array<string>;
+    /**
+     * Nodes of the cluster, with their state and disk usage.
+     */
     nodes: Array<ClusterNode>;
     /**
      * Further replicas of each shard, which answer session checks and do not vote
@@ -981,13 +1338,16 @@ export type Cluster = {
      * each.
      */
     replicas: number;
+    /**
+     * Shards of the cluster, with their leaders and replicas.
+     */
     shards: Array<ClusterShard>;
     /**
      * Number of further nodes that may fail, whichever they are.
      */
     toleratedFailures: number;
     /**
-     * Number of further zones that may fail.
+     * Number of further zones that may fail. All nodes without a zone count as one zone.
      */
     toleratedZoneFailures: number;
     /**
@@ -1000,12 +1360,22 @@ export type Cluster = {
  * A change of the leader of a shard.
  */
 export type ClusterElection = {
+    /**
+     * Time at which the new leader was observed.
+     */
     at: string;
+    /**
+     * Cause of the election: the `start` of the nodes, a `failure` of the former leader, or a
+     * `transfer` of its leadership.
+     */
     cause: ClusterElectionCause;
     /**
-     * Id of the former leader.
+     * Id of the former leader; `null` if none was observed.
      */
     from: number | null;
+    /**
+     * Id of the shard whose leader changed.
+     */
     shard: number;
     /**
      * Id of the new leader.
@@ -1027,6 +1397,9 @@ export type ClusterHealth = 'healthy' | 'degraded' | 'unavailable';
  * Load of the nodes in the last hour.
  */
 export type ClusterMetrics = {
+    /**
+     * Load of each node in the last hour.
+     */
     nodes: Array<NodeMetrics>;
     /**
      * Time that one point covers.
@@ -1042,13 +1415,16 @@ export type ClusterNode = {
      * End of the certificate for clients; null without TLS.
      */
     certificateExpiresAt: string | null;
+    /**
+     * Host and port at which other nodes connect to this one.
+     */
     clusterAddress: string;
     /**
      * Size of the log and of the state.
      */
     diskBytes: number | null;
     /**
-     * Size of that file system.
+     * Size of the file system of the data directory, in bytes.
      */
     diskCapacityBytes: number | null;
     /**
@@ -1060,10 +1436,16 @@ export type ClusterNode = {
      */
     diskPath: string | null;
     /**
-     * Free space below which growth is rejected.
+     * Free space in bytes below which writes that grow the data are rejected.
      */
     diskReserveBytes: number | null;
+    /**
+     * Host and port at which clients reach the node.
+     */
     httpAddress: string;
+    /**
+     * Id of the node, unique in the cluster.
+     */
     id: number;
     /**
      * Last time at which it was reachable.
@@ -1073,23 +1455,43 @@ export type ClusterNode = {
      * Shards that this node leads.
      */
     leads: Array<number>;
+    /**
+     * Name of the node, from its configuration.
+     */
     name: string;
     /**
-     * Time before which leadership does not return.
+     * Time before which leadership does not return to a node that was lost; `null` if the node is
+     * not on probation.
      */
     probationEndsAt: string | null;
+    /**
+     * Release of Janua that the node runs.
+     */
     programVersion: string;
     /**
      * True if the answering node has a working connection to this one.
      */
     reachable: boolean;
+    /**
+     * Round trips to the other nodes that it reaches; empty if the node does not respond.
+     */
     roundTrips: Array<ClusterRoundTrip>;
     /**
      * Start of the process. This field and the following ones are null if the node does not respond.
      */
     startedAt: string | null;
+    /**
+     * Membership state: `joining`, `member`, `draining` while its replicas move away, or
+     * `removed`.
+     */
     state: ClusterNodeState;
+    /**
+     * Versions of the protocol and of the data that the node's program supports.
+     */
     version: ClusterVersion;
+    /**
+     * Failure domain of the node, from `node.zone`; `null` if none is set.
+     */
     zone: string | null;
 };
 
@@ -1103,7 +1505,8 @@ export type ClusterNodeState = 'joining' | 'member' | 'draining' | 'removed';
  */
 export type ClusterReplica = {
     /**
-     * True if it counts for `toleratedFailures`.
+     * True if the replica follows its leader closely. Only then does it count for
+     * `toleratedFailures`.
      */
     caughtUp: boolean;
     /**
@@ -1114,7 +1517,14 @@ export type ClusterReplica = {
      * Index of the last log entry that the replica is known to have.
      */
     matchedIndex: number;
+    /**
+     * Id of the node that stores the replica.
+     */
     node: number;
+    /**
+     * Role of the replica. A `learner` replicates the log without a vote, or is still becoming a
+     * `voter`.
+     */
     role: ClusterRole;
 };
 
@@ -1127,7 +1537,13 @@ export type ClusterRole = 'leader' | 'voter' | 'learner';
  * The usual round trip to another node.
  */
 export type ClusterRoundTrip = {
+    /**
+     * Id of the other node.
+     */
     node: number;
+    /**
+     * Usual duration of a round trip to that node, in milliseconds.
+     */
     roundTripMs: number;
 };
 
@@ -1135,17 +1551,29 @@ export type ClusterRoundTrip = {
  * A shard, as reported by its leader.
  */
 export type ClusterShard = {
+    /**
+     * Index of the last log entry that the leader has applied; `null` if the shard has no leader.
+     */
     appliedIndex: number | null;
+    /**
+     * Number of the shard, starting at 0.
+     */
     id: number;
     /**
-     * Id of the leader; absent if no node reports itself as leader.
+     * Id of the leader; `null` if no node reports itself as leader.
      */
     leader: number | null;
+    /**
+     * Replicas of the shard; empty if it has no leader.
+     */
     replicas: Array<ClusterReplica>;
     /**
      * Number of tenants in the shard.
      */
     tenants: number;
+    /**
+     * Current Raft term; `null` if the shard has no leader.
+     */
     term: number | null;
 };
 
@@ -1171,6 +1599,9 @@ export type ClusterView = {
      * Id of the answering node.
      */
     node: number;
+    /**
+     * Nodes of the cluster, as the answering node observes them.
+     */
     nodes: Array<ObservedNode>;
     /**
      * Shards of which the node reaches no majority of voters.
@@ -1182,6 +1613,9 @@ export type ClusterView = {
  * Request with a second-factor code.
  */
 export type CodeRequest = {
+    /**
+     * Current code of the authenticator app. A step-up also accepts a backup code.
+     */
     code: string;
 };
 
@@ -1193,6 +1627,9 @@ export type CompletedLogIn = LoginProgress & {
      * Backup codes of a new authenticator app, returned only here.
      */
     backupCodes?: Array<string>;
+    /**
+     * Tokens of the new session. Absent while the login has open steps.
+     */
     session?: SessionTokens;
 };
 
@@ -1204,7 +1641,13 @@ export type ConfigurationChange = {
      * The kind of a change.
      */
     action: 'create' | 'update' | 'delete';
+    /**
+     * Paths of the fields that an update changes; empty for a creation or deletion.
+     */
     fields: Array<string>;
+    /**
+     * Section and key of the resource, or `settings`.
+     */
     path: string;
     /**
      * True if the resource was disabled, and stays so without `force`.
@@ -1235,6 +1678,9 @@ export type ConfigurationDocument = {
  * The changes that a document causes.
  */
 export type ConfigurationPlan = {
+    /**
+     * Changes that the document causes; empty if the tenant already matches it.
+     */
     changes: Array<ConfigurationChange>;
     /**
      * With it as `If-Match`, exactly this plan applies.
@@ -1252,111 +1698,361 @@ export type ConfigurationPlan = {
  * Changes to a tenant.
  */
 export type ConfigureRequest = {
+    /**
+     * New display name of the tenant.
+     */
     name?: string | null;
+    /**
+     * Settings to change, as a JSON merge patch (RFC 7396). Absent settings stay unchanged, and `null` restores a default.
+     */
     settings?: {
+        /**
+         * Access keys, with which your customers call your API.
+         */
         accessKeys?: {
+            /**
+             * True if users and organizations may have access keys; false by default.
+             */
             enabled?: boolean | null;
+            /**
+             * Maximum and default lifetime of a new access key, in seconds; 365 days by default.
+             */
             maxTtl?: number | null;
         } | null;
+        /**
+         * Origins of the pages that may call the API from a browser (CORS).
+         */
         allowedOrigins?: Array<string> | null;
+        /**
+         * Home page of your application, to which the hosted pages lead back; empty for none.
+         */
         applicationUrl?: string | null;
+        /**
+         * Days for which the audit log keeps events; 90 by default. 0 keeps them for ever.
+         */
         auditRetentionDays?: number | null;
+        /**
+         * Proof of work for registrations and anonymous requests for emails; `off` by default. `adaptive` requires it above 60 such requests a minute.
+         */
         botProtection?: 'off' | 'adaptive' | 'always' | null;
+        /**
+         * Appearance of the hosted pages and of emails.
+         */
         branding?: {
+            /**
+             * HTTPS URL of the logo in dark mode; empty for `logoUrl`.
+             */
             darkLogoUrl?: string | null;
+            /**
+             * HTTPS URL of the icon in the browser's tab; empty for none.
+             */
             faviconUrl?: string | null;
+            /**
+             * HTTPS URL of the logo on pages and in emails; empty for none.
+             */
             logoUrl?: string | null;
+            /**
+             * Colour of buttons and links, as `#rrggbb`; empty for the default.
+             */
             primaryColor?: string | null;
+            /**
+             * URL of your privacy policy, to which the hosted pages link; empty for none.
+             */
             privacyUrl?: string | null;
+            /**
+             * URL of your terms of service, to which the hosted pages link; empty for none.
+             */
             termsUrl?: string | null;
         } | null;
+        /**
+         * True if a registration does not reveal whether the email address has an account; false by default.
+         */
         hideExistingAccounts?: boolean | null;
+        /**
+         * Sessions in which your support staff act as a user.
+         */
         impersonation?: {
+            /**
+             * True if callers with `users:impersonate` may act as users; false by default.
+             */
             enabled?: boolean | null;
         } | null;
+        /**
+         * Lockout of accounts after failed logins.
+         */
         lockout?: {
+            /**
+             * Number of failed logins that lock an account; 5 by default. 0 disables the lockout.
+             */
             attempts?: number | null;
+            /**
+             * Duration of a lockout in seconds; 900 by default.
+             */
             duration?: number | null;
+            /**
+             * Time within which failed logins count, in seconds; 900 by default.
+             */
             window?: number | null;
         } | null;
+        /**
+         * Methods and second factors of logins.
+         */
         login?: {
+            /**
+             * Methods with which users can sign in; all by default.
+             */
             methods?: Array<'password' | 'magicLink' | 'emailCode' | 'passkey' | 'provider'> | null;
+            /**
+             * Rule for second factors; `optional` by default. With `required`, every user needs one.
+             */
             mfa?: 'optional' | 'required' | null;
+            /**
+             * Ids of up to 100 groups whose members need a second factor.
+             */
             mfaGroupIds?: Array<string> | null;
+            /**
+             * True if a login on a new device sends the user an email; false by default.
+             */
             notifyNewDevice?: boolean | null;
+            /**
+             * Days for which a remembered device replaces the second factor; 0 by default.
+             */
             rememberMfaDays?: number | null;
         } | null;
+        /**
+         * True if a magic link or code for an unknown email address creates an account; false by default.
+         */
         magicLinkSignup?: boolean | null;
+        /**
+         * Sender, language and delivery of emails.
+         */
         mail?: {
+            /**
+             * Name of your product, which replaces `Janua` in emails and on pages.
+             */
             brand?: string | null;
+            /**
+             * Sender of the tenant's emails. The default is that of the deployment.
+             */
             from?: string | null;
+            /**
+             * Default language of emails and hosted pages, as a BCP 47 tag; English by default.
+             */
             locale?: string | null;
+            /**
+             * URL that receives each email, in place of a mail server; empty for none. It needs `secret`.
+             */
             webhookUrl?: string | null;
         } | null;
+        /**
+         * External identity providers by name, such as `google`.
+         */
         oauth?: {
             [key: string]: {
+                /**
+                 * Client id of your application at the provider.
+                 */
                 clientId?: string | null;
+                /**
+                 * True if users can sign in with the provider.
+                 */
                 enabled?: boolean | null;
+                /**
+                 * Groups of the provider whose members join a group of the tenant. Each login updates these memberships.
+                 */
                 groupMapping?: Array<{
+                    /**
+                     * Name of the group in the provider's claim. It must match exactly.
+                     */
                     group: string;
+                    /**
+                     * Id of the tenant's group that the user joins.
+                     */
                     groupId: string;
                 }> | null;
+                /**
+                 * Claim with the user's groups, as a name or a dotted path; empty for `groups` and `roles`.
+                 */
                 groupsClaim?: string | null;
+                /**
+                 * Issuer URL for OpenID Connect discovery. A built-in provider needs none.
+                 */
                 issuer?: string | null;
+                /**
+                 * True if ID tokens must contain `nonce`; true by default.
+                 */
                 requireNonce?: boolean | null;
+                /**
+                 * True if an email address without a verification status counts as verified; false by default.
+                 */
                 trustEmail?: boolean | null;
+                /**
+                 * True if logins at the provider meet the rule for second factors; false by default.
+                 */
                 trustMfa?: boolean | null;
+                /**
+                 * Audiences that an ID token may have beside the client id; `*` accepts all.
+                 */
                 trustedAudiences?: Array<string> | null;
             } | null;
         } | null;
+        /**
+         * Policy for the OAuth clients of the tenant.
+         */
         openidProvider?: {
+            /**
+             * True if a client may use the URL of its metadata document as its id; false by default.
+             */
             clientMetadataDocuments?: boolean | null;
+            /**
+             * True if clients may register themselves (RFC 7591); false by default.
+             */
             dynamicRegistration?: boolean | null;
+            /**
+             * Lifetime of offline access from its last refresh, in seconds; 30 days by default.
+             */
             offlineTtl?: number | null;
         } | null;
+        /**
+         * Policy for the organizations of the tenant.
+         */
         organizations?: {
+            /**
+             * Callers who may create organizations: `anyone` (the default), or only your backend (`servers`).
+             */
             creation?: 'anyone' | 'servers' | null;
+            /**
+             * Features that members of every organization may set up.
+             */
             selfService?: Array<'sso' | 'scim' | 'webhooks'> | null;
+            /**
+             * Maximum size of the records of an organization without its own quota, in bytes; 32 MiB by default.
+             */
             storageQuota?: number | null;
         } | null;
+        /**
+         * Requirements for new passwords.
+         */
         passwords?: {
+            /**
+             * True if passwords from known breaches are rejected; false by default.
+             */
             breachCheck?: boolean | null;
+            /**
+             * Minimum number of characters; 8 by default.
+             */
             minLength?: number | null;
+            /**
+             * Minimum strength as a zxcvbn score from 0 to 4; 2 by default.
+             */
             minScore?: number | null;
         } | null;
+        /**
+         * URLs of your applications to which Janua may redirect after a login. Wildcards are not allowed.
+         */
         redirectUrls?: Array<string> | null;
+        /**
+         * Rule for new accounts: `open` to everybody (the default), with `approval`, by `invite` only, or `closed`.
+         */
         registration?: 'open' | 'approval' | 'invite' | 'closed' | null;
+        /**
+         * Email domains with which users can sign up. Set either `allow` or `deny`.
+         */
         registrationDomains?: {
+            /**
+             * The only email domains that are accepted. They do not cover subdomains.
+             */
             allow?: Array<string> | null;
+            /**
+             * Email domains that are rejected. They do not cover subdomains.
+             */
             deny?: Array<string> | null;
         } | null;
+        /**
+         * True if users must verify their email address before they receive a session; false by default.
+         */
         requireVerifiedEmail?: boolean | null;
+        /**
+         * Delivery of the text messages that verify phone numbers.
+         */
         sms?: {
+            /**
+             * URL to which Janua posts each text message; empty if none can be sent.
+             */
             webhookUrl?: string | null;
         } | null;
+        /**
+         * Terms of service that users accept when they sign in.
+         */
         terms?: {
+            /**
+             * Version of the terms that each user must accept; `null` for none.
+             */
             version?: string | null;
         } | null;
+        /**
+         * Lifetimes, signature and claims of session tokens.
+         */
         tokens?: {
+            /**
+             * Lifetime of an access token in seconds. The default is that of the deployment.
+             */
             accessTtl?: number | null;
+            /**
+             * The claim `aud` of access tokens; empty for the issuer.
+             */
             audience?: string | null;
+            /**
+             * Custom claims of the access tokens of sessions.
+             */
             claims?: Array<CustomClaim> | null;
+            /**
+             * Lifetime of a session in seconds. The default is that of the deployment.
+             */
             sessionTtl?: number | null;
+            /**
+             * Signature algorithm of access tokens. A change replaces the signing key.
+             */
             signingAlgorithm?: 'ES256' | 'EdDSA' | 'RS256' | 'HS256' | null;
+            /**
+             * True if each refresh, and each visit of a hosted page, extends the session; false by default.
+             */
             slidingSession?: boolean | null;
         } | null;
+        /**
+         * Usernames, and accounts without an email address.
+         */
         usernames?: {
+            /**
+             * Callers who set usernames: only your backend (`servers`, the default), or also `users` at registration.
+             */
             assignedBy?: 'servers' | 'users' | null;
+            /**
+             * True if your backend, imports and LDAP may create accounts without an email address; false by default.
+             */
             emailOptional?: boolean | null;
         } | null;
+        /**
+         * Configuration of passkeys.
+         */
         webauthn?: {
+            /**
+             * Origins of the pages that may use passkeys.
+             */
             origins?: Array<string> | null;
+            /**
+             * Domain to which passkeys are bound. Existing passkeys stop working if it changes.
+             */
             rpId?: string | null;
+            /**
+             * Name of the site that authenticators display. `mail.brand` replaces the default.
+             */
             rpName?: string | null;
         } | null;
     } | null;
     /**
-     * Maximum of `storageUsed`; `null` for none. Only for operators.
+     * Maximum size of the tenant's records and events in bytes; `null` for no limit. Only an
+     * operator changes it.
      */
     storageQuota?: number | null;
 };
@@ -1365,6 +2061,9 @@ export type ConfigureRequest = {
  * Request to verify a phone number with the code from the message.
  */
 export type ConfirmPhoneRequest = {
+    /**
+     * Six-digit code from the text message. It is valid for ten minutes.
+     */
     code: string;
 };
 
@@ -1372,29 +2071,63 @@ export type ConfirmPhoneRequest = {
  * A connection of an organization to its identity provider. The fields of the other protocol are `null` or empty.
  */
 export type Connection = {
+    /**
+     * SAML: URL of a former service provider that your proxy forwards to `acsUrl`; `null` if there
+     * is none.
+     */
     acsAlias: string | null;
     /**
      * SAML: URL of the assertion consumer service.
      */
     acsUrl: string | null;
     /**
-     * Names of SAML attributes. Each one replaces the default names of its field.
+     * SAML: attribute names that replace the default ones; `null` for an OIDC connection.
      */
     attributeMapping: {
+        /**
+         * Attribute with the email address. Without it, default names such as `mail` apply.
+         */
         email?: string | null;
+        /**
+         * Attribute with the given name. Without it, default names such as `givenName` apply.
+         */
         firstName?: string | null;
+        /**
+         * Attribute with the groups. Without it, default names such as `memberOf` apply.
+         */
         groups?: string | null;
+        /**
+         * Attribute with the family name. Without it, default names such as `sn` apply.
+         */
         lastName?: string | null;
     } | null;
+    /**
+     * SAML: signing certificates from the identity provider's metadata.
+     */
     certificates: Array<ConnectionCertificate>;
+    /**
+     * OIDC: client id at the provider; `null` until it is set.
+     */
     clientId: string | null;
+    /**
+     * Time at which the connection was created.
+     */
     createdAt: string;
+    /**
+     * Role of users who join by their first login or by SCIM; `member` by default.
+     */
     defaultRole: string;
+    /**
+     * True if members can sign in through the connection.
+     */
     enabled: boolean;
     /**
      * Claim with the groups; `null` for `groups` and `roles`.
      */
     groupsClaim: string | null;
+    /**
+     * Unique id of the connection. Logins use it as the name of the provider.
+     */
     id: string;
     /**
      * SAML: entity id of the identity provider.
@@ -1404,15 +2137,22 @@ export type Connection = {
      * SAML: page that receives IdP-initiated logins; `null` if they are off.
      */
     idpInitiatedRedirectUri: string | null;
+    /**
+     * OIDC: issuer URL of the provider; `null` until it is set.
+     */
     issuer: string | null;
     /**
      * True if a login adds new members.
      */
     jitProvisioning: boolean;
     /**
-     * A rejected SAML response.
+     * SAML: the last rejected response; `null` if there was none. It remains after successful
+     * logins.
      */
     lastFailure: {
+        /**
+         * Time at which the response was rejected.
+         */
         at: string;
         /**
          * The expected and the received value. It contains text of an anonymous sender: escape it.
@@ -1432,6 +2172,10 @@ export type Connection = {
      * OIDC: URL to register at the provider.
      */
     redirectUri: string;
+    /**
+     * Role by the group that the provider sends, or by SCIM group. The first entry that applies
+     * counts.
+     */
     roleMapping: {
         [key: string]: string;
     };
@@ -1447,9 +2191,21 @@ export type Connection = {
      * SAML: login URL of the identity provider.
      */
     ssoUrl: string | null;
+    /**
+     * True if logins through the connection meet the tenant's rule for second factors.
+     */
     trustMfa: boolean;
+    /**
+     * OIDC: audiences that an ID token may have beside the client id.
+     */
     trustedAudiences: Array<string>;
+    /**
+     * Protocol of the connection: `oidc` for OpenID Connect, or `saml` for SAML 2.0.
+     */
     type: ConnectionType;
+    /**
+     * SAML: problems with the metadata or the certificates that an owner should correct.
+     */
     warnings: Array<ConnectionWarning>;
 };
 
@@ -1457,6 +2213,9 @@ export type Connection = {
  * A certificate whose key may sign SAML responses.
  */
 export type ConnectionCertificate = {
+    /**
+     * Time at which the certificate expires. Janua still accepts its signatures afterwards.
+     */
     expiresAt: string;
     /**
      * SHA-256, in lower-case hexadecimal.
@@ -1468,6 +2227,9 @@ export type ConnectionCertificate = {
  * A rejected SAML response.
  */
 export type ConnectionFailure = {
+    /**
+     * Time at which the response was rejected.
+     */
     at: string;
     /**
      * The expected and the received value. It contains text of an anonymous sender: escape it.
@@ -1489,12 +2251,24 @@ export type ConnectionRequest = {
      */
     acsAlias?: string | null;
     /**
-     * Names of SAML attributes. Each one replaces the default names of its field.
+     * SAML: attribute names instead of the default ones. The object replaces the stored one; `null` restores the defaults.
      */
     attributeMapping?: {
+        /**
+         * Attribute with the email address. Without it, default names such as `mail` apply.
+         */
         email?: string | null;
+        /**
+         * Attribute with the given name. Without it, default names such as `givenName` apply.
+         */
         firstName?: string | null;
+        /**
+         * Attribute with the groups. Without it, default names such as `memberOf` apply.
+         */
         groups?: string | null;
+        /**
+         * Attribute with the family name. Without it, default names such as `sn` apply.
+         */
         lastName?: string | null;
     } | null;
     /**
@@ -1558,7 +2332,7 @@ export type ConnectionRequest = {
      */
     trustedAudiences?: Array<string> | null;
     /**
-     * Protocol of a connection.
+     * Protocol, which cannot be changed; `oidc` by default.
      */
     type?: 'oidc' | 'saml' | null;
 };
@@ -1576,6 +2350,9 @@ export type ConnectionWarning = {
      * `metadata_unavailable`, `certificate_expiring` or `certificate_expired`.
      */
     code: string;
+    /**
+     * Explanation of the problem, as readable text.
+     */
     message: string;
 };
 
@@ -1583,6 +2360,9 @@ export type ConnectionWarning = {
  * The connections of an organization.
  */
 export type Connections = PageInfo & {
+    /**
+     * Single sign-on connections on this page.
+     */
     connections: Array<Connection>;
 };
 
@@ -1590,13 +2370,25 @@ export type Connections = PageInfo & {
  * Proof that a later audit log contains an earlier one.
  */
 export type ConsistencyProof = {
+    /**
+     * Sequence number of the last event in the earlier log.
+     */
     from: number;
+    /**
+     * Root of the Merkle tree of the earlier log, base64url.
+     */
     fromRootHash: string;
     /**
      * The hashes of the proof, base64url.
      */
     hashes: Array<string>;
+    /**
+     * Sequence number of the last event in the later log.
+     */
     to: number;
+    /**
+     * Root of the Merkle tree of the later log, base64url.
+     */
     toRootHash: string;
 };
 
@@ -1609,6 +2401,9 @@ export type CreateApiKeyRequest = {
      * request.
      */
     expiresAt?: string | null;
+    /**
+     * Display name of the key.
+     */
     name: string;
     /**
      * Rate limit that replaces the tenant's: "N/second", "N/min", "N/hour", "N/day"; "0" for none.
@@ -1619,6 +2414,9 @@ export type CreateApiKeyRequest = {
      * Permissions of the key; only for secret keys.
      */
     scopes?: Array<'*' | 'access_keys:*' | 'analytics:*' | 'api_keys:*' | 'audit:*' | 'billing:*' | 'campaigns:*' | 'clients:*' | 'content:*' | 'groups:*' | 'invites:*' | 'members:*' | 'organizations:*' | 'roles:*' | 'scim:*' | 'settings:*' | 'tenant:*' | 'users:*' | 'webhooks:*' | 'access_keys:read' | 'access_keys:write' | 'analytics:read' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'billing:read' | 'billing:write' | 'campaigns:read' | 'campaigns:write' | 'clients:read' | 'clients:write' | 'content:read' | 'content:write' | 'groups:read' | 'groups:write' | 'invites:read' | 'invites:write' | 'members:read' | 'members:write' | 'organizations:delete' | 'organizations:read' | 'organizations:write' | 'roles:read' | 'roles:write' | 'scim:read' | 'scim:write' | 'settings:read' | 'settings:write' | 'tenant:read' | 'tenant:write' | 'users:delete' | 'users:impersonate' | 'users:read' | 'users:support' | 'users:write' | 'webhooks:read' | 'webhooks:write'> | null;
+    /**
+     * Type of the key: `secret` for your backend, or `publishable` for browsers and mobile apps.
+     */
     type: ApiKeyType;
 };
 
@@ -1626,10 +2424,16 @@ export type CreateApiKeyRequest = {
  * Request to create a group.
  */
 export type CreateGroupRequest = {
+    /**
+     * Note on the purpose of the group.
+     */
     description?: string | null;
+    /**
+     * Id of the group in another system, such as your directory.
+     */
     externalId?: string | null;
     /**
-     * Unique, ignoring case. It must not begin with `org_`.
+     * Name of the group, unique in the tenant regardless of case. It must not begin with `org_`.
      */
     name: string;
 };
@@ -1639,10 +2443,17 @@ export type CreateGroupRequest = {
  */
 export type CreateOrganizationKeyRequest = {
     /**
-     * By default, and at most, after `accessKeys.maxTtl`.
+     * Expiry of the key. The tenant setting `accessKeys.maxTtl` is the default and the maximum
+     * lifetime.
      */
     expiresAt?: string | null;
+    /**
+     * Display name of the key.
+     */
     name: string;
+    /**
+     * Role whose current permissions the key grants: a system role, or the id of a custom role.
+     */
     role: string;
 };
 
@@ -1662,6 +2473,9 @@ export type CreateOrganizationRequest = {
      * Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server sets them.
      */
     features?: Array<OrganizationFeature> | null;
+    /**
+     * HTTPS URL of the organization's logo.
+     */
     logo?: string | null;
     /**
      * Maximum number of members. Only a server sets it.
@@ -1673,6 +2487,9 @@ export type CreateOrganizationRequest = {
     metadata?: {
         [key: string]: unknown;
     } | null;
+    /**
+     * Display name of the organization.
+     */
     name: string;
     /**
      * First owner of an organization that a server creates. It is ignored if a user creates one.
@@ -1683,7 +2500,7 @@ export type CreateOrganizationRequest = {
      */
     plan?: string | null;
     /**
-     * Changes to the settings of an organization: absent settings stay unchanged.
+     * Rules for the members of the organization. Absent settings have their defaults.
      */
     settings?: {
         /**
@@ -1699,6 +2516,9 @@ export type CreateOrganizationRequest = {
          * Only an owner or a server changes them.
          */
         allowedIpRanges?: Array<string> | null;
+        /**
+         * True if members need a second factor to act in the organization; false by default.
+         */
         mfaRequired?: boolean | null;
         /**
          * Seconds without activity after which the session of a managed member ends, and a guest must sign in again; `null` for no limit.
@@ -1728,14 +2548,22 @@ export type CreateOrganizationRequest = {
  */
 export type CreatePersonalKeyRequest = {
     /**
-     * By default, and at most, after `accessKeys.maxTtl`.
+     * Expiry of the key. The tenant setting `accessKeys.maxTtl` is the default and the maximum
+     * lifetime.
      */
     expiresAt?: string | null;
+    /**
+     * Display name of the key.
+     */
     name: string;
     /**
-     * Without it, the key has no permissions.
+     * Id of the organization in which the key acts. Without it, the key has no permissions.
      */
     organizationId?: string | null;
+    /**
+     * Permissions of the key; none by default. Each counts only while the user holds it in the
+     * organization.
+     */
     permissions?: Array<string> | null;
 };
 
@@ -1744,7 +2572,7 @@ export type CreatePersonalKeyRequest = {
  */
 export type CreateResourceServerRequest = {
     /**
-     * Signature algorithm of tokens.
+     * Signature algorithm of its access tokens; by default that of the client.
      */
     accessTokenAlgorithm?: 'RS256' | 'ES256' | null;
     /**
@@ -1755,12 +2583,21 @@ export type CreateResourceServerRequest = {
      * True if self-registered clients may use it, with all its scopes.
      */
     allowsSelfRegistered?: boolean | null;
+    /**
+     * Custom claims of its access tokens; none by default.
+     */
     claims?: Array<CustomClaim> | null;
     /**
      * The `aud` of its access tokens: an absolute URI without a fragment. It cannot be changed.
      */
     identifier: string;
+    /**
+     * Display name of the API.
+     */
     name: string;
+    /**
+     * Scopes that the API defines; none by default.
+     */
     scopes?: Array<ResourceScope> | null;
 };
 
@@ -1768,8 +2605,18 @@ export type CreateResourceServerRequest = {
  * Request to create a role.
  */
 export type CreateRoleRequest = {
+    /**
+     * Note on the purpose of the role; empty by default.
+     */
     description?: string | null;
+    /**
+     * Display name of the role. It cannot be that of a system role.
+     */
     name: string;
+    /**
+     * Permissions that the role grants; none by default. Wildcards such as `content:*` are
+     * allowed.
+     */
     permissions?: Array<string> | null;
 };
 
@@ -1785,111 +2632,360 @@ export type CreateTenantRequest = {
      * Name of the tenant; the slug by default.
      */
     name?: string | null;
+    /**
+     * Settings to change, as a JSON merge patch (RFC 7396). Absent settings stay unchanged, and `null` restores a default.
+     */
     settings?: {
+        /**
+         * Access keys, with which your customers call your API.
+         */
         accessKeys?: {
+            /**
+             * True if users and organizations may have access keys; false by default.
+             */
             enabled?: boolean | null;
+            /**
+             * Maximum and default lifetime of a new access key, in seconds; 365 days by default.
+             */
             maxTtl?: number | null;
         } | null;
+        /**
+         * Origins of the pages that may call the API from a browser (CORS).
+         */
         allowedOrigins?: Array<string> | null;
+        /**
+         * Home page of your application, to which the hosted pages lead back; empty for none.
+         */
         applicationUrl?: string | null;
+        /**
+         * Days for which the audit log keeps events; 90 by default. 0 keeps them for ever.
+         */
         auditRetentionDays?: number | null;
+        /**
+         * Proof of work for registrations and anonymous requests for emails; `off` by default. `adaptive` requires it above 60 such requests a minute.
+         */
         botProtection?: 'off' | 'adaptive' | 'always' | null;
+        /**
+         * Appearance of the hosted pages and of emails.
+         */
         branding?: {
+            /**
+             * HTTPS URL of the logo in dark mode; empty for `logoUrl`.
+             */
             darkLogoUrl?: string | null;
+            /**
+             * HTTPS URL of the icon in the browser's tab; empty for none.
+             */
             faviconUrl?: string | null;
+            /**
+             * HTTPS URL of the logo on pages and in emails; empty for none.
+             */
             logoUrl?: string | null;
+            /**
+             * Colour of buttons and links, as `#rrggbb`; empty for the default.
+             */
             primaryColor?: string | null;
+            /**
+             * URL of your privacy policy, to which the hosted pages link; empty for none.
+             */
             privacyUrl?: string | null;
+            /**
+             * URL of your terms of service, to which the hosted pages link; empty for none.
+             */
             termsUrl?: string | null;
         } | null;
+        /**
+         * True if a registration does not reveal whether the email address has an account; false by default.
+         */
         hideExistingAccounts?: boolean | null;
+        /**
+         * Sessions in which your support staff act as a user.
+         */
         impersonation?: {
+            /**
+             * True if callers with `users:impersonate` may act as users; false by default.
+             */
             enabled?: boolean | null;
         } | null;
+        /**
+         * Lockout of accounts after failed logins.
+         */
         lockout?: {
+            /**
+             * Number of failed logins that lock an account; 5 by default. 0 disables the lockout.
+             */
             attempts?: number | null;
+            /**
+             * Duration of a lockout in seconds; 900 by default.
+             */
             duration?: number | null;
+            /**
+             * Time within which failed logins count, in seconds; 900 by default.
+             */
             window?: number | null;
         } | null;
+        /**
+         * Methods and second factors of logins.
+         */
         login?: {
+            /**
+             * Methods with which users can sign in; all by default.
+             */
             methods?: Array<'password' | 'magicLink' | 'emailCode' | 'passkey' | 'provider'> | null;
+            /**
+             * Rule for second factors; `optional` by default. With `required`, every user needs one.
+             */
             mfa?: 'optional' | 'required' | null;
+            /**
+             * Ids of up to 100 groups whose members need a second factor.
+             */
             mfaGroupIds?: Array<string> | null;
+            /**
+             * True if a login on a new device sends the user an email; false by default.
+             */
             notifyNewDevice?: boolean | null;
+            /**
+             * Days for which a remembered device replaces the second factor; 0 by default.
+             */
             rememberMfaDays?: number | null;
         } | null;
+        /**
+         * True if a magic link or code for an unknown email address creates an account; false by default.
+         */
         magicLinkSignup?: boolean | null;
+        /**
+         * Sender, language and delivery of emails.
+         */
         mail?: {
+            /**
+             * Name of your product, which replaces `Janua` in emails and on pages.
+             */
             brand?: string | null;
+            /**
+             * Sender of the tenant's emails. The default is that of the deployment.
+             */
             from?: string | null;
+            /**
+             * Default language of emails and hosted pages, as a BCP 47 tag; English by default.
+             */
             locale?: string | null;
+            /**
+             * URL that receives each email, in place of a mail server; empty for none. It needs `secret`.
+             */
             webhookUrl?: string | null;
         } | null;
+        /**
+         * External identity providers by name, such as `google`.
+         */
         oauth?: {
             [key: string]: {
+                /**
+                 * Client id of your application at the provider.
+                 */
                 clientId?: string | null;
+                /**
+                 * True if users can sign in with the provider.
+                 */
                 enabled?: boolean | null;
+                /**
+                 * Groups of the provider whose members join a group of the tenant. Each login updates these memberships.
+                 */
                 groupMapping?: Array<{
+                    /**
+                     * Name of the group in the provider's claim. It must match exactly.
+                     */
                     group: string;
+                    /**
+                     * Id of the tenant's group that the user joins.
+                     */
                     groupId: string;
                 }> | null;
+                /**
+                 * Claim with the user's groups, as a name or a dotted path; empty for `groups` and `roles`.
+                 */
                 groupsClaim?: string | null;
+                /**
+                 * Issuer URL for OpenID Connect discovery. A built-in provider needs none.
+                 */
                 issuer?: string | null;
+                /**
+                 * True if ID tokens must contain `nonce`; true by default.
+                 */
                 requireNonce?: boolean | null;
+                /**
+                 * True if an email address without a verification status counts as verified; false by default.
+                 */
                 trustEmail?: boolean | null;
+                /**
+                 * True if logins at the provider meet the rule for second factors; false by default.
+                 */
                 trustMfa?: boolean | null;
+                /**
+                 * Audiences that an ID token may have beside the client id; `*` accepts all.
+                 */
                 trustedAudiences?: Array<string> | null;
             } | null;
         } | null;
+        /**
+         * Policy for the OAuth clients of the tenant.
+         */
         openidProvider?: {
+            /**
+             * True if a client may use the URL of its metadata document as its id; false by default.
+             */
             clientMetadataDocuments?: boolean | null;
+            /**
+             * True if clients may register themselves (RFC 7591); false by default.
+             */
             dynamicRegistration?: boolean | null;
+            /**
+             * Lifetime of offline access from its last refresh, in seconds; 30 days by default.
+             */
             offlineTtl?: number | null;
         } | null;
+        /**
+         * Policy for the organizations of the tenant.
+         */
         organizations?: {
+            /**
+             * Callers who may create organizations: `anyone` (the default), or only your backend (`servers`).
+             */
             creation?: 'anyone' | 'servers' | null;
+            /**
+             * Features that members of every organization may set up.
+             */
             selfService?: Array<'sso' | 'scim' | 'webhooks'> | null;
+            /**
+             * Maximum size of the records of an organization without its own quota, in bytes; 32 MiB by default.
+             */
             storageQuota?: number | null;
         } | null;
+        /**
+         * Requirements for new passwords.
+         */
         passwords?: {
+            /**
+             * True if passwords from known breaches are rejected; false by default.
+             */
             breachCheck?: boolean | null;
+            /**
+             * Minimum number of characters; 8 by default.
+             */
             minLength?: number | null;
+            /**
+             * Minimum strength as a zxcvbn score from 0 to 4; 2 by default.
+             */
             minScore?: number | null;
         } | null;
+        /**
+         * URLs of your applications to which Janua may redirect after a login. Wildcards are not allowed.
+         */
         redirectUrls?: Array<string> | null;
+        /**
+         * Rule for new accounts: `open` to everybody (the default), with `approval`, by `invite` only, or `closed`.
+         */
         registration?: 'open' | 'approval' | 'invite' | 'closed' | null;
+        /**
+         * Email domains with which users can sign up. Set either `allow` or `deny`.
+         */
         registrationDomains?: {
+            /**
+             * The only email domains that are accepted. They do not cover subdomains.
+             */
             allow?: Array<string> | null;
+            /**
+             * Email domains that are rejected. They do not cover subdomains.
+             */
             deny?: Array<string> | null;
         } | null;
+        /**
+         * True if users must verify their email address before they receive a session; false by default.
+         */
         requireVerifiedEmail?: boolean | null;
+        /**
+         * Delivery of the text messages that verify phone numbers.
+         */
         sms?: {
+            /**
+             * URL to which Janua posts each text message; empty if none can be sent.
+             */
             webhookUrl?: string | null;
         } | null;
+        /**
+         * Terms of service that users accept when they sign in.
+         */
         terms?: {
+            /**
+             * Version of the terms that each user must accept; `null` for none.
+             */
             version?: string | null;
         } | null;
+        /**
+         * Lifetimes, signature and claims of session tokens.
+         */
         tokens?: {
+            /**
+             * Lifetime of an access token in seconds. The default is that of the deployment.
+             */
             accessTtl?: number | null;
+            /**
+             * The claim `aud` of access tokens; empty for the issuer.
+             */
             audience?: string | null;
+            /**
+             * Custom claims of the access tokens of sessions.
+             */
             claims?: Array<CustomClaim> | null;
+            /**
+             * Lifetime of a session in seconds. The default is that of the deployment.
+             */
             sessionTtl?: number | null;
+            /**
+             * Signature algorithm of access tokens. A change replaces the signing key.
+             */
             signingAlgorithm?: 'ES256' | 'EdDSA' | 'RS256' | 'HS256' | null;
+            /**
+             * True if each refresh, and each visit of a hosted page, extends the session; false by default.
+             */
             slidingSession?: boolean | null;
         } | null;
+        /**
+         * Usernames, and accounts without an email address.
+         */
         usernames?: {
+            /**
+             * Callers who set usernames: only your backend (`servers`, the default), or also `users` at registration.
+             */
             assignedBy?: 'servers' | 'users' | null;
+            /**
+             * True if your backend, imports and LDAP may create accounts without an email address; false by default.
+             */
             emailOptional?: boolean | null;
         } | null;
+        /**
+         * Configuration of passkeys.
+         */
         webauthn?: {
+            /**
+             * Origins of the pages that may use passkeys.
+             */
             origins?: Array<string> | null;
+            /**
+             * Domain to which passkeys are bound. Existing passkeys stop working if it changes.
+             */
             rpId?: string | null;
+            /**
+             * Name of the site that authenticators display. `mail.brand` replaces the default.
+             */
             rpName?: string | null;
         } | null;
     } | null;
+    /**
+     * Unique short name that is valid as a subdomain. Requests can use it in place of the id.
+     */
     slug: string;
     /**
-     * Maximum of `storageUsed` in bytes.
+     * Maximum size of the tenant's records and events in bytes; no limit by default.
      */
     storageQuota?: number | null;
 };
@@ -1904,9 +3000,13 @@ export type CreateUserRequest = {
     appMetadata?: {
         [key: string]: unknown;
     } | null;
+    /**
+     * HTTPS URL of the profile picture.
+     */
     avatar?: string | null;
     /**
-     * Required, unless the user has a username and `usernames.emailOptional` is on.
+     * Email address of the user. Required, unless the user has a username and
+     * `usernames.emailOptional` is on.
      */
     email?: string | null;
     /**
@@ -1917,11 +3017,20 @@ export type CreateUserRequest = {
      * Id in another system.
      */
     externalId?: string | null;
+    /**
+     * Given name of the user.
+     */
     firstName?: string | null;
+    /**
+     * Family name of the user.
+     */
     lastName?: string | null;
+    /**
+     * Language of the user's emails, as a BCP 47 tag such as `pt-BR`.
+     */
     locale?: string | null;
     /**
-     * Custom data; at most 16 KiB as JSON.
+     * Custom data that the user can read and change; at most 16 KiB as JSON.
      */
     metadata?: {
         [key: string]: unknown;
@@ -1934,11 +3043,17 @@ export type CreateUserRequest = {
      * True if the hook `password` verifies the next password.
      */
     passwordMigration?: boolean | null;
+    /**
+     * Phone number in E.164 format.
+     */
     phoneNumber?: string | null;
     /**
      * True if the phone number is already verified.
      */
     phoneVerified?: boolean | null;
+    /**
+     * Username with which the user can sign in, unique in the tenant.
+     */
     username?: string | null;
 };
 
@@ -1965,7 +3080,7 @@ export type CreateWebhookRequest = {
         [key: string]: string;
     } | null;
     /**
-     * Rule for the events after a failed delivery.
+     * Rule for the events after a failed delivery; `window` by default.
      */
     ordering?: 'strict' | 'window' | 'none' | null;
     /**
@@ -1982,10 +3097,25 @@ export type CreateWebhookRequest = {
  * A new organization, or one that the current user has joined.
  */
 export type CreatedOrganization = ServerFields & {
+    /**
+     * Time at which the organization was created.
+     */
     createdAt: string;
+    /**
+     * Main domain of the organization; `null` if none is set. Setting it does not verify it.
+     */
     domain: string | null;
+    /**
+     * Unique id of the organization.
+     */
     id: string;
+    /**
+     * Display name of the organization.
+     */
     name: string;
+    /**
+     * Name of the organization in URLs, unique in the tenant.
+     */
     slug: string;
     /**
      * Role of the current user, or of the owner whom a server has named.
@@ -2011,15 +3141,33 @@ export type CreationOptions = {
      * Always `none`.
      */
     attestation: 'none';
+    /**
+     * Requirements for the authenticator that creates the passkey.
+     */
     authenticatorSelection: AuthenticatorSelection;
+    /**
+     * Random value for this registration, base64url. It allows one attempt.
+     */
     challenge: string;
+    /**
+     * Existing passkeys of the user. Their authenticators create no second one.
+     */
     excludeCredentials: Array<Descriptor>;
+    /**
+     * Accepted signature algorithms, best first.
+     */
     pubKeyCredParams: Array<Parameters>;
+    /**
+     * The relying party: the site that the passkey is for.
+     */
     rp: Party;
     /**
      * Timeout in milliseconds.
      */
     timeout: number;
+    /**
+     * The account that the passkey will belong to.
+     */
     user: PartyUser;
 };
 
@@ -2027,113 +3175,366 @@ export type CreationOptions = {
  * The tenant of the request, with the context of its settings.
  */
 export type CurrentTenant = Tenant & {
+    /**
+     * Values of all tenant settings, without secrets.
+     */
     defaults: {
+        /**
+         * Access keys, with which your customers call your API.
+         */
         accessKeys: {
+            /**
+             * True if users and organizations may have access keys; false by default.
+             */
             enabled: boolean;
+            /**
+             * Maximum and default lifetime of a new access key, in seconds; 365 days by default.
+             */
             maxTtl: number;
         };
+        /**
+         * Origins of the pages that may call the API from a browser (CORS).
+         */
         allowedOrigins: Array<string>;
+        /**
+         * Home page of your application, to which the hosted pages lead back; empty for none.
+         */
         applicationUrl: string;
+        /**
+         * Days for which the audit log keeps events; 90 by default. 0 keeps them for ever.
+         */
         auditRetentionDays: number;
+        /**
+         * Proof of work for registrations and anonymous requests for emails; `off` by default. `adaptive` requires it above 60 such requests a minute.
+         */
         botProtection: 'off' | 'adaptive' | 'always';
+        /**
+         * Appearance of the hosted pages and of emails.
+         */
         branding: {
+            /**
+             * HTTPS URL of the logo in dark mode; empty for `logoUrl`.
+             */
             darkLogoUrl: string;
+            /**
+             * HTTPS URL of the icon in the browser's tab; empty for none.
+             */
             faviconUrl: string;
+            /**
+             * HTTPS URL of the logo on pages and in emails; empty for none.
+             */
             logoUrl: string;
+            /**
+             * Colour of buttons and links, as `#rrggbb`; empty for the default.
+             */
             primaryColor: string;
+            /**
+             * URL of your privacy policy, to which the hosted pages link; empty for none.
+             */
             privacyUrl: string;
+            /**
+             * URL of your terms of service, to which the hosted pages link; empty for none.
+             */
             termsUrl: string;
         };
+        /**
+         * True if a registration does not reveal whether the email address has an account; false by default.
+         */
         hideExistingAccounts: boolean;
+        /**
+         * Sessions in which your support staff act as a user.
+         */
         impersonation: {
+            /**
+             * True if callers with `users:impersonate` may act as users; false by default.
+             */
             enabled: boolean;
         };
+        /**
+         * Lockout of accounts after failed logins.
+         */
         lockout: {
+            /**
+             * Number of failed logins that lock an account; 5 by default. 0 disables the lockout.
+             */
             attempts: number;
+            /**
+             * Duration of a lockout in seconds; 900 by default.
+             */
             duration: number;
+            /**
+             * Time within which failed logins count, in seconds; 900 by default.
+             */
             window: number;
         };
+        /**
+         * Methods and second factors of logins.
+         */
         login: {
+            /**
+             * Methods with which users can sign in; all by default.
+             */
             methods: Array<'password' | 'magicLink' | 'emailCode' | 'passkey' | 'provider'>;
+            /**
+             * Rule for second factors; `optional` by default. With `required`, every user needs one.
+             */
             mfa: 'optional' | 'required';
+            /**
+             * Ids of up to 100 groups whose members need a second factor.
+             */
             mfaGroupIds: Array<string>;
+            /**
+             * True if a login on a new device sends the user an email; false by default.
+             */
             notifyNewDevice: boolean;
+            /**
+             * Days for which a remembered device replaces the second factor; 0 by default.
+             */
             rememberMfaDays: number;
         };
+        /**
+         * True if a magic link or code for an unknown email address creates an account; false by default.
+         */
         magicLinkSignup: boolean;
+        /**
+         * Sender, language and delivery of emails.
+         */
         mail: {
+            /**
+             * Name of your product, which replaces `Janua` in emails and on pages.
+             */
             brand: string;
+            /**
+             * Sender of the tenant's emails. The default is that of the deployment.
+             */
             from: string;
+            /**
+             * Default language of emails and hosted pages, as a BCP 47 tag; English by default.
+             */
             locale: string;
+            /**
+             * URL that receives each email, in place of a mail server; empty for none. It needs `secret`.
+             */
             webhookUrl: string;
         };
+        /**
+         * External identity providers by name, such as `google`.
+         */
         oauth: {
             [key: string]: {
+                /**
+                 * Client id of your application at the provider.
+                 */
                 clientId: string;
+                /**
+                 * True if users can sign in with the provider.
+                 */
                 enabled: boolean;
+                /**
+                 * Groups of the provider whose members join a group of the tenant. Each login updates these memberships.
+                 */
                 groupMapping: Array<{
+                    /**
+                     * Name of the group in the provider's claim. It must match exactly.
+                     */
                     group: string;
+                    /**
+                     * Id of the tenant's group that the user joins.
+                     */
                     groupId: string;
                 }>;
+                /**
+                 * Claim with the user's groups, as a name or a dotted path; empty for `groups` and `roles`.
+                 */
                 groupsClaim: string;
+                /**
+                 * Issuer URL for OpenID Connect discovery. A built-in provider needs none.
+                 */
                 issuer: string;
+                /**
+                 * True if ID tokens must contain `nonce`; true by default.
+                 */
                 requireNonce: boolean;
+                /**
+                 * True if an email address without a verification status counts as verified; false by default.
+                 */
                 trustEmail: boolean;
+                /**
+                 * True if logins at the provider meet the rule for second factors; false by default.
+                 */
                 trustMfa: boolean;
+                /**
+                 * Audiences that an ID token may have beside the client id; `*` accepts all.
+                 */
                 trustedAudiences: Array<string>;
             };
         };
+        /**
+         * Policy for the OAuth clients of the tenant.
+         */
         openidProvider: {
+            /**
+             * True if a client may use the URL of its metadata document as its id; false by default.
+             */
             clientMetadataDocuments: boolean;
+            /**
+             * True if clients may register themselves (RFC 7591); false by default.
+             */
             dynamicRegistration: boolean;
+            /**
+             * Lifetime of offline access from its last refresh, in seconds; 30 days by default.
+             */
             offlineTtl: number;
         };
+        /**
+         * Policy for the organizations of the tenant.
+         */
         organizations: {
+            /**
+             * Callers who may create organizations: `anyone` (the default), or only your backend (`servers`).
+             */
             creation: 'anyone' | 'servers';
+            /**
+             * Features that members of every organization may set up.
+             */
             selfService: Array<'sso' | 'scim' | 'webhooks'>;
+            /**
+             * Maximum size of the records of an organization without its own quota, in bytes; 32 MiB by default.
+             */
             storageQuota: number;
         };
+        /**
+         * Requirements for new passwords.
+         */
         passwords: {
+            /**
+             * True if passwords from known breaches are rejected; false by default.
+             */
             breachCheck: boolean;
+            /**
+             * Minimum number of characters; 8 by default.
+             */
             minLength: number;
+            /**
+             * Minimum strength as a zxcvbn score from 0 to 4; 2 by default.
+             */
             minScore: number;
         };
+        /**
+         * URLs of your applications to which Janua may redirect after a login. Wildcards are not allowed.
+         */
         redirectUrls: Array<string>;
+        /**
+         * Rule for new accounts: `open` to everybody (the default), with `approval`, by `invite` only, or `closed`.
+         */
         registration: 'open' | 'approval' | 'invite' | 'closed';
+        /**
+         * Email domains with which users can sign up. Set either `allow` or `deny`.
+         */
         registrationDomains: {
+            /**
+             * The only email domains that are accepted. They do not cover subdomains.
+             */
             allow?: Array<string>;
+            /**
+             * Email domains that are rejected. They do not cover subdomains.
+             */
             deny?: Array<string>;
         };
+        /**
+         * True if users must verify their email address before they receive a session; false by default.
+         */
         requireVerifiedEmail: boolean;
+        /**
+         * Delivery of the text messages that verify phone numbers.
+         */
         sms: {
+            /**
+             * URL to which Janua posts each text message; empty if none can be sent.
+             */
             webhookUrl: string;
         };
+        /**
+         * Terms of service that users accept when they sign in.
+         */
         terms: {
+            /**
+             * Version of the terms that each user must accept; `null` for none.
+             */
             version: string | null;
         };
+        /**
+         * Lifetimes, signature and claims of session tokens.
+         */
         tokens: {
+            /**
+             * Lifetime of an access token in seconds. The default is that of the deployment.
+             */
             accessTtl: number;
+            /**
+             * The claim `aud` of access tokens; empty for the issuer.
+             */
             audience: string;
+            /**
+             * Custom claims of the access tokens of sessions.
+             */
             claims: Array<CustomClaim>;
+            /**
+             * Lifetime of a session in seconds. The default is that of the deployment.
+             */
             sessionTtl: number;
+            /**
+             * Signature algorithm of access tokens. A change replaces the signing key.
+             */
             signingAlgorithm: 'ES256' | 'EdDSA' | 'RS256' | 'HS256';
+            /**
+             * True if each refresh, and each visit of a hosted page, extends the session; false by default.
+             */
             slidingSession: boolean;
         };
+        /**
+         * Usernames, and accounts without an email address.
+         */
         usernames: {
+            /**
+             * Callers who set usernames: only your backend (`servers`, the default), or also `users` at registration.
+             */
             assignedBy: 'servers' | 'users';
+            /**
+             * True if your backend, imports and LDAP may create accounts without an email address; false by default.
+             */
             emailOptional: boolean;
         };
+        /**
+         * Configuration of passkeys.
+         */
         webauthn: {
+            /**
+             * Origins of the pages that may use passkeys.
+             */
             origins: Array<string>;
+            /**
+             * Domain to which passkeys are bound. Existing passkeys stop working if it changes.
+             */
             rpId: string;
+            /**
+             * Name of the site that authenticators display. `mail.brand` replaces the default.
+             */
             rpName: string;
         };
     };
+    /**
+     * State of the deployment's mail server: `none`, `working` or `failing`. It is `own` if the
+     * tenant has its own delivery.
+     */
     mailServer: MailServerState;
     /**
      * Paths of the settings that the tenant has set, including secrets. All others have their default.
      */
     overrides: Array<string>;
+    /**
+     * Identity providers that the tenant can use, enabled or not.
+     */
     providers: Array<TenantProvider>;
     /**
      * Base URL of the API and of the hosted pages.
@@ -2150,12 +3551,21 @@ export type CustomClaim = {
      */
     in?: Array<string>;
     /**
-     * The last error that has omitted a claim. Requests do not change it.
+     * The last error that has omitted the claim, if there was one. Requests do not change it.
      */
     lastFailure?: {
+        /**
+         * Time at which the evaluation failed.
+         */
         at: string;
+        /**
+         * Reason why the evaluation failed.
+         */
         message: string;
     } | null;
+    /**
+     * Name of the claim in tokens.
+     */
     name: string;
     /**
      * The scope without which the claim is absent.
@@ -2175,8 +3585,17 @@ export type CustomClaim = {
  * The counts of one day in UTC.
  */
 export type DayStats = {
+    /**
+     * The day in UTC, as `YYYY-MM-DD`.
+     */
     date: string;
+    /**
+     * Number of rejected login attempts.
+     */
     failedLogins: number;
+    /**
+     * Number of successful logins. A registration does not count as one.
+     */
     logins: number;
     /**
      * New accounts, without imported ones.
@@ -2192,11 +3611,17 @@ export type DefinePermissionRequest = {
      * Group in which the permission is listed; `Application` by default.
      */
     category?: string | null;
+    /**
+     * Explanation of what the permission allows; empty by default.
+     */
     description?: string | null;
     /**
      * Resource and action.
      */
     id: string;
+    /**
+     * Display name of the permission.
+     */
     name: string;
     /**
      * System roles that have the permission in every organization, with the higher ones; `admin` by default.
@@ -2208,10 +3633,25 @@ export type DefinePermissionRequest = {
  * A permission.
  */
 export type DefinedPermission = {
+    /**
+     * Group in which the permission is listed.
+     */
     category: string;
+    /**
+     * Explanation of what the permission allows. It may be empty.
+     */
     description: string;
+    /**
+     * The permission as `resource:action`, as roles and checks name it.
+     */
     id: string;
+    /**
+     * The `source` of the configuration document that manages this resource. Absent if none does.
+     */
     managedBy?: string;
+    /**
+     * Display name of the permission.
+     */
     name: string;
     /**
      * The system roles that the tenant has named. Absent for the permissions of every tenant.
@@ -2238,6 +3678,10 @@ export type DeleteRequest = {
  * A page of deliveries.
  */
 export type Deliveries = PageInfo & {
+    /**
+     * Deliveries on this page. Janua keeps the last 50 successful ones, and up to 1,000 failed
+     * ones for 30 days.
+     */
     deliveries: Array<Delivery>;
 };
 
@@ -2261,24 +3705,42 @@ export type Delivery = {
      * Reason for a missing response.
      */
     error: string | null;
+    /**
+     * Id of the event, as in the header `webhook-id`. All attempts have the same one.
+     */
     eventId: string;
+    /**
+     * Type of the event that the delivery contains.
+     */
     eventType: string;
+    /**
+     * Unique id of the delivery.
+     */
     id: string;
     /**
      * Time of the next attempt.
      */
     nextAttemptAt: string | null;
+    /**
+     * Request that Janua has sent in the last attempt.
+     */
     request: DeliveryRequest;
     /**
-     * Response to a delivery.
+     * Response to the last attempt; null if there was none.
      */
     response: {
         /**
          * The first 500 characters of the body; empty without `audit:read`, and if the event was erased or has expired.
          */
         body: string;
+        /**
+         * HTTP status of the response. A status from 200 to 299 is a success.
+         */
         status: number;
     } | null;
+    /**
+     * State of the delivery: `delivered`, `retrying`, or `dead` after the last attempt has failed.
+     */
     status: DeliveryStatus;
 };
 
@@ -2293,6 +3755,9 @@ export type DeliveryRequest = {
     body: {
         [key: string]: unknown;
     } | null;
+    /**
+     * URL to which the last attempt was sent.
+     */
     url: string;
 };
 
@@ -2304,6 +3769,9 @@ export type DeliveryResponse = {
      * The first 500 characters of the body; empty without `audit:read`, and if the event was erased or has expired.
      */
     body: string;
+    /**
+     * HTTP status of the response. A status from 200 to 299 is a success.
+     */
     status: number;
 };
 
@@ -2316,7 +3784,13 @@ export type DeliveryStatus = 'delivered' | 'retrying' | 'dead';
  * A field of an event.
  */
 export type DescribedField = {
+    /**
+     * Meaning of the field, as readable text.
+     */
     description: string;
+    /**
+     * Name of the field in `data.object`.
+     */
     name: string;
     /**
      * JSON type: `string`, `integer`, `boolean` or `array`.
@@ -2332,9 +3806,21 @@ export type DescribedType = {
      * Name in the audit log.
      */
     auditType: string;
+    /**
+     * Explanation of when the event occurs.
+     */
     description: string;
+    /**
+     * An event, as lists, streams and webhooks deliver it.
+     */
     example: {
+        /**
+         * Version of the format of the event.
+         */
         apiVersion: string;
+        /**
+         * Content of the event, which depends on its type.
+         */
         data: {
             /**
              * The object that the event is about, with its `id`
@@ -2343,11 +3829,29 @@ export type DescribedType = {
                 [key: string]: unknown;
             };
         };
+        /**
+         * Epoch in which the event was written. A restore begins a new one.
+         */
         epoch: number;
+        /**
+         * Unique id of the event. Use it to ignore duplicates.
+         */
         id: string;
+        /**
+         * Id of the organization that the event belongs to; `null` for none.
+         */
         organizationId: string | null;
+        /**
+         * Position among the events of the tenant, starting at 1, without a gap.
+         */
         sequence: number;
+        /**
+         * Time at which the event occurred (RFC 3339).
+         */
         timestamp: string;
+        /**
+         * Type of the event, which determines the fields of `data.object`.
+         */
         type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
     };
     /**
@@ -2364,7 +3868,13 @@ export type DescribedType = {
  * Reference to a passkey by its credential id.
  */
 export type Descriptor = {
+    /**
+     * The authenticator's credential id, base64url.
+     */
     id: string;
+    /**
+     * Type of the credential; always `public-key`.
+     */
     type: 'public-key';
 };
 
@@ -2373,8 +3883,17 @@ export type Descriptor = {
  * application's server sends for its user. Otherwise it is taken from the connection.
  */
 export type DeviceInfo = {
+    /**
+     * Stable value of your choice that identifies the device. Without it, the user agent does.
+     */
     deviceFingerprint?: string | null;
+    /**
+     * IP address of the user. It is ignored unless the request has a secret key.
+     */
     ipAddress?: string | null;
+    /**
+     * User agent of the user's browser or app, which the session shows.
+     */
     userAgent?: string | null;
 };
 
@@ -2382,6 +3901,9 @@ export type DeviceInfo = {
  * At most 20 devices, the most recent one first.
  */
 export type DeviceList = {
+    /**
+     * Devices that have a device token, the most recent one first; at most 20.
+     */
     devices: Array<KnownDevice>;
 };
 
@@ -2389,6 +3911,9 @@ export type DeviceList = {
  * A new session and its device.
  */
 export type DeviceSession = SessionTokens & {
+    /**
+     * Id of the device on which the session began.
+     */
     deviceId: string;
 };
 
@@ -2397,7 +3922,7 @@ export type DeviceSession = SessionTokens & {
  */
 export type DiscoverRequest = {
     /**
-     * Email address
+     * Email address that the user has entered. Only its domain counts.
      */
     email: string;
 };
@@ -2424,6 +3949,9 @@ export type Discovered = {
  * A domain of an organization, with the TXT record that verifies it.
  */
 export type Domain = {
+    /**
+     * Email domain of the organization. Subdomains are separate domains.
+     */
     domain: string;
     /**
      * Name of the TXT record.
@@ -2433,6 +3961,9 @@ export type Domain = {
      * Content of the TXT record.
      */
     txtValue: string;
+    /**
+     * True if the domain is verified, by its TXT record or by your backend.
+     */
     verified: boolean;
 };
 
@@ -2440,6 +3971,9 @@ export type Domain = {
  * Request to add a domain.
  */
 export type DomainRequest = {
+    /**
+     * Email domain of the organization. Subdomains are separate domains.
+     */
     domain: string;
     /**
      * True to verify the domain without a TXT record. It needs a secret key with `users:write`.
@@ -2451,25 +3985,52 @@ export type DomainRequest = {
  * The domains of an organization.
  */
 export type Domains = PageInfo & {
+    /**
+     * Domains on this page, verified or not.
+     */
     domains: Array<Domain>;
 };
 
 export type Error = {
+    /**
+     * Reason why the request has failed.
+     */
     error: {
         /**
-         * ALTCHA, version 2
+         * Proof of work to solve after `challenge_required` (ALTCHA, version 2).
          */
         challenge?: {
             [key: string]: unknown;
         };
+        /**
+         * Stable identifier of the error. Test it in your program.
+         */
         code: string;
+        /**
+         * Problems with single fields. Absent if there are none.
+         */
         details?: Array<{
+            /**
+             * Path of the field that has the problem.
+             */
             field?: string;
+            /**
+             * The problem, as readable text.
+             */
             message?: string;
         }>;
+        /**
+         * Explanation for people. It varies with the cause.
+         */
         message: string;
+        /**
+         * Seconds to wait before a retry, as in the header `Retry-After`.
+         */
         retryAfter?: number;
     };
+    /**
+     * Always false: the request has failed.
+     */
     success: boolean;
 };
 
@@ -2477,14 +4038,29 @@ export type Error = {
  * Proof that an event is in the audit log. The leaf is the event's chain hash.
  */
 export type EventProof = {
+    /**
+     * Id of the event that the proof is about.
+     */
     eventId: string;
+    /**
+     * Chain hash of the event. Its 32 bytes are the leaf of the Merkle tree.
+     */
     hashChain: string;
     /**
      * The hashes on the way to the root, base64url.
      */
     hashes: Array<string>;
+    /**
+     * Signed head with the root hash to which the proof leads.
+     */
     head: AuditHead;
+    /**
+     * Position of the leaf, starting at 0: the event's sequence number minus 1.
+     */
     leafIndex: number;
+    /**
+     * Number of leaves in the tree that the proof refers to.
+     */
     treeSize: number;
 };
 
@@ -2492,6 +4068,9 @@ export type EventProof = {
  * The types of events.
  */
 export type EventTypes = {
+    /**
+     * All types of events that a tenant can receive.
+     */
     eventTypes: Array<DescribedType>;
 };
 
@@ -2503,8 +4082,17 @@ export type Events = {
      * Present epoch of the log. It increases with a restore; a copy must then be loaded again.
      */
     epoch: number;
+    /**
+     * Matching events in the order of `sequence`, oldest first.
+     */
     events: Array<{
+        /**
+         * Version of the format of the event.
+         */
         apiVersion: string;
+        /**
+         * Content of the event, which depends on its type.
+         */
         data: {
             /**
              * The object that the event is about, with its `id`
@@ -2513,11 +4101,29 @@ export type Events = {
                 [key: string]: unknown;
             };
         };
+        /**
+         * Epoch in which the event was written. A restore begins a new one.
+         */
         epoch: number;
+        /**
+         * Unique id of the event. Use it to ignore duplicates.
+         */
         id: string;
+        /**
+         * Id of the organization that the event belongs to; `null` for none.
+         */
         organizationId: string | null;
+        /**
+         * Position among the events of the tenant, starting at 1, without a gap.
+         */
         sequence: number;
+        /**
+         * Time at which the event occurred (RFC 3339).
+         */
         timestamp: string;
+        /**
+         * Type of the event, which determines the fields of `data.object`.
+         */
         type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
     }>;
     /**
@@ -2534,6 +4140,9 @@ export type Events = {
  * Request to exchange a single-use code.
  */
 export type ExchangeRequest = {
+    /**
+     * Login code from the redirect to your application. It works once, within 60 seconds.
+     */
     code: string;
     /**
      * PKCE code verifier (RFC 7636). Required if the login was started with a code challenge, and
@@ -2542,7 +4151,7 @@ export type ExchangeRequest = {
      */
     codeVerifier?: string | null;
     /**
-     * From an earlier login.
+     * The `deviceToken` of an earlier login on this device. An invalid token is ignored.
      */
     deviceToken?: string | null;
 };
@@ -2596,13 +4205,25 @@ export type Exported = {
      * Accounts at identity providers that are login methods of the user.
      */
     identities: Array<ExportedIdentity>;
+    /**
+     * Second factors that the user has set up, without their secrets.
+     */
     mfa: SecondFactorStatus;
     /**
      * Value of `after` for the next page of events. Absent on the last page.
      */
     next?: number;
+    /**
+     * Passkeys that the user has registered.
+     */
     passkeys: Array<Passkey>;
+    /**
+     * Active sessions of the user.
+     */
     sessions: Array<Session>;
+    /**
+     * The account with its profile and custom data.
+     */
     user: ManagedUser;
 };
 
@@ -2611,13 +4232,37 @@ export type Exported = {
  * provider.
  */
 export type ExportedIdentity = {
+    /**
+     * URL of the profile picture at the provider; `null` if there is none.
+     */
     avatar: string | null;
+    /**
+     * Email address that the provider has sent; `null` if it sent none.
+     */
     email: string | null;
+    /**
+     * Given name that the provider has sent; `null` if it sent none.
+     */
     firstName: string | null;
+    /**
+     * Family name that the provider has sent; `null` if it sent none.
+     */
     lastName: string | null;
+    /**
+     * Time of the last login with this identity, or else of the linking.
+     */
     lastUsedAt: string;
+    /**
+     * Time at which the identity was linked to the user.
+     */
     linkedAt: string;
+    /**
+     * Name of the provider, or id of the single sign-on connection.
+     */
     provider: string;
+    /**
+     * Identifier of the account at the provider.
+     */
     subject: string;
 };
 
@@ -2630,7 +4275,13 @@ export type FactorMethod = 'totp' | 'backup_code' | 'passkey';
  * A failed login.
  */
 export type FailedLogin = {
+    /**
+     * Time of the failed attempt.
+     */
     at: string;
+    /**
+     * Login method of the attempt, such as `password` or `passkey`.
+     */
     method: string;
     /**
      * The reason, unless it was a wrong password or code.
@@ -2651,7 +4302,13 @@ export type FederatedLogIn = LoginProgress & {
      * True if this login created the account.
      */
     isNewUser: boolean;
+    /**
+     * Tokens of the new session. Absent while the login has open steps, and after a linking.
+     */
     session?: SessionTokens;
+    /**
+     * The user who is signing in, or who has linked the identity.
+     */
     user: FederatedUser;
 };
 
@@ -2659,10 +4316,25 @@ export type FederatedLogIn = LoginProgress & {
  * User of a login through an identity provider.
  */
 export type FederatedUser = {
+    /**
+     * Email address of the user; `null` if the account has only a username.
+     */
     email: string | null;
+    /**
+     * Given name of the user; `null` if none is set.
+     */
     firstName: string | null;
+    /**
+     * Unique id of the user.
+     */
     id: string;
+    /**
+     * Family name of the user; `null` if none is set.
+     */
     lastName: string | null;
+    /**
+     * Username, unique in the tenant. Absent if the user has none.
+     */
     username?: string;
 };
 
@@ -2671,7 +4343,7 @@ export type FederatedUser = {
  */
 export type ForgotPasswordRequest = {
     /**
-     * Email address
+     * Email address of the account. The response is the same if it has no account.
      */
     email: string;
 };
@@ -2684,13 +4356,25 @@ export type Grant = {
      * The id of the client, or the URL of its metadata document.
      */
     clientId: string;
+    /**
+     * Name of the client that the user has authorized.
+     */
     clientName: string;
+    /**
+     * Time at which the user first authorized the client.
+     */
     createdAt: string;
+    /**
+     * Unique id of the grant.
+     */
     id: string;
     /**
      * Time of the last authorization or token request.
      */
     lastUsedAt: string;
+    /**
+     * Scopes that the user has granted to the client.
+     */
     scopes: Array<string>;
     /**
      * Present in the list of a client's grants, if the caller has `users:read`.
@@ -2706,6 +4390,9 @@ export type Grant = {
  * A role to grant.
  */
 export type GrantRequest = {
+    /**
+     * Role in the console. `operator` covers the cluster; `admin`, `support` and `viewer` cover one tenant.
+     */
     role: 'operator' | 'admin' | 'support' | 'viewer';
     /**
      * Id or slug of the tenant. Only the role `operator` has none.
@@ -2718,7 +4405,7 @@ export type GrantRequest = {
  */
 export type GrantResourceRequest = {
     /**
-     * They replace the previous ones.
+     * Permissions of the member for this resource. They replace the previous ones.
      */
     permissions: Array<string>;
 };
@@ -2727,6 +4414,9 @@ export type GrantResourceRequest = {
  * One page of grants.
  */
 export type Grants = PageInfo & {
+    /**
+     * Grants on this page. Each records that a user has authorized a client.
+     */
     grants: Array<Grant>;
 };
 
@@ -2734,15 +4424,33 @@ export type Grants = PageInfo & {
  * A group of the tenant.
  */
 export type Group = {
+    /**
+     * Time at which the group was created.
+     */
     createdAt: string;
+    /**
+     * Note on the purpose of the group; `null` if there is none.
+     */
     description: string | null;
+    /**
+     * Id of the group in another system; `null` if there is none.
+     */
     externalId: string | null;
+    /**
+     * Unique id of the group. Access rules refer to it.
+     */
     id: string;
     /**
      * The source of the document that manages it.
      */
     managedBy?: string;
+    /**
+     * Number of users in the group.
+     */
     memberCount: number;
+    /**
+     * Name of the group, unique in the tenant. The claim `groups` contains it.
+     */
     name: string;
     /**
      * The route that has created it: `api`, `scim` or an LDAP connection's id.
@@ -2754,6 +4462,9 @@ export type Group = {
  * One page of groups.
  */
 export type GroupList = PageInfo & {
+    /**
+     * Groups of the tenant on this page.
+     */
     groups: Array<Group>;
 };
 
@@ -2765,10 +4476,25 @@ export type GroupMember = {
      * False until a self-registered user has verified the email address.
      */
     effective: boolean;
+    /**
+     * Email address of the user; `null` if there is none, or without `users:read`.
+     */
     email: string | null;
+    /**
+     * Given name of the user; `null` if none is set, or without `users:read`.
+     */
     firstName: string | null;
+    /**
+     * Id of the user who is a member.
+     */
     id: string;
+    /**
+     * Family name of the user; `null` if none is set, or without `users:read`.
+     */
     lastName: string | null;
+    /**
+     * Username of the user. Absent if there is none, or without `users:read`.
+     */
     username?: string;
 };
 
@@ -2776,6 +4502,9 @@ export type GroupMember = {
  * One page of a group's members.
  */
 export type GroupMembers = PageInfo & {
+    /**
+     * Members of the group on this page.
+     */
     members: Array<GroupMember>;
 };
 
@@ -2783,6 +4512,9 @@ export type GroupMembers = PageInfo & {
  * Liveness of the process.
  */
 export type Health = {
+    /**
+     * Always `ok`: the process is running.
+     */
     status: string;
 };
 
@@ -2790,16 +4522,37 @@ export type Health = {
  * A hook.
  */
 export type Hook = {
+    /**
+     * Time at which the hook was first set.
+     */
     createdAt: string;
+    /**
+     * True if Janua calls the hook. You can also test a disabled hook.
+     */
     enabled: boolean;
+    /**
+     * The `source` of the configuration document that manages this resource. Absent if none does.
+     */
     managedBy?: string;
+    /**
+     * Decision that applies if the call fails or times out.
+     */
     onFailure: HookDecision;
+    /**
+     * Point at which the hook runs: `registration`, `login` or `password`.
+     */
     point: string;
     /**
-     * Returned once, after creation or rotation.
+     * Secret that signs the calls. Only the response to a creation or rotation contains it.
      */
     secret?: string;
+    /**
+     * Time that Janua waits for the response, in milliseconds.
+     */
     timeoutMs: number;
+    /**
+     * URL to which Janua posts the signed request.
+     */
     url: string;
 };
 
@@ -2813,9 +4566,12 @@ export type HookDecision = 'deny' | 'allow';
  */
 export type HookTest = {
     /**
-     * A decision of a hook.
+     * Decision of your backend; `null` if the call failed.
      */
     decision: 'deny' | 'allow' | null;
+    /**
+     * Duration of the call in milliseconds.
+     */
     durationMs: number;
     /**
      * The message of a denial, or the reason of a failure.
@@ -2831,6 +4587,9 @@ export type HookTest = {
  * A page of hooks.
  */
 export type Hooks = PageInfo & {
+    /**
+     * Hooks of the tenant, at most one for each point.
+     */
     hooks: Array<Hook>;
 };
 
@@ -2838,6 +4597,9 @@ export type Hooks = PageInfo & {
  * The identities of the user.
  */
 export type IdentityList = {
+    /**
+     * Accounts at identity providers that are linked to the user.
+     */
     identities: Array<LinkedIdentity>;
 };
 
@@ -2845,6 +4607,9 @@ export type IdentityList = {
  * A link that works once, within 60 seconds.
  */
 export type ImpersonationLink = {
+    /**
+     * URL that starts the impersonated session in a browser. It works once, within 60 seconds.
+     */
     url: string;
 };
 
@@ -2853,7 +4618,7 @@ export type ImpersonationLink = {
  */
 export type ImpersonationRequest = {
     /**
-     * For the audit log.
+     * Reason for the impersonation. It stays in the audit log, so include no personal data.
      */
     reason: string;
     /**
@@ -2861,7 +4626,7 @@ export type ImpersonationRequest = {
      */
     redirectUrl?: string | null;
     /**
-     * Seconds; 1800 by default.
+     * Lifetime of the session in seconds, from the use of the link; 1800 by default.
      */
     ttl?: number | null;
 };
@@ -2870,6 +4635,9 @@ export type ImpersonationRequest = {
  * A line, or a field of it, that was not imported.
  */
 export type ImportError = {
+    /**
+     * Error code, as in the error responses of the API.
+     */
     code: string;
     /**
      * Line number, starting at 1.
@@ -2891,31 +4659,54 @@ export type ImportLine = {
     appMetadata?: {
         [key: string]: unknown;
     } | null;
+    /**
+     * HTTPS URL of the profile picture.
+     */
     avatar?: string | null;
     /**
      * Time of creation in the former system.
      */
     createdAt?: string | null;
     /**
-     * Required, unless the user has a username and `usernames.emailOptional` is on.
+     * Email address of the user. Required, unless the user has a username and
+     * `usernames.emailOptional` is on.
      */
     email?: string | null;
+    /**
+     * True if the former system has verified the email address. Otherwise the first login by magic
+     * link removes the imported password.
+     */
     emailVerified?: boolean | null;
+    /**
+     * Id in the former system. It identifies the user in a later import. An `id` of the form `usr_…` remains the id of the user.
+     */
     externalId?: string | null | number;
+    /**
+     * Given name of the user.
+     */
     firstName?: string | null;
     /**
      * Groups that the user joins. A secret key needs `groups:write` for them.
      */
     groupIds?: Array<string> | null;
+    /**
+     * Id in the former system. It identifies the user in a later import. An `id` of the form `usr_…` remains the id of the user.
+     */
     id?: string | null | number;
     /**
      * Accounts at providers with which the user signs in; at most one for each provider.
      */
     identities?: Array<ImportedIdentity> | null;
+    /**
+     * Family name of the user.
+     */
     lastName?: string | null;
+    /**
+     * Language of the user's emails, as a BCP 47 tag such as `pt-BR`.
+     */
     locale?: string | null;
     /**
-     * Custom data; at most 16 KiB as JSON.
+     * Custom data that the user can read and change; at most 16 KiB as JSON.
      */
     metadata?: {
         [key: string]: unknown;
@@ -2931,7 +4722,13 @@ export type ImportLine = {
      * the hash with Argon2id.
      */
     passwordHash?: string | null;
+    /**
+     * Phone number in E.164 format.
+     */
     phoneNumber?: string | null;
+    /**
+     * True if the former system has verified the phone number.
+     */
     phoneVerified?: boolean | null;
     /**
      * True if the user cannot sign in.
@@ -2941,6 +4738,9 @@ export type ImportLine = {
      * Secret of an authenticator app (RFC 6238 with SHA-1, 6 digits and 30 seconds): Base32 of at least 80 bits.
      */
     totpSecret?: string | null;
+    /**
+     * Username with which the user can sign in, unique in the tenant.
+     */
     username?: string | null;
 };
 
@@ -2954,6 +4754,9 @@ export type Imported = {
      * without this field.
      */
     errors: Array<ImportError>;
+    /**
+     * Number of lines that were not imported.
+     */
     failed: number;
     /**
      * Number of users who were created, updated, or imported before.
@@ -2995,6 +4798,9 @@ export type ImportedLine = {
      * Line number, starting at 1.
      */
     line: number;
+    /**
+     * Effect of a line on its user: `created`, `updated`, `unchanged`, or `failed` if not imported.
+     */
     result: 'created' | 'updated' | 'unchanged' | 'failed';
 };
 
@@ -3002,6 +4808,9 @@ export type ImportedLine = {
  * Any other key, without the reason.
  */
 export type InvalidAccessKey = {
+    /**
+     * Always false: the key is not valid. The response gives no reason.
+     */
     valid: boolean;
 };
 
@@ -3009,11 +4818,17 @@ export type InvalidAccessKey = {
  * An invitation in a list.
  */
 export type Invitation = SentInvitation & {
+    /**
+     * Time at which the invitation was created.
+     */
     createdAt: string;
     /**
      * The inviting member; `null` for a server.
      */
     invitedBy: string | null;
+    /**
+     * Message to the invited person; `null` if there is none.
+     */
     message: string | null;
     /**
      * Permissions of the new member that no role grants.
@@ -3025,6 +4840,9 @@ export type Invitation = SentInvitation & {
  * A page of invitations.
  */
 export type Invitations = PageInfo & {
+    /**
+     * Invitations on this page. Accepted ones are omitted.
+     */
     invites: Array<Invitation>;
 };
 
@@ -3033,7 +4851,7 @@ export type Invitations = PageInfo & {
  */
 export type InviteAdministratorRequest = {
     /**
-     * Email address
+     * Email address to invite. An existing administrator receives the grants, and no link.
      */
     email: string;
     /**
@@ -3051,7 +4869,7 @@ export type InviteAdministratorRequest = {
  */
 export type InviteRequest = {
     /**
-     * Email address
+     * Email address to invite. An earlier invitation to it is revoked.
      */
     email: string;
     /**
@@ -3082,9 +4900,21 @@ export type InvitedAdministrator = Administrator & {
  * The organization of an invitation.
  */
 export type InvitingOrganization = {
+    /**
+     * Unique id of the organization.
+     */
     id: string;
+    /**
+     * URL of the organization's logo; `null` if none is set.
+     */
     logo: string | null;
+    /**
+     * Display name of the organization.
+     */
     name: string;
+    /**
+     * Name of the organization in URLs, unique in the tenant.
+     */
     slug: string;
 };
 
@@ -3102,11 +4932,17 @@ export type IssueScimTokenRequest = {
  * Result of an accepted invitation.
  */
 export type JoinedOrganization = LoginProgress & {
+    /**
+     * The organization that the user has joined.
+     */
     organization: CreatedOrganization;
     /**
      * Tokens of a new account. A user who was signed in keeps the session.
      */
     session?: SessionTokens;
+    /**
+     * The new member: the current user, or the account that the request has created.
+     */
     user: NewUser;
 };
 
@@ -3114,13 +4950,25 @@ export type JoinedOrganization = LoginProgress & {
  * A device with a token.
  */
 export type KnownDevice = {
+    /**
+     * Unique id of the device.
+     */
     id: string;
+    /**
+     * True for the device on which the session of this request has signed in.
+     */
     isCurrent: boolean;
+    /**
+     * Time of the last login on this device.
+     */
     lastLoginAt: string;
     /**
-     * Until then, the token replaces the second factor.
+     * Time until which the device token replaces the second factor; `null` if it does not.
      */
     rememberedUntil: string | null;
+    /**
+     * User agent of the device; `null` if it is unknown.
+     */
     userAgent: string | null;
 };
 
@@ -3128,9 +4976,21 @@ export type KnownDevice = {
  * A language.
  */
 export type Language = {
+    /**
+     * True if Janua includes texts in this language.
+     */
     builtIn: boolean;
+    /**
+     * Language tag (BCP 47), such as `pt-BR`.
+     */
     language: string;
+    /**
+     * The `source` of the configuration document that manages the texts. Absent if none does.
+     */
     managedBy?: string;
+    /**
+     * Label of the language in the language menu.
+     */
     name: string;
     /**
      * True if no native speaker has reviewed the built-in texts.
@@ -3142,6 +5002,9 @@ export type Language = {
  * The languages of pages and mails.
  */
 export type LanguageList = {
+    /**
+     * Built-in languages, and those that the tenant has added.
+     */
     languages: Array<Language>;
 };
 
@@ -3149,13 +5012,31 @@ export type LanguageList = {
  * The attribute of each field.
  */
 export type LdapAttributes = {
+    /**
+     * Attribute for each key of `appMetadata` that comes from the directory.
+     */
     appMetadata: {
         [key: string]: string;
     };
+    /**
+     * Attribute with the email address; `mail` by default.
+     */
     email: string;
+    /**
+     * Attribute with the given name; `givenName` by default.
+     */
     firstName: string;
+    /**
+     * Attribute with the permanent id that matches an entry to its account.
+     */
     id: string;
+    /**
+     * Attribute with the family name; `sn` by default.
+     */
     lastName: string;
+    /**
+     * Attribute with the username.
+     */
     username: string;
 };
 
@@ -3164,15 +5045,30 @@ export type LdapAttributes = {
  */
 export type LdapAttributesRequest = {
     /**
-     * Replaces all keys.
+     * Attribute for each of up to 20 keys of `appMetadata`. The object replaces the previous one.
      */
     appMetadata?: {
         [key: string]: string;
     } | null;
+    /**
+     * Attribute with the email address; `mail` by default.
+     */
     email?: string | null;
+    /**
+     * Attribute with the given name; `givenName` by default.
+     */
     firstName?: string | null;
+    /**
+     * Attribute with the permanent id that matches an entry to its account.
+     */
     id?: string | null;
+    /**
+     * Attribute with the family name; `sn` by default.
+     */
     lastName?: string | null;
+    /**
+     * Attribute with the username.
+     */
     username?: string | null;
 };
 
@@ -3180,30 +5076,81 @@ export type LdapAttributesRequest = {
  * A connection to a directory.
  */
 export type LdapConnection = {
+    /**
+     * LDAP attribute for each field of a user.
+     */
     attributes: LdapAttributes;
+    /**
+     * Name of the service account with which Janua searches the directory.
+     */
     bindDn: string;
+    /**
+     * Your certificate authority for the directory's servers, as PEM; `null` if none is set.
+     */
     caCertificate: string | null;
+    /**
+     * Time at which the connection was created.
+     */
     createdAt: string;
+    /**
+     * True if the directory's users can sign in.
+     */
     enabled: boolean;
     /**
-     * The entries of a subtree.
+     * Search that finds the groups; `null` if groups are not synchronized.
      */
     groups: {
+        /**
+         * Distinguished name of the entry below which Janua searches.
+         */
         baseDn: string;
+        /**
+         * LDAP filter that entries must match (RFC 4515). The default comes from the preset.
+         */
         filter: string;
     } | null;
+    /**
+     * Unique id of the connection.
+     */
     id: string;
     /**
      * The source of the document that manages it.
      */
     managedBy?: string;
+    /**
+     * Seconds after a complete synchronization in which passkeys work while the directory is down;
+     * 86400 by default.
+     */
     maxStaleness: number;
+    /**
+     * Display name of the connection.
+     */
     name: string;
+    /**
+     * Kind of directory, which sets the default filters and attributes: `activeDirectory`,
+     * `openLdap` or `freeIpa`.
+     */
     preset: string;
+    /**
+     * Time between two synchronizations, in seconds; 600 by default.
+     */
     syncInterval: number;
+    /**
+     * True if the directory's email addresses count as verified. An entry then takes over the
+     * local account with its email address.
+     */
     trustEmail: boolean;
+    /**
+     * Time of the last change of the connection.
+     */
     updatedAt: string;
+    /**
+     * URLs of the directory's replicas, in the order of preference.
+     */
     urls: Array<string>;
+    /**
+     * Search that finds the users.
+     */
     users: LdapSearch;
 };
 
@@ -3212,42 +5159,77 @@ export type LdapConnection = {
  */
 export type LdapConnectionRequest = {
     /**
-     * Attributes that differ from the preset.
+     * LDAP attribute for each field of a user. The defaults come from the preset.
      */
     attributes?: {
         /**
-         * Replaces all keys.
+         * Attribute for each of up to 20 keys of `appMetadata`. The object replaces the previous one.
          */
         appMetadata?: {
             [key: string]: string;
         } | null;
+        /**
+         * Attribute with the email address; `mail` by default.
+         */
         email?: string | null;
+        /**
+         * Attribute with the given name; `givenName` by default.
+         */
         firstName?: string | null;
+        /**
+         * Attribute with the permanent id that matches an entry to its account.
+         */
         id?: string | null;
+        /**
+         * Attribute with the family name; `sn` by default.
+         */
         lastName?: string | null;
+        /**
+         * Attribute with the username.
+         */
         username?: string | null;
     } | null;
+    /**
+     * Name of the service account with which Janua searches the directory.
+     */
     bindDn?: string | null;
     /**
-     * Required with other `urls`, `bindDn` or `caCertificate`.
+     * Password of the service account; it is never returned. Send it again when you change `urls`,
+     * `bindDn` or `caCertificate`.
      */
     bindPassword?: string | null;
+    /**
+     * Your certificate authority for the directory's servers, as PEM; `null` removes it.
+     */
     caCertificate?: string | null;
+    /**
+     * True if the directory's users can sign in; true by default. Disabling ends their sessions.
+     */
     enabled?: boolean | null;
     /**
-     * A subtree. The preset has a filter.
+     * Search that finds the groups to synchronize; none by default. `null` removes it.
      */
     groups?: {
+        /**
+         * Distinguished name of the entry below which Janua searches.
+         */
         baseDn?: string | null;
+        /**
+         * LDAP filter that entries must match (RFC 4515). The default comes from the preset.
+         */
         filter?: string | null;
     } | null;
     /**
      * Seconds after a run in which passkeys work without the directory.
      */
     maxStaleness?: number | null;
+    /**
+     * Display name of the connection.
+     */
     name?: string | null;
     /**
-     * `activeDirectory`, `openLdap` or `freeIpa`.
+     * Kind of directory, which sets the default filters and attributes: `activeDirectory`,
+     * `openLdap` or `freeIpa`.
      */
     preset?: string | null;
     /**
@@ -3258,12 +5240,21 @@ export type LdapConnectionRequest = {
      * True if an entry takes the account with its email address.
      */
     trustEmail?: boolean | null;
+    /**
+     * URLs of up to five replicas of one directory, with `ldaps://` or `ldap://`.
+     */
     urls?: Array<string> | null;
     /**
-     * A subtree. The preset has a filter.
+     * Search that finds the users. A new connection needs its `baseDn`.
      */
     users?: {
+        /**
+         * Distinguished name of the entry below which Janua searches.
+         */
         baseDn?: string | null;
+        /**
+         * LDAP filter that entries must match (RFC 4515). The default comes from the preset.
+         */
         filter?: string | null;
     } | null;
 };
@@ -3272,6 +5263,9 @@ export type LdapConnectionRequest = {
  * A page of LDAP connections.
  */
 export type LdapConnections = PageInfo & {
+    /**
+     * LDAP connections on this page. A tenant has at most five.
+     */
     connections: Array<LdapConnection>;
 };
 
@@ -3279,8 +5273,17 @@ export type LdapConnections = PageInfo & {
  * An entry that was not applied completely.
  */
 export type LdapProblem = {
+    /**
+     * Kind of problem, such as `email_already_exists`, `username_taken` or `invalid_id`.
+     */
     code: string;
+    /**
+     * Distinguished name of the entry in the directory.
+     */
     dn: string;
+    /**
+     * Explanation of the problem, as readable text.
+     */
     message: string;
 };
 
@@ -3288,30 +5291,58 @@ export type LdapProblem = {
  * A synchronization. `created`, `updated` and `suspended` count users.
  */
 export type LdapRun = {
+    /**
+     * Number of accounts that the run has created.
+     */
     created: number;
+    /**
+     * True if the run only counts the changes, and makes none.
+     */
     dryRun: boolean;
     /**
      * The reason of a failure.
      */
     error: string | null;
+    /**
+     * Time at which the run ended; `null` while it is running.
+     */
     finishedAt: string | null;
+    /**
+     * Unique id of the run. Send it as `confirm` to apply a held run.
+     */
     id: string;
+    /**
+     * Number of group memberships that the directory no longer has, without those of missing
+     * users.
+     */
     missingMemberships: number;
     /**
      * Active accounts without an entry.
      */
     missingUsers: number;
+    /**
+     * Total number of problems, including those that `problems` omits.
+     */
     problemCount: number;
     /**
-     * The first 100.
+     * The first 100 entries that were not applied completely. They do not make the run fail.
      */
     problems: Array<LdapProblem>;
+    /**
+     * Time at which the run was started.
+     */
     startedAt: string;
     /**
      * `running`, `succeeded`, `failed` or `held`.
      */
     status: string;
+    /**
+     * Number of accounts that the run has suspended.
+     */
     suspended: number;
+    /**
+     * Number of accounts that the run has updated. A change of groups alone does not count.
+     */
     updated: number;
 };
 
@@ -3319,6 +5350,9 @@ export type LdapRun = {
  * A page of runs.
  */
 export type LdapRuns = PageInfo & {
+    /**
+     * Synchronization runs of the connection on this page.
+     */
     runs: Array<LdapRun>;
 };
 
@@ -3326,7 +5360,13 @@ export type LdapRuns = PageInfo & {
  * The entries of a subtree.
  */
 export type LdapSearch = {
+    /**
+     * Distinguished name of the entry below which Janua searches.
+     */
     baseDn: string;
+    /**
+     * LDAP filter that entries must match (RFC 4515). The default comes from the preset.
+     */
     filter: string;
 };
 
@@ -3334,7 +5374,13 @@ export type LdapSearch = {
  * A subtree. The preset has a filter.
  */
 export type LdapSearchRequest = {
+    /**
+     * Distinguished name of the entry below which Janua searches.
+     */
     baseDn?: string | null;
+    /**
+     * LDAP filter that entries must match (RFC 4515). The default comes from the preset.
+     */
     filter?: string | null;
 };
 
@@ -3342,6 +5388,9 @@ export type LdapSearchRequest = {
  * The steps of a test, up to the first failure.
  */
 export type LdapTest = {
+    /**
+     * Steps of the test in their order, up to the first failure.
+     */
     steps: Array<LdapTestStep>;
 };
 
@@ -3349,7 +5398,13 @@ export type LdapTest = {
  * A user of the directory.
  */
 export type LdapTestRequest = {
+    /**
+     * Password of that user. A wrong one counts toward the lockout.
+     */
     password: string;
+    /**
+     * Name with which a user of the directory signs in.
+     */
     username: string;
 };
 
@@ -3365,6 +5420,9 @@ export type LdapTestStep = {
      * `connect`, `TLS`, `bind`, `search`, `attributes` or `groups`.
      */
     name: string;
+    /**
+     * True if the step succeeded.
+     */
     ok: boolean;
 };
 
@@ -3381,7 +5439,13 @@ export type LinkLogIn = LoginProgress & {
      * /auth/oauth/exchange`.
      */
     redirectTo?: string;
+    /**
+     * Tokens of the new session. Absent while the login has open steps, and with `redirectTo`.
+     */
     session?: SessionTokens;
+    /**
+     * The user who is signing in. Absent if the response has `redirectTo`.
+     */
     user?: LinkUser;
 };
 
@@ -3413,8 +5477,17 @@ export type LinkProviderRequest = {
  * User of a magic link.
  */
 export type LinkUser = {
+    /**
+     * Email address of the user; `null` if the account has only a username.
+     */
     email: string | null;
+    /**
+     * Unique id of the user.
+     */
     id: string;
+    /**
+     * Username, unique in the tenant. Absent if the user has none.
+     */
     username?: string;
 };
 
@@ -3430,8 +5503,17 @@ export type LinkedIdentity = {
      * True if the provider has verified the address.
      */
     emailVerified: boolean;
+    /**
+     * Time of the last login with this identity, or else of the linking.
+     */
     lastUsedAt: string;
+    /**
+     * Time at which the identity was linked to the user.
+     */
     linkedAt: string;
+    /**
+     * Name of the provider, or id of the single sign-on connection.
+     */
     provider: string;
     /**
      * Identifier of the account at the provider.
@@ -3443,12 +5525,21 @@ export type LinkedIdentity = {
  * An identity provider that a login page can offer.
  */
 export type ListedProvider = {
+    /**
+     * True if users can sign in with the provider.
+     */
     enabled: boolean;
     /**
      * URL of the icon.
      */
     icon: string | null;
+    /**
+     * Name of the provider in paths such as `/auth/oauth/{provider}`.
+     */
     id: string;
+    /**
+     * Display name of the provider, for the label of a button.
+     */
     name: string;
 };
 
@@ -3456,6 +5547,9 @@ export type ListedProvider = {
  * Location of an IP address. Available only if a GeoIP database is configured.
  */
 export type Location = {
+    /**
+     * Name of the city; `null` if the database has none for the IP address.
+     */
     city: string | null;
     /**
      * Country code (ISO 3166-1 alpha-2).
@@ -3471,7 +5565,13 @@ export type Location = {
  * Result of a login: a session, or its open steps.
  */
 export type LogIn = LoginProgress & {
+    /**
+     * Tokens of the new session. Absent while the login has open steps.
+     */
     session?: DeviceSession;
+    /**
+     * The user who is signing in.
+     */
     user: LoggedInUser;
 };
 
@@ -3480,12 +5580,20 @@ export type LogIn = LoginProgress & {
  */
 export type LogInRequest = {
     /**
-     * Device information from the client. The IP address is used only with a secret key, which an
-     * application's server sends for its user. Otherwise it is taken from the connection.
+     * Details of the user's device, which the new session records.
      */
     deviceInfo?: {
+        /**
+         * Stable value of your choice that identifies the device. Without it, the user agent does.
+         */
         deviceFingerprint?: string | null;
+        /**
+         * IP address of the user. It is ignored unless the request has a secret key.
+         */
         ipAddress?: string | null;
+        /**
+         * User agent of the user's browser or app, which the session shows.
+         */
         userAgent?: string | null;
     } | null;
     /**
@@ -3494,10 +5602,16 @@ export type LogInRequest = {
      */
     deviceToken?: string | null;
     /**
-     * Send either this or `username`.
+     * Email address of the account. Send either this or `username`.
      */
     email?: string | null;
+    /**
+     * Current password of the account.
+     */
     password: string;
+    /**
+     * Username of the account. Send either this or `email`.
+     */
     username?: string | null;
 };
 
@@ -3505,6 +5619,9 @@ export type LogInRequest = {
  * Request to log out. Without a refresh token, the session of the access token ends.
  */
 export type LogOutRequest = {
+    /**
+     * Refresh token of the session to end. Without it, the session of the access token ends.
+     */
     refreshToken?: string | null;
 };
 
@@ -3512,13 +5629,37 @@ export type LogOutRequest = {
  * User of a login.
  */
 export type LoggedInUser = {
+    /**
+     * Email address of the user; `null` if the account has only a username.
+     */
     email: string | null;
+    /**
+     * True if the email address is verified.
+     */
     emailVerified: boolean;
+    /**
+     * Given name of the user; `null` if none is set.
+     */
     firstName: string | null;
+    /**
+     * Unique id of the user.
+     */
     id: string;
+    /**
+     * Time of the user's last activity, accurate to five minutes.
+     */
     lastActiveAt: string;
+    /**
+     * Family name of the user; `null` if none is set.
+     */
     lastName: string | null;
+    /**
+     * True if the user has an authenticator app, so that logins need a second factor.
+     */
     mfaEnabled: boolean;
+    /**
+     * Username, unique in the tenant. Absent if the user has none.
+     */
     username?: string;
 };
 
@@ -3530,7 +5671,13 @@ export type LoginBlocker = {
      * The error code of the login.
      */
     code: string;
+    /**
+     * Explanation of the rule, as readable text.
+     */
     message: string;
+    /**
+     * Id of the organization that has set the rule; `null` for any other rule.
+     */
     organizationId: string | null;
 };
 
@@ -3538,6 +5685,10 @@ export type LoginBlocker = {
  * The result of the checks of a login.
  */
 export type LoginCheck = {
+    /**
+     * Rules that block the user's login; empty if there are none. Open steps and hooks are not
+     * checked.
+     */
     blockers: Array<LoginBlocker>;
 };
 
@@ -3580,6 +5731,9 @@ export type LoginProgress = {
  * Request that names an unfinished login.
  */
 export type LoginStepRequest = {
+    /**
+     * The `tempToken` from the response of the unfinished login.
+     */
     tempToken: string;
 };
 
@@ -3621,11 +5775,17 @@ export type ManagedUser = Profile & {
     appMetadata: {
         [key: string]: unknown;
     };
+    /**
+     * Number of known devices on which the user has signed in.
+     */
     deviceCount: number;
     /**
      * Id in another system.
      */
     externalId: string | null;
+    /**
+     * Number of linked accounts at identity providers.
+     */
     identityCount: number;
     /**
      * The directory that verifies the password.
@@ -3635,6 +5795,9 @@ export type ManagedUser = Profile & {
      * End of the lockout after too many wrong passwords. Until then every password is rejected.
      */
     lockedUntil: string | null;
+    /**
+     * Number of passkeys that the user has registered.
+     */
     passkeyCount: number;
     /**
      * True if the hook `password` verifies the next password.
@@ -3644,7 +5807,13 @@ export type ManagedUser = Profile & {
      * The providers and connections at which an account is linked.
      */
     providers: Array<string>;
+    /**
+     * Number of the user's active sessions.
+     */
     sessionCount: number;
+    /**
+     * Status of the account: `active`, `suspended`, or `pending` while it waits for approval.
+     */
     status: UserStatus;
 };
 
@@ -3652,12 +5821,33 @@ export type ManagedUser = Profile & {
  * A member of an organization.
  */
 export type Member = {
+    /**
+     * URL of the profile picture; `null` if none is set.
+     */
     avatar: string | null;
+    /**
+     * Email address of the user; `null` if the account has only a username.
+     */
     email: string | null;
+    /**
+     * Given name of the user; `null` if none is set.
+     */
     firstName: string | null;
+    /**
+     * Id of the user. It identifies the member within the organization.
+     */
     id: string;
+    /**
+     * Time at which the user joined the organization.
+     */
     joinedAt: string;
+    /**
+     * Time of the user's last activity, accurate to five minutes.
+     */
     lastActiveAt: string;
+    /**
+     * Family name of the user; `null` if none is set.
+     */
     lastName: string | null;
     /**
      * Every permission that a role grants or that was granted directly.
@@ -3671,6 +5861,9 @@ export type Member = {
      * Status of an account.
      */
     status: 'active' | 'suspended' | 'pending';
+    /**
+     * Username, unique in the tenant. Absent if the user has none.
+     */
     username?: string;
 };
 
@@ -3692,6 +5885,9 @@ export type MemberRoleRequest = {
  * A page of members.
  */
 export type Members = PageInfo & {
+    /**
+     * Members of the organization on this page.
+     */
     members: Array<Member>;
 };
 
@@ -3707,8 +5903,17 @@ export type MetricsPoint = {
      * Number of responses with a status from 500.
      */
     errors: number;
+    /**
+     * 99th percentile of the time to sync the replicated log to disk, in milliseconds.
+     */
     logSyncP99Ms: number;
+    /**
+     * Median duration of requests, in milliseconds.
+     */
     p50Ms: number;
+    /**
+     * 99th percentile of the duration of requests, in milliseconds.
+     */
     p99Ms: number;
     /**
      * Number of requests that the node has received from clients.
@@ -3734,6 +5939,9 @@ export type NewScimToken = {
      * URL of the SCIM service, for the configuration of the directory.
      */
     baseUrl: string;
+    /**
+     * Time at which the token was issued.
+     */
     createdAt: string;
     /**
      * Expiry of the token that was replaced.
@@ -3749,17 +5957,41 @@ export type NewScimToken = {
  * A newly registered user.
  */
 export type NewUser = {
+    /**
+     * Time at which the account was created.
+     */
     createdAt: string;
+    /**
+     * Email address of the user; `null` if the account has only a username.
+     */
     email: string | null;
+    /**
+     * True if the email address is verified.
+     */
     emailVerified: boolean;
+    /**
+     * Given name of the user; `null` if none is set.
+     */
     firstName: string | null;
+    /**
+     * Unique id of the user.
+     */
     id: string;
+    /**
+     * Time of the user's last activity, accurate to five minutes.
+     */
     lastActiveAt: string;
+    /**
+     * Family name of the user; `null` if none is set.
+     */
     lastName: string | null;
     /**
-     * Present only as `pending`.
+     * Present, with the value `pending`, only if the account waits for approval.
      */
     status?: UserStatus;
+    /**
+     * Username, unique in the tenant. Absent if the user has none.
+     */
     username?: string;
 };
 
@@ -3767,6 +5999,9 @@ export type NewUser = {
  * Load of one node.
  */
 export type NodeMetrics = {
+    /**
+     * Id of the node that the points belong to.
+     */
     id: number;
     /**
      * Points since the start of the node, oldest first; none if it does not respond.
@@ -3778,28 +6013,64 @@ export type NodeMetrics = {
  * An OAuth client.
  */
 export type OAuthClient = {
+    /**
+     * Rule for the users who may sign in to the client.
+     */
     access: ClientAccess;
+    /**
+     * Signature algorithm of access tokens, unless the resource server sets one.
+     */
     accessTokenAlgorithm: TokenAlgorithm;
     /**
      * Lifetime of access tokens in seconds; `null` for that of the tenant.
      */
     accessTtl: number | null;
+    /**
+     * True if the `aud` of access tokens also names the client.
+     */
     audienceIncludesClient: boolean;
+    /**
+     * Method by which the client authenticates; `none` for a public client.
+     */
     authMethod: ClientAuthMethod;
+    /**
+     * URL that receives a logout token when a session ends; `null` if there is none.
+     */
     backchannelLogoutUri: string | null;
+    /**
+     * Custom claims of the client's tokens.
+     */
     claims: Array<CustomClaim>;
     /**
-     * The `client_id`.
+     * The `client_id` in OAuth requests. It equals `id`, unless you chose one at creation.
      */
     clientId: string;
+    /**
+     * Time at which the client was created.
+     */
     createdAt: string;
+    /**
+     * Scopes that Janua adds to every authorization request.
+     */
     defaultScopes: Array<string>;
+    /**
+     * True if the client can obtain tokens. Disabling it revokes its codes and tokens.
+     */
     enabled: boolean;
+    /**
+     * Token exchanges that the client may perform.
+     */
     exchanges: Array<ClientExchange>;
+    /**
+     * Workloads that authenticate as the client with `federated_jwt`.
+     */
     federation: Array<ClientWorkload>;
+    /**
+     * True if users are not asked for consent.
+     */
     firstParty: boolean;
     /**
-     * An application behind a reverse proxy. In a change, absent fields stay.
+     * Forward authentication for an application behind a reverse proxy; `null` if it is off.
      */
     forwardAuth: {
         /**
@@ -3813,32 +6084,96 @@ export type OAuthClient = {
          */
         origin?: string | null;
     } | null;
+    /**
+     * Grant types that the client may use.
+     */
     grantTypes: Array<ClientGrantType>;
+    /**
+     * Link on the page of a user's applications; `null` if the client has none.
+     */
     homeUrl: string | null;
+    /**
+     * Unique id of the client, which Janua assigns.
+     */
     id: string;
+    /**
+     * Signature algorithm of ID tokens.
+     */
     idTokenAlgorithm: TokenAlgorithm;
+    /**
+     * Identifiers of the resource servers whose access tokens the client may introspect.
+     */
     introspects: Array<string>;
+    /**
+     * Public keys for `private_key_jwt`, as a JWK Set; `null` if none are stored.
+     */
     jwks: {
         [key: string]: unknown;
     } | null;
+    /**
+     * URL of the client's JWK Set, instead of `jwks`; `null` if there is none.
+     */
     jwksUri: string | null;
+    /**
+     * URL of the application's logo; `null` if there is none.
+     */
     logoUrl: string | null;
     /**
      * The source of the document that manages it.
      */
     managedBy?: string;
+    /**
+     * Name of the application, as the consent page shows it.
+     */
     name: string;
+    /**
+     * Id of the only organization whose members may use the client; `null` for no such limit.
+     */
     organizationId: string | null;
+    /**
+     * URIs to which Janua may redirect the browser after a logout.
+     */
     postLogoutRedirectUris: Array<string>;
+    /**
+     * URIs to which Janua may send authorization responses. They must match exactly, except for a
+     * loopback port.
+     */
     redirectUris: Array<string>;
+    /**
+     * True if the client must bind its tokens to a key with DPoP (RFC 9449).
+     */
     requireDpop: boolean;
+    /**
+     * True if the client must push its authorization requests (RFC 9126).
+     */
     requirePar: boolean;
+    /**
+     * True if authorization requests need PKCE. Public and self-registered clients always need it.
+     */
     requirePkce: boolean;
+    /**
+     * True if users must verify their email address before the client receives a code.
+     */
     requireVerifiedEmail: boolean;
+    /**
+     * Resource servers that the client may use, each with its scopes.
+     */
     resources: Array<ClientResource>;
+    /**
+     * True if each refresh returns a new refresh token. A public client always rotates.
+     */
     rotatesRefreshTokens: boolean;
+    /**
+     * Origin of the client: `api` if you created it, or `registration` if it registered itself.
+     */
     source: ClientSource;
+    /**
+     * Source of the claim `sub`. With `externalId`, users without one keep their id.
+     */
     subject: ClientSubject;
+    /**
+     * Source of the claim `preferred_username`. `username` and `email` fall back to each other.
+     */
     username: ClientUsername;
 };
 
@@ -3846,12 +6181,21 @@ export type OAuthClient = {
  * A node, as the answering node observes it.
  */
 export type ObservedNode = {
+    /**
+     * Id of the node, unique in the cluster.
+     */
     id: number;
     /**
      * Last time at which it was reachable; null if it never was since the start of the answering node.
      */
     lastSeenAt: string | null;
+    /**
+     * Name of the node, from its configuration.
+     */
     name: string;
+    /**
+     * True if the answering node has a working connection to this one.
+     */
     reachable: boolean;
 };
 
@@ -3859,14 +6203,41 @@ export type ObservedNode = {
  * An organization with its settings.
  */
 export type Organization = ServerFields & {
+    /**
+     * Time at which the organization was created.
+     */
     createdAt: string;
+    /**
+     * Main domain of the organization; `null` if none is set. Setting it does not verify it.
+     */
     domain: string | null;
+    /**
+     * Unique id of the organization.
+     */
     id: string;
+    /**
+     * URL of the organization's logo; `null` if none is set.
+     */
     logo: string | null;
+    /**
+     * Number of members, including suspended ones.
+     */
     memberCount: number;
+    /**
+     * Display name of the organization.
+     */
     name: string;
+    /**
+     * Name of the subscription plan, which your backend sets; `free` by default.
+     */
     plan: string;
+    /**
+     * Rules for the members of the organization.
+     */
     settings: OrganizationSettings;
+    /**
+     * Name of the organization in URLs, unique in the tenant.
+     */
     slug: string;
     /**
      * Maximum size of the organization's records in bytes: its own quota, or the default of the tenant.
@@ -3876,6 +6247,9 @@ export type Organization = ServerFields & {
      * Size of its records in bytes.
      */
     storageUsed: number;
+    /**
+     * Status of the subscription, which your backend sets; `active` by default.
+     */
     subscriptionStatus: string;
 };
 
@@ -3889,7 +6263,7 @@ export type OrganizationFeature = 'sso' | 'scim' | 'webhooks';
  */
 export type OrganizationSettings = {
     /**
-     * Absent unless it is false.
+     * False if the organization rejects impersonated sessions. Absent if it accepts them.
      */
     allowImpersonation?: boolean;
     /**
@@ -3918,12 +6292,33 @@ export type OrganizationSettings = {
  * An organization in a list.
  */
 export type OrganizationSummary = ServerFields & {
+    /**
+     * Time at which the organization was created.
+     */
     createdAt: string;
+    /**
+     * Unique id of the organization.
+     */
     id: string;
+    /**
+     * URL of the organization's logo; `null` if none is set.
+     */
     logo: string | null;
+    /**
+     * Number of members, including suspended ones.
+     */
     memberCount: number;
+    /**
+     * Display name of the organization.
+     */
     name: string;
+    /**
+     * Name of the subscription plan, which your backend sets; `free` by default.
+     */
     plan: string;
+    /**
+     * Name of the organization in URLs, unique in the tenant.
+     */
     slug: string;
     /**
      * Every permission of that user in the organization. `null` without a user.
@@ -3939,6 +6334,9 @@ export type OrganizationSummary = ServerFields & {
  * A page of organizations.
  */
 export type Organizations = PageInfo & {
+    /**
+     * Organizations on this page.
+     */
     organizations: Array<OrganizationSummary>;
 };
 
@@ -3946,6 +6344,9 @@ export type Organizations = PageInfo & {
  * A page of mails.
  */
 export type Outbox = PageInfo & {
+    /**
+     * Stored emails on this page.
+     */
     mails: Array<OutboxMail>;
 };
 
@@ -3953,16 +6354,37 @@ export type Outbox = PageInfo & {
  * A mail in the outbox.
  */
 export type OutboxMail = {
+    /**
+     * Time at which the email was created.
+     */
     createdAt: string;
+    /**
+     * Body of the email as HTML.
+     */
     html: string;
+    /**
+     * Unique id of the email.
+     */
     id: string;
     /**
      * Links in the mail.
      */
     links: Array<string>;
+    /**
+     * Subject line of the email.
+     */
     subject: string;
+    /**
+     * Id of the tenant that the email belongs to.
+     */
     tenantId: string;
+    /**
+     * Body of the email as plain text.
+     */
     text: string;
+    /**
+     * Email address of the recipient.
+     */
     to: string;
 };
 
@@ -3970,6 +6392,9 @@ export type OutboxMail = {
  * An invitation of the current user.
  */
 export type OwnInvitation = ShownInvitation & {
+    /**
+     * Unique id of the invitation.
+     */
     inviteId: string;
 };
 
@@ -3977,6 +6402,9 @@ export type OwnInvitation = ShownInvitation & {
  * A page of the invitations of the current user.
  */
 export type OwnInvitations = PageInfo & {
+    /**
+     * Invitations on this page. The list is empty until the user has verified the email address.
+     */
     invites: Array<OwnInvitation>;
 };
 
@@ -3994,6 +6422,9 @@ export type OwnSessions = {
  * Fields that the response of every list has.
  */
 export type PageInfo = {
+    /**
+     * True if the list continues. Send `nextCursor` as `cursor` for the next page.
+     */
     hasMore: boolean;
     /**
      * Value of `cursor` for the next page, if there is one.
@@ -4014,6 +6445,9 @@ export type Parameters = {
      * COSE algorithm identifier (RFC 9053).
      */
     alg: number;
+    /**
+     * Type of the credential; always `public-key`.
+     */
     type: 'public-key';
 };
 
@@ -4021,7 +6455,13 @@ export type Parameters = {
  * The relying party.
  */
 export type Party = {
+    /**
+     * Domain to which the passkey is bound, from the setting `webauthn.rpId`.
+     */
     id: string;
+    /**
+     * Name of the site that authenticators display.
+     */
     name: string;
 };
 
@@ -4029,8 +6469,17 @@ export type Party = {
  * User account that the passkey belongs to.
  */
 export type PartyUser = {
+    /**
+     * Name of the user that authenticators display.
+     */
     displayName: string;
+    /**
+     * User handle that the authenticator stores with the passkey, base64url.
+     */
     id: string;
+    /**
+     * Name by which the user recognizes the account, usually the email address.
+     */
     name: string;
 };
 
@@ -4042,9 +6491,21 @@ export type Passkey = {
      * True if the passkey is backed up, for example synchronized to other devices of its owner.
      */
     backedUp: boolean;
+    /**
+     * Time at which the passkey was registered.
+     */
     createdAt: string;
+    /**
+     * Id of the passkey in this API. It differs from the authenticator's credential id.
+     */
     id: string;
+    /**
+     * Time of the last use; `null` if the passkey was never used.
+     */
     lastUsedAt: string | null;
+    /**
+     * Display name that the owner has chosen; `Passkey` by default.
+     */
     name: string;
     /**
      * Transports that reach the authenticator.
@@ -4056,7 +6517,13 @@ export type Passkey = {
  * Result of a login with a passkey.
  */
 export type PasskeyLogIn = LoginProgress & {
+    /**
+     * Tokens of the new session. Absent while the login has open steps.
+     */
     session?: SessionTokens;
+    /**
+     * The user who is signing in.
+     */
     user: PasskeyUser;
 };
 
@@ -4064,8 +6531,17 @@ export type PasskeyLogIn = LoginProgress & {
  * User of a login with a passkey.
  */
 export type PasskeyUser = {
+    /**
+     * Email address of the user; `null` if the account has only a username.
+     */
     email: string | null;
+    /**
+     * Unique id of the user.
+     */
     id: string;
+    /**
+     * Username, unique in the tenant. Absent if the user has none.
+     */
     username?: string;
 };
 
@@ -4073,6 +6549,9 @@ export type PasskeyUser = {
  * The passkeys of a user.
  */
 export type Passkeys = {
+    /**
+     * All passkeys of the user; at most 50.
+     */
     passkeys: Array<Passkey>;
 };
 
@@ -4095,6 +6574,9 @@ export type PasswordAndCodeRequest = {
  * Result of a password change.
  */
 export type PasswordChanged = {
+    /**
+     * Number of sessions that the change has ended.
+     */
     sessionsInvalidated: number;
 };
 
@@ -4102,7 +6584,13 @@ export type PasswordChanged = {
  * A single-use link that sets a password.
  */
 export type PasswordLink = {
+    /**
+     * Time at which the link expires.
+     */
     expiresAt: string;
+    /**
+     * URL of the page on which the user sets a password. It works once.
+     */
     url: string;
 };
 
@@ -4121,6 +6609,9 @@ export type PasswordRequest = {
  * All permissions.
  */
 export type PermissionList = {
+    /**
+     * Built-in permissions, followed by those that the tenant has defined.
+     */
     permissions: Array<DefinedPermission>;
 };
 
@@ -4133,10 +6624,17 @@ export type PreviewClaimsRequest = {
      */
     claims?: Array<CustomClaim> | null;
     /**
-     * Absent for a session token.
+     * Id or `clientId` of the client that would receive the token. Omit it for a session token.
      */
     clientId?: string | null;
+    /**
+     * Id of the organization that the token would name; by default that of the client, if it has
+     * one.
+     */
     organizationId?: string | null;
+    /**
+     * Id of the user for whom the claims are evaluated.
+     */
     userId: string;
 };
 
@@ -4144,29 +6642,71 @@ export type PreviewClaimsRequest = {
  * Profile of the current user.
  */
 export type Profile = {
+    /**
+     * URL of the profile picture; `null` if none is set.
+     */
     avatar: string | null;
+    /**
+     * Time at which the account was created.
+     */
     createdAt: string;
+    /**
+     * Email address of the user; `null` if the account has only a username.
+     */
     email: string | null;
+    /**
+     * True if the email address is verified.
+     */
     emailVerified: boolean;
+    /**
+     * Given name of the user; `null` if none is set.
+     */
     firstName: string | null;
+    /**
+     * True if the user has a password, in Janua or in an LDAP directory.
+     */
     hasPassword: boolean;
+    /**
+     * Unique id of the user.
+     */
     id: string;
+    /**
+     * Time of the user's last activity, accurate to five minutes.
+     */
     lastActiveAt: string;
+    /**
+     * Family name of the user; `null` if none is set.
+     */
     lastName: string | null;
     /**
      * Language of mails.
      */
     locale?: string;
+    /**
+     * Custom data that the user can read and change; an empty object by default.
+     */
     metadata: {
         [key: string]: unknown;
     };
+    /**
+     * True if the user has an authenticator app, so that logins need a second factor.
+     */
     mfaEnabled: boolean;
     /**
      * Requested address that its reader has not confirmed yet.
      */
     pendingEmail?: string;
+    /**
+     * Phone number in E.164 format; `null` if none is set.
+     */
     phoneNumber: string | null;
+    /**
+     * True if the phone number is verified.
+     */
     phoneVerified: boolean;
+    /**
+     * Username, unique in the tenant. Absent if the user has none.
+     */
     username?: string;
 };
 
@@ -4174,6 +6714,9 @@ export type Profile = {
  * Identity providers that a login page can offer.
  */
 export type ProviderList = {
+    /**
+     * Built-in providers, and other ones that are enabled.
+     */
     providers: Array<ListedProvider>;
 };
 
@@ -4186,6 +6729,9 @@ export type ProviderSource = 'cluster' | 'tenant';
  * Readiness of a node that accepts requests.
  */
 export type Ready = {
+    /**
+     * Always `ready`: the node accepts requests.
+     */
     status: string;
     /**
      * Problems that the operator has to correct while the node continues to serve. Absent if there
@@ -4212,6 +6758,9 @@ export type RecoveryKey = {
  * Request with a refresh token.
  */
 export type RefreshTokenRequest = {
+    /**
+     * Latest refresh token of the session. It works once; the response has the next one.
+     */
     refreshToken: string;
 };
 
@@ -4224,17 +6773,23 @@ export type RegisterRequest = {
      */
     acceptedTerms?: string | null;
     /**
-     * Email address
+     * Email address of the new account.
      */
     email: string;
+    /**
+     * Given name of the user.
+     */
     firstName?: string | null;
+    /**
+     * Family name of the user.
+     */
     lastName?: string | null;
     /**
-     * Default: from `Accept-Language`.
+     * Language of the user's emails, as a BCP 47 tag. The default comes from `Accept-Language`.
      */
     locale?: string | null;
     /**
-     * Custom data; at most 16 KiB as JSON.
+     * Custom data that the user can read and change; at most 16 KiB as JSON.
      */
     metadata?: {
         [key: string]: unknown;
@@ -4244,7 +6799,7 @@ export type RegisterRequest = {
      */
     password: string;
     /**
-     * Needs `usernames.assignedBy: users`.
+     * Username of the new account. It needs the tenant setting `usernames.assignedBy: users`.
      */
     username?: string | null;
 };
@@ -4253,7 +6808,13 @@ export type RegisterRequest = {
  * A newly registered passkey.
  */
 export type Registered = {
+    /**
+     * Id of the new passkey in this API. It differs from the authenticator's credential id.
+     */
     credentialId: string;
+    /**
+     * Always true: a passkey that fails verification is an error.
+     */
     verified: boolean;
 };
 
@@ -4261,7 +6822,14 @@ export type Registered = {
  * A new account. It includes a session unless the tenant's settings prevent one at registration.
  */
 export type Registration = LoginProgress & {
+    /**
+     * Tokens of the first session. Absent if the user must first verify the email address, wait
+     * for approval or complete further steps.
+     */
     session?: SessionTokens;
+    /**
+     * The new account.
+     */
     user: NewUser;
 };
 
@@ -4273,6 +6841,9 @@ export type RemainingAccess = {
      * Id of the resource; for a SCIM token, a setup link or an invitation, that of its organization.
      */
     id: string;
+    /**
+     * Id of the tenant that contains the resource.
+     */
     tenantId: string;
     /**
      * `api_key`, `access_key`, `scim_token`, `setup_link`, `invitation`, `client`, `trusted_issuer`, `webhook`, `hook`, `connection` or `settings`.
@@ -4285,6 +6856,9 @@ export type RemainingAccess = {
  * confirms the password.
  */
 export type RemovePasskeyRequest = {
+    /**
+     * Current password, for a session without a recent login and without a second factor.
+     */
     password?: string | null;
 };
 
@@ -4302,6 +6876,9 @@ export type RemovedAdministrator = {
  * Request to rename a passkey.
  */
 export type RenameRequest = {
+    /**
+     * New display name of the passkey.
+     */
     name: string;
 };
 
@@ -4327,12 +6904,21 @@ export type RequestOptions = {
      * Accepted passkeys; empty if any passkey is accepted.
      */
     allowCredentials: Array<Descriptor>;
+    /**
+     * Random value that the passkey signs, base64url. It allows one attempt.
+     */
     challenge: string;
+    /**
+     * Domain to which the passkeys are bound, from the setting `webauthn.rpId`.
+     */
     rpId: string;
     /**
      * Timeout in milliseconds.
      */
     timeout: number;
+    /**
+     * Always `required`: the device must verify the user, for example by PIN or fingerprint.
+     */
     userVerification: Requirement;
 };
 
@@ -4349,6 +6935,9 @@ export type ResetPasswordRequest = {
      * New password. The tenant's password policy applies too: 8 to 256 characters by default.
      */
     newPassword: string;
+    /**
+     * Token from the link in the password reset email.
+     */
     token: string;
 };
 
@@ -4356,7 +6945,13 @@ export type ResetPasswordRequest = {
  * The permissions of a member for a resource.
  */
 export type Resource = {
+    /**
+     * Permissions that the member was granted for this resource.
+     */
     permissions: Array<string>;
+    /**
+     * Id of the resource in your application.
+     */
     resourceId: string;
 };
 
@@ -4368,6 +6963,9 @@ export type ResourceScope = {
      * The text on the consent page.
      */
     description?: string;
+    /**
+     * The scope as clients request it. Built-in names such as `profile` are not allowed.
+     */
     name: string;
 };
 
@@ -4376,13 +6974,28 @@ export type ResourceScope = {
  */
 export type ResourceServer = {
     /**
-     * Signature algorithm of tokens.
+     * Signature algorithm of its access tokens; `null` for that of the client.
      */
     accessTokenAlgorithm: 'RS256' | 'ES256' | null;
+    /**
+     * Lifetime of its access tokens in seconds; `null` for that of the client or the tenant.
+     */
     accessTtl: number | null;
+    /**
+     * True if self-registered clients may use it, with all its scopes.
+     */
     allowsSelfRegistered: boolean;
+    /**
+     * Custom claims of its access tokens.
+     */
     claims: Array<CustomClaim>;
+    /**
+     * Time at which the resource server was created.
+     */
     createdAt: string;
+    /**
+     * Unique id of the resource server.
+     */
     id: string;
     /**
      * The `aud` of its access tokens.
@@ -4392,7 +7005,13 @@ export type ResourceServer = {
      * The source of the document that manages it.
      */
     managedBy?: string;
+    /**
+     * Display name of the API.
+     */
     name: string;
+    /**
+     * Scopes that the API defines.
+     */
     scopes: Array<ResourceScope>;
 };
 
@@ -4400,6 +7019,9 @@ export type ResourceServer = {
  * One page of resource servers.
  */
 export type ResourceServers = PageInfo & {
+    /**
+     * Resource servers on this page.
+     */
     resourceServers: Array<ResourceServer>;
 };
 
@@ -4407,6 +7029,9 @@ export type ResourceServers = PageInfo & {
  * A page of the resources for which a member has permissions.
  */
 export type Resources = PageInfo & {
+    /**
+     * Resources on this page, each with the member's permissions for it.
+     */
     resources: Array<Resource>;
 };
 
@@ -4424,7 +7049,13 @@ export type Revoked = {
  * A role.
  */
 export type Role = {
+    /**
+     * Note on the purpose of the role. It may be empty.
+     */
     description: string;
+    /**
+     * Id of the role. System roles have fixed ids, such as `role_admin`.
+     */
     id: string;
     /**
      * True for the roles that every organization has. They cannot be changed.
@@ -4434,7 +7065,13 @@ export type Role = {
      * Number of members with the role. A new role has none.
      */
     memberCount?: number;
+    /**
+     * Display name of the role.
+     */
     name: string;
+    /**
+     * Permissions that the role grants. A custom role shows wildcards as you entered them.
+     */
     permissions: Array<string>;
 };
 
@@ -4442,6 +7079,9 @@ export type Role = {
  * The roles of an organization.
  */
 export type Roles = {
+    /**
+     * System roles and custom roles of the organization.
+     */
     roles: Array<Role>;
 };
 
@@ -4460,9 +7100,21 @@ export type SamlResponseForm = {
 };
 
 export type ScimError = {
+    /**
+     * Explanation of the error, as readable text.
+     */
     detail?: string;
+    /**
+     * URN that marks the body as a SCIM error (RFC 7644 §3.12).
+     */
     schemas: Array<string>;
+    /**
+     * Kind of error, such as `uniqueness`. Absent if SCIM defines none.
+     */
     scimType?: string;
+    /**
+     * HTTP status of the response, as text.
+     */
     status: string;
 };
 
@@ -4470,6 +7122,9 @@ export type ScimError = {
  * State of the directory of an organization.
  */
 export type ScimState = {
+    /**
+     * Number of the organization's SCIM groups.
+     */
     groups: number;
     /**
      * Time of the last request with a token, accurate to a minute.
@@ -4498,18 +7153,25 @@ export type SecondFactorRequest = {
      */
     code?: string | null;
     /**
-     * Assertion that a passkey has signed.
+     * Signed assertion for the method `passkey`. Its challenge comes from `POST
+     * /auth/passkeys/authenticate/begin` with the same `tempToken`.
      */
     credential?: {
         /**
          * The `deviceToken` of an earlier login.
          */
         deviceToken?: string | null;
+        /**
+         * Credential id from the result of `navigator.credentials.get()`, base64url.
+         */
         id: string;
         /**
          * Same value as `id`, base64url.
          */
         rawId: string;
+        /**
+         * Response of the authenticator, with the signature and the signed data.
+         */
         response: SignedResponse;
         /**
          * Always `public-key`.
@@ -4517,19 +7179,34 @@ export type SecondFactorRequest = {
         type: string;
     } | null;
     /**
-     * Device information from the client. The IP address is used only with a secret key, which an
-     * application's server sends for its user. Otherwise it is taken from the connection.
+     * Details of the user's device, as in `POST /auth/login`.
      */
     deviceInfo?: {
+        /**
+         * Stable value of your choice that identifies the device. Without it, the user agent does.
+         */
         deviceFingerprint?: string | null;
+        /**
+         * IP address of the user. It is ignored unless the request has a secret key.
+         */
         ipAddress?: string | null;
+        /**
+         * User agent of the user's browser or app, which the session shows.
+         */
         userAgent?: string | null;
     } | null;
+    /**
+     * Second factor that the user presents: `totp` for an authenticator app, `backup_code` or
+     * `passkey`.
+     */
     method: FactorMethod;
     /**
      * Lets the new `deviceToken` replace the second factor for `login.rememberMfaDays`.
      */
     rememberDevice?: boolean | null;
+    /**
+     * The `tempToken` from the response of the unfinished login.
+     */
     tempToken: string;
 };
 
@@ -4537,6 +7214,9 @@ export type SecondFactorRequest = {
  * Second factors of a user.
  */
 export type SecondFactorStatus = {
+    /**
+     * Number of backup codes that are still unused.
+     */
     backupCodesRemaining: number;
     /**
      * True if login requires a second factor.
@@ -4546,7 +7226,13 @@ export type SecondFactorStatus = {
      * Accepted second factors: `totp`, `backup_code`, `passkey`.
      */
     methods: Array<string>;
+    /**
+     * Number of passkeys that the user has registered.
+     */
     passkeys: number;
+    /**
+     * State of the user's authenticator app.
+     */
     totp: TotpStatus;
 };
 
@@ -4555,15 +7241,17 @@ export type SecondFactorStatus = {
  */
 export type Selection = {
     /**
-     * Attachment of an authenticator.
+     * Kind of authenticator: `platform` if built into the device, or `cross-platform` such as a
+     * security key. By default, both are accepted.
      */
     authenticatorAttachment?: 'platform' | 'cross-platform' | null;
     /**
-     * Level of a requirement.
+     * Requirement for a discoverable credential, which needs no email address at login;
+     * `preferred` by default.
      */
     residentKey?: 'required' | 'preferred' | 'discouraged' | null;
     /**
-     * Level of a requirement.
+     * Ignored: user verification is always required.
      */
     userVerification?: 'required' | 'preferred' | 'discouraged' | null;
 };
@@ -4573,7 +7261,7 @@ export type Selection = {
  */
 export type SendEmailCodeRequest = {
     /**
-     * Email address
+     * Email address that receives the code.
      */
     email: string;
 };
@@ -4583,7 +7271,7 @@ export type SendEmailCodeRequest = {
  */
 export type SendLinkRequest = {
     /**
-     * Email address
+     * Email address that receives the link.
      */
     email: string;
     /**
@@ -4600,6 +7288,10 @@ export type SendLinkRequest = {
  * Request to send a mail to a user.
  */
 export type SendMailRequest = {
+    /**
+     * Email to send: a link that resets the password, verifies the email address or signs the user
+     * in.
+     */
     kind: UserMailKind;
 };
 
@@ -4608,7 +7300,7 @@ export type SendMailRequest = {
  */
 export type SendVerificationRequest = {
     /**
-     * Email address
+     * Email address to verify. The response does not reveal whether it has an account.
      */
     email: string;
 };
@@ -4617,7 +7309,13 @@ export type SendVerificationRequest = {
  * A requested code. The response is the same if no mail was sent.
  */
 export type SentEmailCode = {
+    /**
+     * Token that identifies this login attempt. Send it back with the code that the user types.
+     */
     challenge: string;
+    /**
+     * Time at which the code expires, ten minutes after the request.
+     */
     expiresAt: string;
 };
 
@@ -4625,8 +7323,17 @@ export type SentEmailCode = {
  * An invitation that was sent.
  */
 export type SentInvitation = {
+    /**
+     * Email address of the invited person.
+     */
     email: string;
+    /**
+     * Time at which the invitation expires, seven days after it was last sent.
+     */
     expiresAt: string;
+    /**
+     * Unique id of the invitation.
+     */
     inviteId: string;
     /**
      * Main role of the new member.
@@ -4638,7 +7345,13 @@ export type SentInvitation = {
  * A requested magic link. The response is the same if no mail was sent.
  */
 export type SentLink = {
+    /**
+     * Time at which the link expires.
+     */
     expiresAt: string;
+    /**
+     * Id of the link. It is not the token, and cannot sign a user in.
+     */
     linkId: string;
 };
 
@@ -4658,6 +7371,9 @@ export type ServerFields = {
      * Maximum number of members; `null` for no limit.
      */
     maxMembers: number | null;
+    /**
+     * Custom data that your backend sets. Members can read it.
+     */
     metadata: {
         [key: string]: unknown;
     };
@@ -4679,17 +7395,42 @@ export type Session = {
      * The OAuth client that holds the session for offline access.
      */
     clientId?: string;
+    /**
+     * Time at which the session began.
+     */
     createdAt: string;
+    /**
+     * Id of the device on which the session began.
+     */
     deviceId: string;
+    /**
+     * Time at which the session expires. With `tokens.slidingSession`, each refresh extends it.
+     */
     expiresAt: string;
+    /**
+     * Unique id of the session, which is the claim `sid` of its tokens.
+     */
     id: string;
+    /**
+     * IP address from which the login arrived; `null` if it is unknown.
+     */
     ipAddress: string | null;
+    /**
+     * True for the session of this request. Always false when your backend lists a user's
+     * sessions.
+     */
     isCurrent: boolean;
+    /**
+     * Time of the session's last activity, accurate to five minutes.
+     */
     lastActiveAt: string;
     /**
-     * Location of an IP address. Available only if a GeoIP database is configured.
+     * Approximate location of the IP address; `null` without a GeoIP database or a match in it.
      */
     location: {
+        /**
+         * Name of the city; `null` if the database has none for the IP address.
+         */
         city: string | null;
         /**
          * Country code (ISO 3166-1 alpha-2).
@@ -4700,6 +7441,9 @@ export type Session = {
          */
         region: string | null;
     } | null;
+    /**
+     * User agent of the login; `null` if it is unknown.
+     */
     userAgent: string | null;
 };
 
@@ -4707,11 +7451,17 @@ export type Session = {
  * The tokens of a session.
  */
 export type SessionTokens = {
+    /**
+     * Short-lived JWT. Send it as a bearer token in the header `Authorization`.
+     */
     accessToken: string;
     /**
      * Expiry time of the access token.
      */
     expiresAt: string;
+    /**
+     * Single-use token that obtains the next access token and refresh token.
+     */
     refreshToken: string;
 };
 
@@ -4730,17 +7480,22 @@ export type Sessions = PageInfo & {
  */
 export type SetHookRequest = {
     /**
-     * True by default.
+     * True if Janua calls the hook; true by default. You can also test a disabled hook.
      */
     enabled?: boolean | null;
     /**
-     * A decision of a hook.
+     * Decision if the call fails or times out; `deny` by default. The point `password` accepts
+     * only `deny`.
      */
     onFailure?: 'deny' | 'allow' | null;
     /**
-     * 2000 by default.
+     * Time that Janua waits for the response, in milliseconds; 2000 by default.
      */
     timeoutMs?: number | null;
+    /**
+     * URL that Janua calls: `https` with a public IP address, or one in
+     * `outbound.allowed_networks`.
+     */
     url: string;
 };
 
@@ -4767,6 +7522,10 @@ export type SetRecoveryKeyRequest = {
  * All own texts of a language.
  */
 export type SetTextsRequest = {
+    /**
+     * Plain texts by key, which replace all of the tenant's texts in this language. Omitted keys
+     * have their defaults.
+     */
     texts: {
         [key: string]: string;
     };
@@ -4789,6 +7548,9 @@ export type SettingsRequest = {
      * Only an owner or a server changes them.
      */
     allowedIpRanges?: Array<string> | null;
+    /**
+     * True if members need a second factor to act in the organization; false by default.
+     */
     mfaRequired?: boolean | null;
     /**
      * Seconds without activity after which the session of a managed member ends, and a guest must sign in again; `null` for no limit.
@@ -4804,6 +7566,9 @@ export type SettingsRequest = {
  * A setup link. It is valid for seven days, until the setup is completed or the link is revoked.
  */
 export type SetupLink = {
+    /**
+     * Time at which the link expires, seven days after its creation.
+     */
     expiresAt: string;
     /**
      * URL of the page. Its token grants access to the domains and connections of the organization.
@@ -4829,8 +7594,17 @@ export type ShownInvitation = {
      * The invited address.
      */
     email: string;
+    /**
+     * Time at which the invitation expires, seven days after it was last sent.
+     */
     expiresAt: string;
+    /**
+     * Message to the invited person; `null` if there is none.
+     */
     message: string | null;
+    /**
+     * The organization that the person is invited to.
+     */
     organization: InvitingOrganization;
     /**
      * Main role of the new member: `owner`, `admin`, `member`, `viewer` or the id of a custom role.
@@ -4850,11 +7624,17 @@ export type SignedCredential = {
      * The `deviceToken` of an earlier login.
      */
     deviceToken?: string | null;
+    /**
+     * Credential id from the result of `navigator.credentials.get()`, base64url.
+     */
     id: string;
     /**
      * Same value as `id`, base64url.
      */
     rawId: string;
+    /**
+     * Response of the authenticator, with the signature and the signed data.
+     */
     response: SignedResponse;
     /**
      * Always `public-key`.
@@ -4889,6 +7669,9 @@ export type SignedResponse = {
  * A signing key, identified by the `kid` in its tokens.
  */
 export type SigningKey = {
+    /**
+     * Id of the new signing key, as in the header `kid` of the tokens that it signs.
+     */
     kid: string;
 };
 
@@ -4896,6 +7679,9 @@ export type SigningKey = {
  * Authorization URL that the page sends its browser to.
  */
 export type StartedLink = {
+    /**
+     * URL to open in the user's browser, which leads to the login at the provider.
+     */
     authorizationUrl: string;
 };
 
@@ -4913,6 +7699,9 @@ export type SteppedUp = {
  * An access token for the selected organization. The refresh token of the session stays valid.
  */
 export type SwitchedSession = {
+    /**
+     * New access token that names the organization. It expires no later than the previous one.
+     */
     accessToken: string;
     /**
      * Expiry time of the access token.
@@ -4934,11 +7723,17 @@ export type SyncLdapRequest = {
  * A tenant with its settings.
  */
 export type Tenant = {
+    /**
+     * Time at which the tenant was created.
+     */
     createdAt: string;
     /**
      * Version of name and settings, as in the header `ETag`. With it as `If-Match`, an update overwrites no other one.
      */
     etag: string;
+    /**
+     * Unique id of the tenant.
+     */
     id: string;
     /**
      * The sources of the documents that manage settings.
@@ -4946,106 +7741,355 @@ export type Tenant = {
     managedBy?: {
         [key: string]: string;
     };
+    /**
+     * Display name of the tenant.
+     */
     name: string;
+    /**
+     * Values of all tenant settings, without secrets.
+     */
     settings: {
+        /**
+         * Access keys, with which your customers call your API.
+         */
         accessKeys: {
+            /**
+             * True if users and organizations may have access keys; false by default.
+             */
             enabled: boolean;
+            /**
+             * Maximum and default lifetime of a new access key, in seconds; 365 days by default.
+             */
             maxTtl: number;
         };
+        /**
+         * Origins of the pages that may call the API from a browser (CORS).
+         */
         allowedOrigins: Array<string>;
+        /**
+         * Home page of your application, to which the hosted pages lead back; empty for none.
+         */
         applicationUrl: string;
+        /**
+         * Days for which the audit log keeps events; 90 by default. 0 keeps them for ever.
+         */
         auditRetentionDays: number;
+        /**
+         * Proof of work for registrations and anonymous requests for emails; `off` by default. `adaptive` requires it above 60 such requests a minute.
+         */
         botProtection: 'off' | 'adaptive' | 'always';
+        /**
+         * Appearance of the hosted pages and of emails.
+         */
         branding: {
+            /**
+             * HTTPS URL of the logo in dark mode; empty for `logoUrl`.
+             */
             darkLogoUrl: string;
+            /**
+             * HTTPS URL of the icon in the browser's tab; empty for none.
+             */
             faviconUrl: string;
+            /**
+             * HTTPS URL of the logo on pages and in emails; empty for none.
+             */
             logoUrl: string;
+            /**
+             * Colour of buttons and links, as `#rrggbb`; empty for the default.
+             */
             primaryColor: string;
+            /**
+             * URL of your privacy policy, to which the hosted pages link; empty for none.
+             */
             privacyUrl: string;
+            /**
+             * URL of your terms of service, to which the hosted pages link; empty for none.
+             */
             termsUrl: string;
         };
+        /**
+         * True if a registration does not reveal whether the email address has an account; false by default.
+         */
         hideExistingAccounts: boolean;
+        /**
+         * Sessions in which your support staff act as a user.
+         */
         impersonation: {
+            /**
+             * True if callers with `users:impersonate` may act as users; false by default.
+             */
             enabled: boolean;
         };
+        /**
+         * Lockout of accounts after failed logins.
+         */
         lockout: {
+            /**
+             * Number of failed logins that lock an account; 5 by default. 0 disables the lockout.
+             */
             attempts: number;
+            /**
+             * Duration of a lockout in seconds; 900 by default.
+             */
             duration: number;
+            /**
+             * Time within which failed logins count, in seconds; 900 by default.
+             */
             window: number;
         };
+        /**
+         * Methods and second factors of logins.
+         */
         login: {
+            /**
+             * Methods with which users can sign in; all by default.
+             */
             methods: Array<'password' | 'magicLink' | 'emailCode' | 'passkey' | 'provider'>;
+            /**
+             * Rule for second factors; `optional` by default. With `required`, every user needs one.
+             */
             mfa: 'optional' | 'required';
+            /**
+             * Ids of up to 100 groups whose members need a second factor.
+             */
             mfaGroupIds: Array<string>;
+            /**
+             * True if a login on a new device sends the user an email; false by default.
+             */
             notifyNewDevice: boolean;
+            /**
+             * Days for which a remembered device replaces the second factor; 0 by default.
+             */
             rememberMfaDays: number;
         };
+        /**
+         * True if a magic link or code for an unknown email address creates an account; false by default.
+         */
         magicLinkSignup: boolean;
+        /**
+         * Sender, language and delivery of emails.
+         */
         mail: {
+            /**
+             * Name of your product, which replaces `Janua` in emails and on pages.
+             */
             brand: string;
+            /**
+             * Sender of the tenant's emails. The default is that of the deployment.
+             */
             from: string;
+            /**
+             * Default language of emails and hosted pages, as a BCP 47 tag; English by default.
+             */
             locale: string;
+            /**
+             * URL that receives each email, in place of a mail server; empty for none. It needs `secret`.
+             */
             webhookUrl: string;
         };
+        /**
+         * External identity providers by name, such as `google`.
+         */
         oauth: {
             [key: string]: {
+                /**
+                 * Client id of your application at the provider.
+                 */
                 clientId: string;
+                /**
+                 * True if users can sign in with the provider.
+                 */
                 enabled: boolean;
+                /**
+                 * Groups of the provider whose members join a group of the tenant. Each login updates these memberships.
+                 */
                 groupMapping: Array<{
+                    /**
+                     * Name of the group in the provider's claim. It must match exactly.
+                     */
                     group: string;
+                    /**
+                     * Id of the tenant's group that the user joins.
+                     */
                     groupId: string;
                 }>;
+                /**
+                 * Claim with the user's groups, as a name or a dotted path; empty for `groups` and `roles`.
+                 */
                 groupsClaim: string;
+                /**
+                 * Issuer URL for OpenID Connect discovery. A built-in provider needs none.
+                 */
                 issuer: string;
+                /**
+                 * True if ID tokens must contain `nonce`; true by default.
+                 */
                 requireNonce: boolean;
+                /**
+                 * True if an email address without a verification status counts as verified; false by default.
+                 */
                 trustEmail: boolean;
+                /**
+                 * True if logins at the provider meet the rule for second factors; false by default.
+                 */
                 trustMfa: boolean;
+                /**
+                 * Audiences that an ID token may have beside the client id; `*` accepts all.
+                 */
                 trustedAudiences: Array<string>;
             };
         };
+        /**
+         * Policy for the OAuth clients of the tenant.
+         */
         openidProvider: {
+            /**
+             * True if a client may use the URL of its metadata document as its id; false by default.
+             */
             clientMetadataDocuments: boolean;
+            /**
+             * True if clients may register themselves (RFC 7591); false by default.
+             */
             dynamicRegistration: boolean;
+            /**
+             * Lifetime of offline access from its last refresh, in seconds; 30 days by default.
+             */
             offlineTtl: number;
         };
+        /**
+         * Policy for the organizations of the tenant.
+         */
         organizations: {
+            /**
+             * Callers who may create organizations: `anyone` (the default), or only your backend (`servers`).
+             */
             creation: 'anyone' | 'servers';
+            /**
+             * Features that members of every organization may set up.
+             */
             selfService: Array<'sso' | 'scim' | 'webhooks'>;
+            /**
+             * Maximum size of the records of an organization without its own quota, in bytes; 32 MiB by default.
+             */
             storageQuota: number;
         };
+        /**
+         * Requirements for new passwords.
+         */
         passwords: {
+            /**
+             * True if passwords from known breaches are rejected; false by default.
+             */
             breachCheck: boolean;
+            /**
+             * Minimum number of characters; 8 by default.
+             */
             minLength: number;
+            /**
+             * Minimum strength as a zxcvbn score from 0 to 4; 2 by default.
+             */
             minScore: number;
         };
+        /**
+         * URLs of your applications to which Janua may redirect after a login. Wildcards are not allowed.
+         */
         redirectUrls: Array<string>;
+        /**
+         * Rule for new accounts: `open` to everybody (the default), with `approval`, by `invite` only, or `closed`.
+         */
         registration: 'open' | 'approval' | 'invite' | 'closed';
+        /**
+         * Email domains with which users can sign up. Set either `allow` or `deny`.
+         */
         registrationDomains: {
+            /**
+             * The only email domains that are accepted. They do not cover subdomains.
+             */
             allow?: Array<string>;
+            /**
+             * Email domains that are rejected. They do not cover subdomains.
+             */
             deny?: Array<string>;
         };
+        /**
+         * True if users must verify their email address before they receive a session; false by default.
+         */
         requireVerifiedEmail: boolean;
+        /**
+         * Delivery of the text messages that verify phone numbers.
+         */
         sms: {
+            /**
+             * URL to which Janua posts each text message; empty if none can be sent.
+             */
             webhookUrl: string;
         };
+        /**
+         * Terms of service that users accept when they sign in.
+         */
         terms: {
+            /**
+             * Version of the terms that each user must accept; `null` for none.
+             */
             version: string | null;
         };
+        /**
+         * Lifetimes, signature and claims of session tokens.
+         */
         tokens: {
+            /**
+             * Lifetime of an access token in seconds. The default is that of the deployment.
+             */
             accessTtl: number;
+            /**
+             * The claim `aud` of access tokens; empty for the issuer.
+             */
             audience: string;
+            /**
+             * Custom claims of the access tokens of sessions.
+             */
             claims: Array<CustomClaim>;
+            /**
+             * Lifetime of a session in seconds. The default is that of the deployment.
+             */
             sessionTtl: number;
+            /**
+             * Signature algorithm of access tokens. A change replaces the signing key.
+             */
             signingAlgorithm: 'ES256' | 'EdDSA' | 'RS256' | 'HS256';
+            /**
+             * True if each refresh, and each visit of a hosted page, extends the session; false by default.
+             */
             slidingSession: boolean;
         };
+        /**
+         * Usernames, and accounts without an email address.
+         */
         usernames: {
+            /**
+             * Callers who set usernames: only your backend (`servers`, the default), or also `users` at registration.
+             */
             assignedBy: 'servers' | 'users';
+            /**
+             * True if your backend, imports and LDAP may create accounts without an email address; false by default.
+             */
             emailOptional: boolean;
         };
+        /**
+         * Configuration of passkeys.
+         */
         webauthn: {
+            /**
+             * Origins of the pages that may use passkeys.
+             */
             origins: Array<string>;
+            /**
+             * Domain to which passkeys are bound. Existing passkeys stop working if it changes.
+             */
             rpId: string;
+            /**
+             * Name of the site that authenticators display. `mail.brand` replaces the default.
+             */
             rpName: string;
         };
     };
@@ -5053,6 +8097,9 @@ export type Tenant = {
      * The shard that contains its data.
      */
     shard: number;
+    /**
+     * Short name of the tenant, which requests can use in place of the id.
+     */
     slug: string;
     /**
      * Maximum of `storageUsed`; `null` for none.
@@ -5080,10 +8127,16 @@ export type TenantProvider = {
      * True if users can sign in with it.
      */
     enabled: boolean;
+    /**
+     * Name of the provider in paths and in the setting `oauth`.
+     */
     id: string;
+    /**
+     * Display name of the provider.
+     */
     name: string;
     /**
-     * Origin of the client id of a provider.
+     * Origin of its client id; `null` if it has none.
      */
     source: 'cluster' | 'tenant' | null;
 };
@@ -5096,7 +8149,13 @@ export type TenantStats = {
      * Every day of the period, oldest first.
      */
     days: Array<DayStats>;
+    /**
+     * Current number of organizations in the tenant.
+     */
     organizations: number;
+    /**
+     * Current number of users in the tenant.
+     */
     users: number;
 };
 
@@ -5104,7 +8163,13 @@ export type TenantStats = {
  * A newly created tenant with its first API keys.
  */
 export type TenantWithKeys = {
+    /**
+     * Unique id of the tenant.
+     */
     id: string;
+    /**
+     * Display name of the tenant.
+     */
     name: string;
     /**
      * Publishable API key: identifies the tenant and is safe in a browser. Returned only in this
@@ -5115,109 +8180,362 @@ export type TenantWithKeys = {
      * Secret API key for servers. Returned only in this response.
      */
     secretKey: string;
+    /**
+     * Values of all tenant settings, without secrets.
+     */
     settings: {
+        /**
+         * Access keys, with which your customers call your API.
+         */
         accessKeys: {
+            /**
+             * True if users and organizations may have access keys; false by default.
+             */
             enabled: boolean;
+            /**
+             * Maximum and default lifetime of a new access key, in seconds; 365 days by default.
+             */
             maxTtl: number;
         };
+        /**
+         * Origins of the pages that may call the API from a browser (CORS).
+         */
         allowedOrigins: Array<string>;
+        /**
+         * Home page of your application, to which the hosted pages lead back; empty for none.
+         */
         applicationUrl: string;
+        /**
+         * Days for which the audit log keeps events; 90 by default. 0 keeps them for ever.
+         */
         auditRetentionDays: number;
+        /**
+         * Proof of work for registrations and anonymous requests for emails; `off` by default. `adaptive` requires it above 60 such requests a minute.
+         */
         botProtection: 'off' | 'adaptive' | 'always';
+        /**
+         * Appearance of the hosted pages and of emails.
+         */
         branding: {
+            /**
+             * HTTPS URL of the logo in dark mode; empty for `logoUrl`.
+             */
             darkLogoUrl: string;
+            /**
+             * HTTPS URL of the icon in the browser's tab; empty for none.
+             */
             faviconUrl: string;
+            /**
+             * HTTPS URL of the logo on pages and in emails; empty for none.
+             */
             logoUrl: string;
+            /**
+             * Colour of buttons and links, as `#rrggbb`; empty for the default.
+             */
             primaryColor: string;
+            /**
+             * URL of your privacy policy, to which the hosted pages link; empty for none.
+             */
             privacyUrl: string;
+            /**
+             * URL of your terms of service, to which the hosted pages link; empty for none.
+             */
             termsUrl: string;
         };
+        /**
+         * True if a registration does not reveal whether the email address has an account; false by default.
+         */
         hideExistingAccounts: boolean;
+        /**
+         * Sessions in which your support staff act as a user.
+         */
         impersonation: {
+            /**
+             * True if callers with `users:impersonate` may act as users; false by default.
+             */
             enabled: boolean;
         };
+        /**
+         * Lockout of accounts after failed logins.
+         */
         lockout: {
+            /**
+             * Number of failed logins that lock an account; 5 by default. 0 disables the lockout.
+             */
             attempts: number;
+            /**
+             * Duration of a lockout in seconds; 900 by default.
+             */
             duration: number;
+            /**
+             * Time within which failed logins count, in seconds; 900 by default.
+             */
             window: number;
         };
+        /**
+         * Methods and second factors of logins.
+         */
         login: {
+            /**
+             * Methods with which users can sign in; all by default.
+             */
             methods: Array<'password' | 'magicLink' | 'emailCode' | 'passkey' | 'provider'>;
+            /**
+             * Rule for second factors; `optional` by default. With `required`, every user needs one.
+             */
             mfa: 'optional' | 'required';
+            /**
+             * Ids of up to 100 groups whose members need a second factor.
+             */
             mfaGroupIds: Array<string>;
+            /**
+             * True if a login on a new device sends the user an email; false by default.
+             */
             notifyNewDevice: boolean;
+            /**
+             * Days for which a remembered device replaces the second factor; 0 by default.
+             */
             rememberMfaDays: number;
         };
+        /**
+         * True if a magic link or code for an unknown email address creates an account; false by default.
+         */
         magicLinkSignup: boolean;
+        /**
+         * Sender, language and delivery of emails.
+         */
         mail: {
+            /**
+             * Name of your product, which replaces `Janua` in emails and on pages.
+             */
             brand: string;
+            /**
+             * Sender of the tenant's emails. The default is that of the deployment.
+             */
             from: string;
+            /**
+             * Default language of emails and hosted pages, as a BCP 47 tag; English by default.
+             */
             locale: string;
+            /**
+             * URL that receives each email, in place of a mail server; empty for none. It needs `secret`.
+             */
             webhookUrl: string;
         };
+        /**
+         * External identity providers by name, such as `google`.
+         */
         oauth: {
             [key: string]: {
+                /**
+                 * Client id of your application at the provider.
+                 */
                 clientId: string;
+                /**
+                 * True if users can sign in with the provider.
+                 */
                 enabled: boolean;
+                /**
+                 * Groups of the provider whose members join a group of the tenant. Each login updates these memberships.
+                 */
                 groupMapping: Array<{
+                    /**
+                     * Name of the group in the provider's claim. It must match exactly.
+                     */
                     group: string;
+                    /**
+                     * Id of the tenant's group that the user joins.
+                     */
                     groupId: string;
                 }>;
+                /**
+                 * Claim with the user's groups, as a name or a dotted path; empty for `groups` and `roles`.
+                 */
                 groupsClaim: string;
+                /**
+                 * Issuer URL for OpenID Connect discovery. A built-in provider needs none.
+                 */
                 issuer: string;
+                /**
+                 * True if ID tokens must contain `nonce`; true by default.
+                 */
                 requireNonce: boolean;
+                /**
+                 * True if an email address without a verification status counts as verified; false by default.
+                 */
                 trustEmail: boolean;
+                /**
+                 * True if logins at the provider meet the rule for second factors; false by default.
+                 */
                 trustMfa: boolean;
+                /**
+                 * Audiences that an ID token may have beside the client id; `*` accepts all.
+                 */
                 trustedAudiences: Array<string>;
             };
         };
+        /**
+         * Policy for the OAuth clients of the tenant.
+         */
         openidProvider: {
+            /**
+             * True if a client may use the URL of its metadata document as its id; false by default.
+             */
             clientMetadataDocuments: boolean;
+            /**
+             * True if clients may register themselves (RFC 7591); false by default.
+             */
             dynamicRegistration: boolean;
+            /**
+             * Lifetime of offline access from its last refresh, in seconds; 30 days by default.
+             */
             offlineTtl: number;
         };
+        /**
+         * Policy for the organizations of the tenant.
+         */
         organizations: {
+            /**
+             * Callers who may create organizations: `anyone` (the default), or only your backend (`servers`).
+             */
             creation: 'anyone' | 'servers';
+            /**
+             * Features that members of every organization may set up.
+             */
             selfService: Array<'sso' | 'scim' | 'webhooks'>;
+            /**
+             * Maximum size of the records of an organization without its own quota, in bytes; 32 MiB by default.
+             */
             storageQuota: number;
         };
+        /**
+         * Requirements for new passwords.
+         */
         passwords: {
+            /**
+             * True if passwords from known breaches are rejected; false by default.
+             */
             breachCheck: boolean;
+            /**
+             * Minimum number of characters; 8 by default.
+             */
             minLength: number;
+            /**
+             * Minimum strength as a zxcvbn score from 0 to 4; 2 by default.
+             */
             minScore: number;
         };
+        /**
+         * URLs of your applications to which Janua may redirect after a login. Wildcards are not allowed.
+         */
         redirectUrls: Array<string>;
+        /**
+         * Rule for new accounts: `open` to everybody (the default), with `approval`, by `invite` only, or `closed`.
+         */
         registration: 'open' | 'approval' | 'invite' | 'closed';
+        /**
+         * Email domains with which users can sign up. Set either `allow` or `deny`.
+         */
         registrationDomains: {
+            /**
+             * The only email domains that are accepted. They do not cover subdomains.
+             */
             allow?: Array<string>;
+            /**
+             * Email domains that are rejected. They do not cover subdomains.
+             */
             deny?: Array<string>;
         };
+        /**
+         * True if users must verify their email address before they receive a session; false by default.
+         */
         requireVerifiedEmail: boolean;
+        /**
+         * Delivery of the text messages that verify phone numbers.
+         */
         sms: {
+            /**
+             * URL to which Janua posts each text message; empty if none can be sent.
+             */
             webhookUrl: string;
         };
+        /**
+         * Terms of service that users accept when they sign in.
+         */
         terms: {
+            /**
+             * Version of the terms that each user must accept; `null` for none.
+             */
             version: string | null;
         };
+        /**
+         * Lifetimes, signature and claims of session tokens.
+         */
         tokens: {
+            /**
+             * Lifetime of an access token in seconds. The default is that of the deployment.
+             */
             accessTtl: number;
+            /**
+             * The claim `aud` of access tokens; empty for the issuer.
+             */
             audience: string;
+            /**
+             * Custom claims of the access tokens of sessions.
+             */
             claims: Array<CustomClaim>;
+            /**
+             * Lifetime of a session in seconds. The default is that of the deployment.
+             */
             sessionTtl: number;
+            /**
+             * Signature algorithm of access tokens. A change replaces the signing key.
+             */
             signingAlgorithm: 'ES256' | 'EdDSA' | 'RS256' | 'HS256';
+            /**
+             * True if each refresh, and each visit of a hosted page, extends the session; false by default.
+             */
             slidingSession: boolean;
         };
+        /**
+         * Usernames, and accounts without an email address.
+         */
         usernames: {
+            /**
+             * Callers who set usernames: only your backend (`servers`, the default), or also `users` at registration.
+             */
             assignedBy: 'servers' | 'users';
+            /**
+             * True if your backend, imports and LDAP may create accounts without an email address; false by default.
+             */
             emailOptional: boolean;
         };
+        /**
+         * Configuration of passkeys.
+         */
         webauthn: {
+            /**
+             * Origins of the pages that may use passkeys.
+             */
             origins: Array<string>;
+            /**
+             * Domain to which passkeys are bound. Existing passkeys stop working if it changes.
+             */
             rpId: string;
+            /**
+             * Name of the site that authenticators display. `mail.brand` replaces the default.
+             */
             rpName: string;
         };
     };
+    /**
+     * Short name of the tenant, which requests can use in place of the id.
+     */
     slug: string;
+    /**
+     * Maximum size of the tenant's records and events in bytes. Absent unless the request has set
+     * one.
+     */
     storageQuota?: number;
 };
 
@@ -5225,6 +8543,9 @@ export type TenantWithKeys = {
  * A page of tenants.
  */
 export type Tenants = PageInfo & {
+    /**
+     * Tenants on this page. Administrators see only those in which they have a role.
+     */
     tenants: Array<Tenant>;
 };
 
@@ -5233,7 +8554,7 @@ export type Tenants = PageInfo & {
  */
 export type TestMailRequest = {
     /**
-     * Email address
+     * Email address that receives the test email.
      */
     to: string;
 };
@@ -5256,11 +8577,23 @@ export type TestMailResult = {
  * The texts of a language, by their keys.
  */
 export type Texts = {
+    /**
+     * Default text of every key. It applies where the tenant has no text of its own.
+     */
     defaults: {
         [key: string]: string;
     };
+    /**
+     * Language tag (BCP 47), such as `pt-BR`.
+     */
     language: string;
+    /**
+     * The `source` of the configuration document that manages the texts. Absent if none does.
+     */
     managedBy?: string;
+    /**
+     * The tenant's own texts by key. They replace the defaults.
+     */
     texts: {
         [key: string]: string;
     };
@@ -5293,7 +8626,13 @@ export type TotpEnrolment = {
  * Authenticator app of a user.
  */
 export type TotpStatus = {
+    /**
+     * True if the user has an active authenticator app.
+     */
     enabled: boolean;
+    /**
+     * Time at which the app was set up; `null` if the user has none.
+     */
     enrolledAt: string | null;
 };
 
@@ -5301,6 +8640,9 @@ export type TotpStatus = {
  * Request to make another member the owner.
  */
 export type TransferRequest = {
+    /**
+     * Id of the member who becomes the owner. The member must not be suspended.
+     */
     userId: string;
 };
 
@@ -5308,17 +8650,35 @@ export type TransferRequest = {
  * A platform that signs tokens for its workloads.
  */
 export type TrustedIssuer = {
+    /**
+     * Time at which the issuer was added.
+     */
     createdAt: string;
+    /**
+     * Unique id of the trusted issuer. Workloads of clients name it as `issuerId`.
+     */
     id: string;
+    /**
+     * The claim `iss` of its tokens.
+     */
     issuer: string;
+    /**
+     * Public keys of the issuer, as a JWK Set; `null` if Janua fetches them.
+     */
     jwks: {
         [key: string]: unknown;
     } | null;
+    /**
+     * URL of the issuer's JWK Set; `null` if you have not set one.
+     */
     jwksUri: string | null;
     /**
      * The source of the document that manages it.
      */
     managedBy?: string;
+    /**
+     * Maximum lifetime (`exp - iat`) of an accepted token, in seconds.
+     */
     maxTtl: number;
 };
 
@@ -5330,9 +8690,16 @@ export type TrustedIssuerRequest = {
      * The `iss` of its tokens. A new issuer needs it, and it cannot be changed.
      */
     issuer?: string | null;
+    /**
+     * Public keys of the issuer, as a JWK Set. Without it and `jwksUri`, the discovery document
+     * names the keys.
+     */
     jwks?: {
         [key: string]: unknown;
     } | null;
+    /**
+     * URL of the issuer's JWK Set, instead of `jwks`.
+     */
     jwksUri?: string | null;
     /**
      * Maximum of `exp - iat` in seconds; 3600 by default.
@@ -5344,6 +8711,9 @@ export type TrustedIssuerRequest = {
  * One page of trusted issuers.
  */
 export type TrustedIssuers = PageInfo & {
+    /**
+     * Trusted issuers on this page.
+     */
     trustedIssuers: Array<TrustedIssuer>;
 };
 
@@ -5351,6 +8721,9 @@ export type TrustedIssuers = PageInfo & {
  * Request to unlink an identity provider. A session without a recent login confirms the password.
  */
 export type UnlinkProviderRequest = {
+    /**
+     * Current password, for a session without a recent login.
+     */
     password?: string | null;
 };
 
@@ -5362,6 +8735,9 @@ export type Unready = {
      * Reasons, as readable text.
      */
     reasons: Array<string>;
+    /**
+     * Always `unready`: the node should receive no requests.
+     */
     status: string;
 };
 
@@ -5373,6 +8749,9 @@ export type UpdateAdministratorRequest = {
      * Replaces all grants that the caller can see.
      */
     grants?: Array<GrantRequest> | null;
+    /**
+     * New display name of the administrator.
+     */
     name?: string | null;
 };
 
@@ -5380,9 +8759,22 @@ export type UpdateAdministratorRequest = {
  * Changes to an API key: absent fields stay unchanged, `null` clears a field.
  */
 export type UpdateApiKeyRequest = {
+    /**
+     * New expiry of the key; `null` for none. It cannot be later than that of the calling key.
+     */
     expiresAt?: string | null;
+    /**
+     * New display name of the key.
+     */
     name?: string | null;
+    /**
+     * Rate limit that replaces the tenant's, such as `1000/hour`; `null` removes it. A number
+     * means requests per hour, and `0` no limit.
+     */
     rateLimit?: string | null | number;
+    /**
+     * Permissions of a secret key. They replace the previous ones.
+     */
     scopes?: Array<'*' | 'access_keys:*' | 'analytics:*' | 'api_keys:*' | 'audit:*' | 'billing:*' | 'campaigns:*' | 'clients:*' | 'content:*' | 'groups:*' | 'invites:*' | 'members:*' | 'organizations:*' | 'roles:*' | 'scim:*' | 'settings:*' | 'tenant:*' | 'users:*' | 'webhooks:*' | 'access_keys:read' | 'access_keys:write' | 'analytics:read' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'billing:read' | 'billing:write' | 'campaigns:read' | 'campaigns:write' | 'clients:read' | 'clients:write' | 'content:read' | 'content:write' | 'groups:read' | 'groups:write' | 'invites:read' | 'invites:write' | 'members:read' | 'members:write' | 'organizations:delete' | 'organizations:read' | 'organizations:write' | 'roles:read' | 'roles:write' | 'scim:read' | 'scim:write' | 'settings:read' | 'settings:write' | 'tenant:read' | 'tenant:write' | 'users:delete' | 'users:impersonate' | 'users:read' | 'users:support' | 'users:write' | 'webhooks:read' | 'webhooks:write'> | null;
 };
 
@@ -5390,8 +8782,17 @@ export type UpdateApiKeyRequest = {
  * Changes of a group: absent fields stay unchanged.
  */
 export type UpdateGroupRequest = {
+    /**
+     * Note on the purpose of the group; `null` removes it.
+     */
     description?: string | null;
+    /**
+     * Id of the group in another system; `null` removes it.
+     */
     externalId?: string | null;
+    /**
+     * New name, unique in the tenant regardless of case. The claim `groups` changes with it.
+     */
     name?: string | null;
 };
 
@@ -5399,6 +8800,9 @@ export type UpdateGroupRequest = {
  * Changes to an organization: absent fields stay unchanged, `null` clears a field.
  */
 export type UpdateOrganizationRequest = {
+    /**
+     * Main domain of the organization; `null` removes it. Setting it does not verify it.
+     */
     domain?: string | null;
     /**
      * Id in the tenant's application, unique in the tenant. Only a server changes it.
@@ -5408,6 +8812,9 @@ export type UpdateOrganizationRequest = {
      * Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server changes them.
      */
     features?: Array<OrganizationFeature> | null;
+    /**
+     * HTTPS URL of the organization's logo; `null` removes it.
+     */
     logo?: string | null;
     /**
      * Maximum number of members; `null` for no limit. Only a server changes it.
@@ -5419,13 +8826,17 @@ export type UpdateOrganizationRequest = {
     metadata?: {
         [key: string]: unknown;
     } | null;
+    /**
+     * New display name of the organization.
+     */
     name?: string | null;
     /**
      * Name of the subscription plan. It is ignored unless a server sends it.
      */
     plan?: string | null;
     /**
-     * Changes to the settings of an organization: absent settings stay unchanged.
+     * Changes to the rules for members. Absent settings stay unchanged, and `null` restores the
+     * default of one.
      */
     settings?: {
         /**
@@ -5441,6 +8852,9 @@ export type UpdateOrganizationRequest = {
          * Only an owner or a server changes them.
          */
         allowedIpRanges?: Array<string> | null;
+        /**
+         * True if members need a second factor to act in the organization; false by default.
+         */
         mfaRequired?: boolean | null;
         /**
          * Seconds without activity after which the session of a managed member ends, and a guest must sign in again; `null` for no limit.
@@ -5451,6 +8865,9 @@ export type UpdateOrganizationRequest = {
          */
         ssoRequired?: boolean | null;
     } | null;
+    /**
+     * New name in URLs, unique in the tenant.
+     */
     slug?: string | null;
     /**
      * Maximum size of the organization's records in bytes; `null` for the default of the tenant. Only a server changes it.
@@ -5466,8 +8883,17 @@ export type UpdateOrganizationRequest = {
  * Changes to a permission: absent fields stay unchanged.
  */
 export type UpdatePermissionRequest = {
+    /**
+     * New group in which the permission is listed.
+     */
     category?: string | null;
+    /**
+     * Explanation of what the permission allows; `null` clears it.
+     */
     description?: string | null;
+    /**
+     * New display name of the permission.
+     */
     name?: string | null;
     /**
      * System roles that have the permission, with the higher ones. An empty list restores the default.
@@ -5480,6 +8906,9 @@ export type UpdatePermissionRequest = {
  * replaced.
  */
 export type UpdateRequest = {
+    /**
+     * HTTPS URL of the profile picture; `null` removes it.
+     */
     avatar?: string | null;
     /**
      * Current password. Required for a new address, if the last login is not recent.
@@ -5490,15 +8919,28 @@ export type UpdateRequest = {
      * the mail. The response contains it as `pendingEmail`.
      */
     email?: string | null;
+    /**
+     * Given name of the user; `null` removes it.
+     */
     firstName?: string | null;
+    /**
+     * Family name of the user; `null` removes it.
+     */
     lastName?: string | null;
+    /**
+     * Language of the user's emails, as a BCP 47 tag such as `pt-BR`; `null` removes it.
+     */
     locale?: string | null;
     /**
-     * Custom data; at most 16 KiB as JSON.
+     * Custom data that the user can read and change; at most 16 KiB as JSON. It replaces the
+     * previous object.
      */
     metadata?: {
         [key: string]: unknown;
     } | null;
+    /**
+     * Phone number in E.164 format; `null` removes it. A new number is unverified.
+     */
     phoneNumber?: string | null;
     /**
      * Only the present value is accepted: users cannot rename themselves.
@@ -5511,19 +8953,28 @@ export type UpdateRequest = {
  */
 export type UpdateResourceServerRequest = {
     /**
-     * Signature algorithm of tokens.
+     * Signature algorithm of its access tokens; `null` for that of the client.
      */
     accessTokenAlgorithm?: 'RS256' | 'ES256' | null;
     /**
      * Lifetime of its access tokens in seconds; `null` for that of the client or the tenant.
      */
     accessTtl?: number | null;
+    /**
+     * True if self-registered clients may use it, with all its scopes.
+     */
     allowsSelfRegistered?: boolean | null;
+    /**
+     * Custom claims of its access tokens. They replace the previous ones.
+     */
     claims?: Array<CustomClaim> | null;
     /**
      * Only the present identifier is accepted.
      */
     identifier?: string | null;
+    /**
+     * New display name of the API.
+     */
     name?: string | null;
     /**
      * Scopes that replace all others.
@@ -5535,7 +8986,13 @@ export type UpdateResourceServerRequest = {
  * Changes to a role: absent fields stay unchanged.
  */
 export type UpdateRoleRequest = {
+    /**
+     * New note on the purpose of the role.
+     */
     description?: string | null;
+    /**
+     * New display name of the role. It cannot be that of a system role.
+     */
     name?: string | null;
     /**
      * Permissions that the role grants. They replace the previous ones.
@@ -5553,21 +9010,37 @@ export type UpdateUserRequest = {
     appMetadata?: {
         [key: string]: unknown;
     } | null;
+    /**
+     * HTTPS URL of the profile picture; `null` removes it.
+     */
     avatar?: string | null;
     /**
      * New email address. It is unverified unless `emailVerified` is true.
      */
     email?: string | null;
+    /**
+     * True marks the email address as verified, and false as unverified.
+     */
     emailVerified?: boolean | null;
     /**
      * Id in another system.
      */
     externalId?: string | null;
+    /**
+     * Given name of the user; `null` removes it.
+     */
     firstName?: string | null;
+    /**
+     * Family name of the user; `null` removes it.
+     */
     lastName?: string | null;
+    /**
+     * Language of the user's emails, as a BCP 47 tag such as `pt-BR`; `null` removes it.
+     */
     locale?: string | null;
     /**
-     * Custom data; at most 16 KiB as JSON.
+     * Custom data that the user can read and change; at most 16 KiB as JSON. It replaces the
+     * previous object.
      */
     metadata?: {
         [key: string]: unknown;
@@ -5584,7 +9057,13 @@ export type UpdateUserRequest = {
      * Phone number. A new number is unverified unless `phoneVerified` is true.
      */
     phoneNumber?: string | null;
+    /**
+     * True marks the phone number as verified, and false as unverified.
+     */
     phoneVerified?: boolean | null;
+    /**
+     * New username, unique in the tenant; `null` removes it.
+     */
     username?: string | null;
 };
 
@@ -5628,16 +9107,37 @@ export type UpdateWebhookRequest = {
  * Profile of the current user after an update.
  */
 export type UpdatedProfile = {
+    /**
+     * URL of the profile picture; `null` if none is set.
+     */
     avatar: string | null;
+    /**
+     * Email address of the user; `null` if the account has only a username.
+     */
     email: string | null;
+    /**
+     * Given name of the user; `null` if none is set.
+     */
     firstName: string | null;
+    /**
+     * Unique id of the user.
+     */
     id: string;
+    /**
+     * Family name of the user; `null` if none is set.
+     */
     lastName: string | null;
     /**
      * Requested address that its reader has not confirmed yet.
      */
     pendingEmail?: string;
+    /**
+     * Phone number in E.164 format; `null` if none is set.
+     */
     phoneNumber: string | null;
+    /**
+     * Username, unique in the tenant. Absent if the user has none.
+     */
     username?: string;
 };
 
@@ -5646,9 +9146,14 @@ export type UpdatedProfile = {
  */
 export type UserGroups = PageInfo & {
     /**
-     * False while the groups grant nothing: the email address is unverified.
+     * False until a self-registered user has verified the email address. Until then, the groups
+     * grant nothing.
      */
     effective: boolean;
+    /**
+     * Groups of the user on this page. `GET /users/me/groups` lists none while `effective` is
+     * false.
+     */
     groups: Array<Group>;
 };
 
@@ -5665,22 +9170,46 @@ export type UserOverview = {
      * End of the lock after too many wrong codes of a second factor.
      */
     codesLockedUntil: string | null;
+    /**
+     * Accounts at identity providers that are linked to the user.
+     */
     identities: Array<LinkedIdentity>;
     /**
-     * A failed login.
+     * The last failed login; `null` if the user's recent events contain none.
      */
     lastFailedLogin: {
+        /**
+         * Time of the failed attempt.
+         */
         at: string;
+        /**
+         * Login method of the attempt, such as `password` or `passkey`.
+         */
         method: string;
         /**
          * The reason, unless it was a wrong password or code.
          */
         reason: string | null;
     } | null;
+    /**
+     * Second factors that the user has set up.
+     */
     mfa: SecondFactorStatus;
+    /**
+     * Organizations of which the user is a member.
+     */
     organizations: Array<OrganizationSummary>;
+    /**
+     * Passkeys that the user has registered.
+     */
     passkeys: Array<Passkey>;
+    /**
+     * Active sessions of the user.
+     */
     sessions: Array<Session>;
+    /**
+     * The account, as `GET /users/{userId}` returns it.
+     */
     user: ManagedUser;
 };
 
@@ -5693,6 +9222,9 @@ export type UserStatus = 'active' | 'suspended' | 'pending';
  * A page of users.
  */
 export type Users = PageInfo & {
+    /**
+     * Matching users on this page.
+     */
     users: Array<ManagedUser>;
 };
 
@@ -5700,16 +9232,25 @@ export type Users = PageInfo & {
  * A valid key.
  */
 export type ValidAccessKey = {
+    /**
+     * Id of the access key.
+     */
     keyId: string;
+    /**
+     * Id of the organization in which the key acts; `null` for a personal key without one.
+     */
     organizationId: string | null;
     /**
      * The present permissions, without wildcards.
      */
     permissions: Array<string>;
     /**
-     * Null for the key of an organization.
+     * Id of the user who owns a personal key; `null` for the key of an organization.
      */
     userId: string | null;
+    /**
+     * Always true: the key is valid.
+     */
     valid: boolean;
 };
 
@@ -5731,6 +9272,9 @@ export type VerifyAccessKeyRequest = {
      * The IP address of its sender, for `allowedIpRanges` and the rate limit.
      */
     ipAddress?: string | null;
+    /**
+     * The access key (`jak_…`), as your API has received it.
+     */
     key: string;
 };
 
@@ -5738,10 +9282,16 @@ export type VerifyAccessKeyRequest = {
  * Request to log in with a code.
  */
 export type VerifyEmailCodeRequest = {
+    /**
+     * The `challenge` from the response to the request for the code.
+     */
     challenge: string;
+    /**
+     * Eight-digit code from the email. Spaces are ignored.
+     */
     code: string;
     /**
-     * From an earlier login.
+     * The `deviceToken` of an earlier login on this device. An invalid token is ignored.
      */
     deviceToken?: string | null;
 };
@@ -5754,6 +9304,9 @@ export type VerifyEmailLinkRequest = {
      * Password of the account. It proves that the reader of the mail uses the account.
      */
     password?: string | null;
+    /**
+     * Token from the link in the verification email.
+     */
     token: string;
 };
 
@@ -5761,6 +9314,9 @@ export type VerifyEmailLinkRequest = {
  * Request to verify an address with the token of a mail.
  */
 export type VerifyEmailRequest = {
+    /**
+     * Token from the link in the verification email.
+     */
     token: string;
 };
 
@@ -5777,13 +9333,16 @@ export type VerifyLinkRequest = {
      */
     codeChallengeMethod?: string | null;
     /**
-     * From an earlier login.
+     * The `deviceToken` of an earlier login on this device. An invalid token is ignored.
      */
     deviceToken?: string | null;
     /**
      * One of the tenant's `redirectUrls`. It replaces the one from the request for the link.
      */
     redirectUri?: string | null;
+    /**
+     * Token from the link in the email. It works once.
+     */
     token: string;
 };
 
@@ -5799,6 +9358,9 @@ export type VerifyWebhookRequest = {
      * The header `X-Janua-Signature`.
      */
     signature: string;
+    /**
+     * The header `X-Janua-Timestamp`.
+     */
     timestamp: string | number;
     /**
      * The webhook that has received it.
@@ -5810,17 +9372,29 @@ export type VerifyWebhookRequest = {
  * A webhook.
  */
 export type Webhook = {
+    /**
+     * True if the webhook receives events. Janua turns it off after five days of failures.
+     */
     active: boolean;
     /**
      * Number of its events that have had no attempt yet.
      */
     backlog: number;
+    /**
+     * Time at which the webhook was created.
+     */
     createdAt: string;
+    /**
+     * Note on the purpose of the webhook. Absent if there is none.
+     */
     description?: string;
     /**
      * Time at which it was switched off, because all deliveries had failed for five days.
      */
     disabledAt?: string;
+    /**
+     * Names of the events that the webhook receives. `*` and `user.*` are wildcards.
+     */
     events: Array<string>;
     /**
      * Time of the first failed attempt after the last successful one.
@@ -5830,17 +9404,30 @@ export type Webhook = {
      * Names of the further headers of deliveries. Absent if there are none.
      */
     headerNames?: Array<string>;
+    /**
+     * Unique id of the webhook.
+     */
     id: string;
     /**
      * Time of the last successful attempt.
      */
     lastSuccessAt: string | null;
+    /**
+     * The `source` of the configuration document that manages this resource. Absent if none does.
+     */
     managedBy?: string;
+    /**
+     * Rule for the events after a failed delivery. They wait until it ends (`strict`), for at most
+     * an hour (`window`), or not at all (`none`).
+     */
     ordering: WebhookOrdering;
     /**
      * The organization whose events it receives. Absent if it receives those of the whole tenant.
      */
     organizationId?: string;
+    /**
+     * URL to which Janua posts each event.
+     */
     url: string;
 };
 
@@ -5853,6 +9440,9 @@ export type WebhookOrdering = 'strict' | 'window' | 'none';
  * A page of webhooks.
  */
 export type Webhooks = PageInfo & {
+    /**
+     * Webhooks on this page, without their secrets.
+     */
     webhooks: Array<Webhook>;
 };
 
@@ -5860,115 +9450,377 @@ export type Webhooks = PageInfo & {
  * Changes to a tenant.
  */
 export type ConfigureRequestWritable = {
+    /**
+     * New display name of the tenant.
+     */
     name?: string | null;
+    /**
+     * Settings to change, as a JSON merge patch (RFC 7396). Absent settings stay unchanged, and `null` restores a default.
+     */
     settings?: {
+        /**
+         * Access keys, with which your customers call your API.
+         */
         accessKeys?: {
+            /**
+             * True if users and organizations may have access keys; false by default.
+             */
             enabled?: boolean | null;
+            /**
+             * Maximum and default lifetime of a new access key, in seconds; 365 days by default.
+             */
             maxTtl?: number | null;
         } | null;
+        /**
+         * Origins of the pages that may call the API from a browser (CORS).
+         */
         allowedOrigins?: Array<string> | null;
+        /**
+         * Home page of your application, to which the hosted pages lead back; empty for none.
+         */
         applicationUrl?: string | null;
+        /**
+         * Days for which the audit log keeps events; 90 by default. 0 keeps them for ever.
+         */
         auditRetentionDays?: number | null;
+        /**
+         * Proof of work for registrations and anonymous requests for emails; `off` by default. `adaptive` requires it above 60 such requests a minute.
+         */
         botProtection?: 'off' | 'adaptive' | 'always' | null;
+        /**
+         * Appearance of the hosted pages and of emails.
+         */
         branding?: {
+            /**
+             * HTTPS URL of the logo in dark mode; empty for `logoUrl`.
+             */
             darkLogoUrl?: string | null;
+            /**
+             * HTTPS URL of the icon in the browser's tab; empty for none.
+             */
             faviconUrl?: string | null;
+            /**
+             * HTTPS URL of the logo on pages and in emails; empty for none.
+             */
             logoUrl?: string | null;
+            /**
+             * Colour of buttons and links, as `#rrggbb`; empty for the default.
+             */
             primaryColor?: string | null;
+            /**
+             * URL of your privacy policy, to which the hosted pages link; empty for none.
+             */
             privacyUrl?: string | null;
+            /**
+             * URL of your terms of service, to which the hosted pages link; empty for none.
+             */
             termsUrl?: string | null;
         } | null;
+        /**
+         * True if a registration does not reveal whether the email address has an account; false by default.
+         */
         hideExistingAccounts?: boolean | null;
+        /**
+         * Sessions in which your support staff act as a user.
+         */
         impersonation?: {
+            /**
+             * True if callers with `users:impersonate` may act as users; false by default.
+             */
             enabled?: boolean | null;
         } | null;
+        /**
+         * Lockout of accounts after failed logins.
+         */
         lockout?: {
+            /**
+             * Number of failed logins that lock an account; 5 by default. 0 disables the lockout.
+             */
             attempts?: number | null;
+            /**
+             * Duration of a lockout in seconds; 900 by default.
+             */
             duration?: number | null;
+            /**
+             * Time within which failed logins count, in seconds; 900 by default.
+             */
             window?: number | null;
         } | null;
+        /**
+         * Methods and second factors of logins.
+         */
         login?: {
+            /**
+             * Methods with which users can sign in; all by default.
+             */
             methods?: Array<'password' | 'magicLink' | 'emailCode' | 'passkey' | 'provider'> | null;
+            /**
+             * Rule for second factors; `optional` by default. With `required`, every user needs one.
+             */
             mfa?: 'optional' | 'required' | null;
+            /**
+             * Ids of up to 100 groups whose members need a second factor.
+             */
             mfaGroupIds?: Array<string> | null;
+            /**
+             * True if a login on a new device sends the user an email; false by default.
+             */
             notifyNewDevice?: boolean | null;
+            /**
+             * Days for which a remembered device replaces the second factor; 0 by default.
+             */
             rememberMfaDays?: number | null;
         } | null;
+        /**
+         * True if a magic link or code for an unknown email address creates an account; false by default.
+         */
         magicLinkSignup?: boolean | null;
+        /**
+         * Sender, language and delivery of emails.
+         */
         mail?: {
+            /**
+             * Name of your product, which replaces `Janua` in emails and on pages.
+             */
             brand?: string | null;
+            /**
+             * Sender of the tenant's emails. The default is that of the deployment.
+             */
             from?: string | null;
+            /**
+             * Default language of emails and hosted pages, as a BCP 47 tag; English by default.
+             */
             locale?: string | null;
+            /**
+             * Secret that signs the requests to `webhookUrl`. It is never returned.
+             */
             secret?: string | null;
+            /**
+             * URL of the tenant's own mail server, with its credentials. It is never returned.
+             */
             smtpUrl?: string | null;
+            /**
+             * URL that receives each email, in place of a mail server; empty for none. It needs `secret`.
+             */
             webhookUrl?: string | null;
         } | null;
+        /**
+         * External identity providers by name, such as `google`.
+         */
         oauth?: {
             [key: string]: {
+                /**
+                 * Client id of your application at the provider.
+                 */
                 clientId?: string | null;
+                /**
+                 * Client secret of your application at the provider. It is never returned.
+                 */
                 clientSecret?: string | null;
+                /**
+                 * True if users can sign in with the provider.
+                 */
                 enabled?: boolean | null;
+                /**
+                 * Groups of the provider whose members join a group of the tenant. Each login updates these memberships.
+                 */
                 groupMapping?: Array<{
+                    /**
+                     * Name of the group in the provider's claim. It must match exactly.
+                     */
                     group: string;
+                    /**
+                     * Id of the tenant's group that the user joins.
+                     */
                     groupId: string;
                 }> | null;
+                /**
+                 * Claim with the user's groups, as a name or a dotted path; empty for `groups` and `roles`.
+                 */
                 groupsClaim?: string | null;
+                /**
+                 * Issuer URL for OpenID Connect discovery. A built-in provider needs none.
+                 */
                 issuer?: string | null;
+                /**
+                 * True if ID tokens must contain `nonce`; true by default.
+                 */
                 requireNonce?: boolean | null;
+                /**
+                 * True if an email address without a verification status counts as verified; false by default.
+                 */
                 trustEmail?: boolean | null;
+                /**
+                 * True if logins at the provider meet the rule for second factors; false by default.
+                 */
                 trustMfa?: boolean | null;
+                /**
+                 * Audiences that an ID token may have beside the client id; `*` accepts all.
+                 */
                 trustedAudiences?: Array<string> | null;
             } | null;
         } | null;
+        /**
+         * Policy for the OAuth clients of the tenant.
+         */
         openidProvider?: {
+            /**
+             * True if a client may use the URL of its metadata document as its id; false by default.
+             */
             clientMetadataDocuments?: boolean | null;
+            /**
+             * True if clients may register themselves (RFC 7591); false by default.
+             */
             dynamicRegistration?: boolean | null;
+            /**
+             * Lifetime of offline access from its last refresh, in seconds; 30 days by default.
+             */
             offlineTtl?: number | null;
         } | null;
+        /**
+         * Policy for the organizations of the tenant.
+         */
         organizations?: {
+            /**
+             * Callers who may create organizations: `anyone` (the default), or only your backend (`servers`).
+             */
             creation?: 'anyone' | 'servers' | null;
+            /**
+             * Features that members of every organization may set up.
+             */
             selfService?: Array<'sso' | 'scim' | 'webhooks'> | null;
+            /**
+             * Maximum size of the records of an organization without its own quota, in bytes; 32 MiB by default.
+             */
             storageQuota?: number | null;
         } | null;
+        /**
+         * Requirements for new passwords.
+         */
         passwords?: {
+            /**
+             * True if passwords from known breaches are rejected; false by default.
+             */
             breachCheck?: boolean | null;
+            /**
+             * Minimum number of characters; 8 by default.
+             */
             minLength?: number | null;
+            /**
+             * Minimum strength as a zxcvbn score from 0 to 4; 2 by default.
+             */
             minScore?: number | null;
         } | null;
+        /**
+         * URLs of your applications to which Janua may redirect after a login. Wildcards are not allowed.
+         */
         redirectUrls?: Array<string> | null;
+        /**
+         * Rule for new accounts: `open` to everybody (the default), with `approval`, by `invite` only, or `closed`.
+         */
         registration?: 'open' | 'approval' | 'invite' | 'closed' | null;
+        /**
+         * Email domains with which users can sign up. Set either `allow` or `deny`.
+         */
         registrationDomains?: {
+            /**
+             * The only email domains that are accepted. They do not cover subdomains.
+             */
             allow?: Array<string> | null;
+            /**
+             * Email domains that are rejected. They do not cover subdomains.
+             */
             deny?: Array<string> | null;
         } | null;
+        /**
+         * True if users must verify their email address before they receive a session; false by default.
+         */
         requireVerifiedEmail?: boolean | null;
+        /**
+         * Delivery of the text messages that verify phone numbers.
+         */
         sms?: {
+            /**
+             * Secret that signs the requests to `webhookUrl`. It is never returned.
+             */
             secret?: string | null;
+            /**
+             * URL to which Janua posts each text message; empty if none can be sent.
+             */
             webhookUrl?: string | null;
         } | null;
+        /**
+         * Terms of service that users accept when they sign in.
+         */
         terms?: {
+            /**
+             * Version of the terms that each user must accept; `null` for none.
+             */
             version?: string | null;
         } | null;
+        /**
+         * Lifetimes, signature and claims of session tokens.
+         */
         tokens?: {
+            /**
+             * Lifetime of an access token in seconds. The default is that of the deployment.
+             */
             accessTtl?: number | null;
+            /**
+             * The claim `aud` of access tokens; empty for the issuer.
+             */
             audience?: string | null;
+            /**
+             * Custom claims of the access tokens of sessions.
+             */
             claims?: Array<CustomClaim> | null;
+            /**
+             * Lifetime of a session in seconds. The default is that of the deployment.
+             */
             sessionTtl?: number | null;
+            /**
+             * Signature algorithm of access tokens. A change replaces the signing key.
+             */
             signingAlgorithm?: 'ES256' | 'EdDSA' | 'RS256' | 'HS256' | null;
+            /**
+             * True if each refresh, and each visit of a hosted page, extends the session; false by default.
+             */
             slidingSession?: boolean | null;
         } | null;
+        /**
+         * Usernames, and accounts without an email address.
+         */
         usernames?: {
+            /**
+             * Callers who set usernames: only your backend (`servers`, the default), or also `users` at registration.
+             */
             assignedBy?: 'servers' | 'users' | null;
+            /**
+             * True if your backend, imports and LDAP may create accounts without an email address; false by default.
+             */
             emailOptional?: boolean | null;
         } | null;
+        /**
+         * Configuration of passkeys.
+         */
         webauthn?: {
+            /**
+             * Origins of the pages that may use passkeys.
+             */
             origins?: Array<string> | null;
+            /**
+             * Domain to which passkeys are bound. Existing passkeys stop working if it changes.
+             */
             rpId?: string | null;
+            /**
+             * Name of the site that authenticators display. `mail.brand` replaces the default.
+             */
             rpName?: string | null;
         } | null;
     } | null;
     /**
-     * Maximum of `storageUsed`; `null` for none. Only for operators.
+     * Maximum size of the tenant's records and events in bytes; `null` for no limit. Only an
+     * operator changes it.
      */
     storageQuota?: number | null;
 };
@@ -5985,115 +9837,376 @@ export type CreateTenantRequestWritable = {
      * Name of the tenant; the slug by default.
      */
     name?: string | null;
+    /**
+     * Settings to change, as a JSON merge patch (RFC 7396). Absent settings stay unchanged, and `null` restores a default.
+     */
     settings?: {
+        /**
+         * Access keys, with which your customers call your API.
+         */
         accessKeys?: {
+            /**
+             * True if users and organizations may have access keys; false by default.
+             */
             enabled?: boolean | null;
+            /**
+             * Maximum and default lifetime of a new access key, in seconds; 365 days by default.
+             */
             maxTtl?: number | null;
         } | null;
+        /**
+         * Origins of the pages that may call the API from a browser (CORS).
+         */
         allowedOrigins?: Array<string> | null;
+        /**
+         * Home page of your application, to which the hosted pages lead back; empty for none.
+         */
         applicationUrl?: string | null;
+        /**
+         * Days for which the audit log keeps events; 90 by default. 0 keeps them for ever.
+         */
         auditRetentionDays?: number | null;
+        /**
+         * Proof of work for registrations and anonymous requests for emails; `off` by default. `adaptive` requires it above 60 such requests a minute.
+         */
         botProtection?: 'off' | 'adaptive' | 'always' | null;
+        /**
+         * Appearance of the hosted pages and of emails.
+         */
         branding?: {
+            /**
+             * HTTPS URL of the logo in dark mode; empty for `logoUrl`.
+             */
             darkLogoUrl?: string | null;
+            /**
+             * HTTPS URL of the icon in the browser's tab; empty for none.
+             */
             faviconUrl?: string | null;
+            /**
+             * HTTPS URL of the logo on pages and in emails; empty for none.
+             */
             logoUrl?: string | null;
+            /**
+             * Colour of buttons and links, as `#rrggbb`; empty for the default.
+             */
             primaryColor?: string | null;
+            /**
+             * URL of your privacy policy, to which the hosted pages link; empty for none.
+             */
             privacyUrl?: string | null;
+            /**
+             * URL of your terms of service, to which the hosted pages link; empty for none.
+             */
             termsUrl?: string | null;
         } | null;
+        /**
+         * True if a registration does not reveal whether the email address has an account; false by default.
+         */
         hideExistingAccounts?: boolean | null;
+        /**
+         * Sessions in which your support staff act as a user.
+         */
         impersonation?: {
+            /**
+             * True if callers with `users:impersonate` may act as users; false by default.
+             */
             enabled?: boolean | null;
         } | null;
+        /**
+         * Lockout of accounts after failed logins.
+         */
         lockout?: {
+            /**
+             * Number of failed logins that lock an account; 5 by default. 0 disables the lockout.
+             */
             attempts?: number | null;
+            /**
+             * Duration of a lockout in seconds; 900 by default.
+             */
             duration?: number | null;
+            /**
+             * Time within which failed logins count, in seconds; 900 by default.
+             */
             window?: number | null;
         } | null;
+        /**
+         * Methods and second factors of logins.
+         */
         login?: {
+            /**
+             * Methods with which users can sign in; all by default.
+             */
             methods?: Array<'password' | 'magicLink' | 'emailCode' | 'passkey' | 'provider'> | null;
+            /**
+             * Rule for second factors; `optional` by default. With `required`, every user needs one.
+             */
             mfa?: 'optional' | 'required' | null;
+            /**
+             * Ids of up to 100 groups whose members need a second factor.
+             */
             mfaGroupIds?: Array<string> | null;
+            /**
+             * True if a login on a new device sends the user an email; false by default.
+             */
             notifyNewDevice?: boolean | null;
+            /**
+             * Days for which a remembered device replaces the second factor; 0 by default.
+             */
             rememberMfaDays?: number | null;
         } | null;
+        /**
+         * True if a magic link or code for an unknown email address creates an account; false by default.
+         */
         magicLinkSignup?: boolean | null;
+        /**
+         * Sender, language and delivery of emails.
+         */
         mail?: {
+            /**
+             * Name of your product, which replaces `Janua` in emails and on pages.
+             */
             brand?: string | null;
+            /**
+             * Sender of the tenant's emails. The default is that of the deployment.
+             */
             from?: string | null;
+            /**
+             * Default language of emails and hosted pages, as a BCP 47 tag; English by default.
+             */
             locale?: string | null;
+            /**
+             * Secret that signs the requests to `webhookUrl`. It is never returned.
+             */
             secret?: string | null;
+            /**
+             * URL of the tenant's own mail server, with its credentials. It is never returned.
+             */
             smtpUrl?: string | null;
+            /**
+             * URL that receives each email, in place of a mail server; empty for none. It needs `secret`.
+             */
             webhookUrl?: string | null;
         } | null;
+        /**
+         * External identity providers by name, such as `google`.
+         */
         oauth?: {
             [key: string]: {
+                /**
+                 * Client id of your application at the provider.
+                 */
                 clientId?: string | null;
+                /**
+                 * Client secret of your application at the provider. It is never returned.
+                 */
                 clientSecret?: string | null;
+                /**
+                 * True if users can sign in with the provider.
+                 */
                 enabled?: boolean | null;
+                /**
+                 * Groups of the provider whose members join a group of the tenant. Each login updates these memberships.
+                 */
                 groupMapping?: Array<{
+                    /**
+                     * Name of the group in the provider's claim. It must match exactly.
+                     */
                     group: string;
+                    /**
+                     * Id of the tenant's group that the user joins.
+                     */
                     groupId: string;
                 }> | null;
+                /**
+                 * Claim with the user's groups, as a name or a dotted path; empty for `groups` and `roles`.
+                 */
                 groupsClaim?: string | null;
+                /**
+                 * Issuer URL for OpenID Connect discovery. A built-in provider needs none.
+                 */
                 issuer?: string | null;
+                /**
+                 * True if ID tokens must contain `nonce`; true by default.
+                 */
                 requireNonce?: boolean | null;
+                /**
+                 * True if an email address without a verification status counts as verified; false by default.
+                 */
                 trustEmail?: boolean | null;
+                /**
+                 * True if logins at the provider meet the rule for second factors; false by default.
+                 */
                 trustMfa?: boolean | null;
+                /**
+                 * Audiences that an ID token may have beside the client id; `*` accepts all.
+                 */
                 trustedAudiences?: Array<string> | null;
             } | null;
         } | null;
+        /**
+         * Policy for the OAuth clients of the tenant.
+         */
         openidProvider?: {
+            /**
+             * True if a client may use the URL of its metadata document as its id; false by default.
+             */
             clientMetadataDocuments?: boolean | null;
+            /**
+             * True if clients may register themselves (RFC 7591); false by default.
+             */
             dynamicRegistration?: boolean | null;
+            /**
+             * Lifetime of offline access from its last refresh, in seconds; 30 days by default.
+             */
             offlineTtl?: number | null;
         } | null;
+        /**
+         * Policy for the organizations of the tenant.
+         */
         organizations?: {
+            /**
+             * Callers who may create organizations: `anyone` (the default), or only your backend (`servers`).
+             */
             creation?: 'anyone' | 'servers' | null;
+            /**
+             * Features that members of every organization may set up.
+             */
             selfService?: Array<'sso' | 'scim' | 'webhooks'> | null;
+            /**
+             * Maximum size of the records of an organization without its own quota, in bytes; 32 MiB by default.
+             */
             storageQuota?: number | null;
         } | null;
+        /**
+         * Requirements for new passwords.
+         */
         passwords?: {
+            /**
+             * True if passwords from known breaches are rejected; false by default.
+             */
             breachCheck?: boolean | null;
+            /**
+             * Minimum number of characters; 8 by default.
+             */
             minLength?: number | null;
+            /**
+             * Minimum strength as a zxcvbn score from 0 to 4; 2 by default.
+             */
             minScore?: number | null;
         } | null;
+        /**
+         * URLs of your applications to which Janua may redirect after a login. Wildcards are not allowed.
+         */
         redirectUrls?: Array<string> | null;
+        /**
+         * Rule for new accounts: `open` to everybody (the default), with `approval`, by `invite` only, or `closed`.
+         */
         registration?: 'open' | 'approval' | 'invite' | 'closed' | null;
+        /**
+         * Email domains with which users can sign up. Set either `allow` or `deny`.
+         */
         registrationDomains?: {
+            /**
+             * The only email domains that are accepted. They do not cover subdomains.
+             */
             allow?: Array<string> | null;
+            /**
+             * Email domains that are rejected. They do not cover subdomains.
+             */
             deny?: Array<string> | null;
         } | null;
+        /**
+         * True if users must verify their email address before they receive a session; false by default.
+         */
         requireVerifiedEmail?: boolean | null;
+        /**
+         * Delivery of the text messages that verify phone numbers.
+         */
         sms?: {
+            /**
+             * Secret that signs the requests to `webhookUrl`. It is never returned.
+             */
             secret?: string | null;
+            /**
+             * URL to which Janua posts each text message; empty if none can be sent.
+             */
             webhookUrl?: string | null;
         } | null;
+        /**
+         * Terms of service that users accept when they sign in.
+         */
         terms?: {
+            /**
+             * Version of the terms that each user must accept; `null` for none.
+             */
             version?: string | null;
         } | null;
+        /**
+         * Lifetimes, signature and claims of session tokens.
+         */
         tokens?: {
+            /**
+             * Lifetime of an access token in seconds. The default is that of the deployment.
+             */
             accessTtl?: number | null;
+            /**
+             * The claim `aud` of access tokens; empty for the issuer.
+             */
             audience?: string | null;
+            /**
+             * Custom claims of the access tokens of sessions.
+             */
             claims?: Array<CustomClaim> | null;
+            /**
+             * Lifetime of a session in seconds. The default is that of the deployment.
+             */
             sessionTtl?: number | null;
+            /**
+             * Signature algorithm of access tokens. A change replaces the signing key.
+             */
             signingAlgorithm?: 'ES256' | 'EdDSA' | 'RS256' | 'HS256' | null;
+            /**
+             * True if each refresh, and each visit of a hosted page, extends the session; false by default.
+             */
             slidingSession?: boolean | null;
         } | null;
+        /**
+         * Usernames, and accounts without an email address.
+         */
         usernames?: {
+            /**
+             * Callers who set usernames: only your backend (`servers`, the default), or also `users` at registration.
+             */
             assignedBy?: 'servers' | 'users' | null;
+            /**
+             * True if your backend, imports and LDAP may create accounts without an email address; false by default.
+             */
             emailOptional?: boolean | null;
         } | null;
+        /**
+         * Configuration of passkeys.
+         */
         webauthn?: {
+            /**
+             * Origins of the pages that may use passkeys.
+             */
             origins?: Array<string> | null;
+            /**
+             * Domain to which passkeys are bound. Existing passkeys stop working if it changes.
+             */
             rpId?: string | null;
+            /**
+             * Name of the site that authenticators display. `mail.brand` replaces the default.
+             */
             rpName?: string | null;
         } | null;
     } | null;
+    /**
+     * Unique short name that is valid as a subdomain. Requests can use it in place of the id.
+     */
     slug: string;
     /**
-     * Maximum of `storageUsed` in bytes.
+     * Maximum size of the tenant's records and events in bytes; no limit by default.
      */
     storageQuota?: number | null;
 };
@@ -6110,10 +10223,25 @@ export type GetWellKnownAuditKeysJsonResponses = {
      * Success
      */
     200: {
+        /**
+         * Public keys that verify the tenant's signatures, as JWKs (RFC 7517).
+         */
         keys: Array<{
+            /**
+             * Signature algorithm that the key is used with.
+             */
             alg: string;
+            /**
+             * Id of the key. A signed token names it in its header `kid`.
+             */
             kid: string;
+            /**
+             * Type of the key, which determines its other members (RFC 7518 §6).
+             */
             kty: string;
+            /**
+             * Always `sig`: the key verifies signatures.
+             */
             use: string;
         }>;
     };
@@ -6133,10 +10261,25 @@ export type GetWellKnownJwksJsonResponses = {
      * Success
      */
     200: {
+        /**
+         * Public keys that verify the tenant's signatures, as JWKs (RFC 7517).
+         */
         keys: Array<{
+            /**
+             * Signature algorithm that the key is used with.
+             */
             alg: string;
+            /**
+             * Id of the key. A signed token names it in its header `kid`.
+             */
             kid: string;
+            /**
+             * Type of the key, which determines its other members (RFC 7518 §6).
+             */
             kty: string;
+            /**
+             * Always `sig`: the key verifies signatures.
+             */
             use: string;
         }>;
     };
@@ -6157,6 +10300,9 @@ export type PostAccessKeysVerifyResponses = {
      */
     200: {
         data: AccessKeyVerification;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6194,6 +10340,9 @@ export type GetAdminAdministratorsResponses = {
      */
     200: {
         data: Administrators;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6213,6 +10362,9 @@ export type PostAdminAdministratorsResponses = {
      */
     201: {
         data: InvitedAdministrator;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6234,7 +10386,13 @@ export type DeleteAdminAdministratorsAdministratorIdResponses = {
      */
     200: {
         data: RemovedAdministrator;
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6256,6 +10414,9 @@ export type PatchAdminAdministratorsAdministratorIdResponses = {
      */
     200: {
         data: Administrator;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6277,6 +10438,9 @@ export type PostAdminAdministratorsAdministratorIdLinkResponses = {
      */
     201: {
         data: AdministratorLink;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6296,6 +10460,9 @@ export type PostAdminAuditEventsResponses = {
      */
     200: {
         data: AuditEvents;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6331,6 +10498,9 @@ export type GetAdminBackupRecoveryKeyResponses = {
      */
     200: {
         data: RecoveryKey;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6350,6 +10520,9 @@ export type PutAdminBackupRecoveryKeyResponses = {
      */
     200: {
         data: RecoveryKey;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6383,6 +10556,9 @@ export type GetAdminBackupsResponses = {
      */
     200: {
         data: Backups;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6402,6 +10578,9 @@ export type GetAdminClusterResponses = {
      */
     200: {
         data: Cluster;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6421,6 +10600,9 @@ export type PatchAdminClusterResponses = {
      */
     200: {
         data: Cluster;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6440,6 +10622,9 @@ export type GetAdminClusterMetricsResponses = {
      */
     200: {
         data: ClusterMetrics;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6460,7 +10645,13 @@ export type DeleteAdminClusterNodesIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6479,7 +10670,13 @@ export type PostAdminClusterRebalanceResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6498,7 +10695,13 @@ export type PostAdminClusterResumeResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6517,7 +10720,13 @@ export type PostAdminClusterTimeResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6537,6 +10746,9 @@ export type GetAdminMailResponses = {
      */
     200: {
         data: MailDelivery;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6556,6 +10768,9 @@ export type PostAdminMailTestResponses = {
      */
     200: {
         data: TestMailResult;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6575,6 +10790,9 @@ export type GetAdminMeResponses = {
      */
     200: {
         data: Administrator;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6594,6 +10812,9 @@ export type GetAdminMePasskeysResponses = {
      */
     200: {
         data: Passkeys;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6614,7 +10835,13 @@ export type DeleteAdminMePasskeysCredentialIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6633,7 +10860,13 @@ export type DeleteAdminMeSessionResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6653,6 +10886,9 @@ export type GetAdminMeSessionsResponses = {
      */
     200: {
         data: OwnSessions;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6673,7 +10909,13 @@ export type DeleteAdminMeSessionsSessionIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6711,6 +10953,9 @@ export type GetAdminOutboxResponses = {
      */
     200: {
         data: Outbox;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6748,6 +10993,9 @@ export type GetAdminTenantsResponses = {
      */
     200: {
         data: Tenants;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6767,6 +11015,9 @@ export type PostAdminTenantsResponses = {
      */
     201: {
         data: TenantWithKeys;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6787,7 +11038,13 @@ export type DeleteAdminTenantsTenantIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6809,6 +11066,9 @@ export type GetAdminTenantsTenantIdResponses = {
      */
     200: {
         data: Tenant;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6830,6 +11090,9 @@ export type PatchAdminTenantsTenantIdResponses = {
      */
     200: {
         data: Tenant;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6851,6 +11114,9 @@ export type PostAdminTenantsTenantIdSigningKeysRevokeResponses = {
      */
     200: {
         data: SigningKey;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6872,6 +11138,9 @@ export type PostAdminTenantsTenantIdSigningKeysRotateResponses = {
      */
     200: {
         data: SigningKey;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6905,6 +11174,9 @@ export type GetApiKeysResponses = {
      */
     200: {
         data: ApiKeys;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6924,6 +11196,9 @@ export type PostApiKeysResponses = {
      */
     201: {
         data: NewKey;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6944,7 +11219,13 @@ export type DeleteApiKeysKeyIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6966,6 +11247,9 @@ export type GetApiKeysKeyIdResponses = {
      */
     200: {
         data: ApiKey;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -6987,6 +11271,9 @@ export type PatchApiKeysKeyIdResponses = {
      */
     200: {
         data: ApiKey;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7008,6 +11295,9 @@ export type PostApiKeysKeyIdRotateResponses = {
      */
     200: {
         data: NewKey;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7036,6 +11326,9 @@ export type GetAuditConsistencyResponses = {
      */
     200: {
         data: ConsistencyProof;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7055,6 +11348,9 @@ export type PostAuditEventsResponses = {
      */
     200: {
         data: AuditEvents;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7090,6 +11386,9 @@ export type GetAuditHeadResponses = {
      */
     200: {
         data: AuditHead;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7114,6 +11413,9 @@ export type GetAuditProofResponses = {
      */
     200: {
         data: EventProof;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7133,6 +11435,9 @@ export type GetAuditVerifyResponses = {
      */
     200: {
         data: AuditVerification;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7152,6 +11457,9 @@ export type PostAuthEmailCodeSendResponses = {
      */
     200: {
         data: SentEmailCode;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7171,6 +11479,9 @@ export type PostAuthEmailCodeVerifyResponses = {
      */
     200: {
         data: LogIn;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7190,6 +11501,9 @@ export type PostAuthLoginResponses = {
      */
     200: {
         data: LogIn;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7209,6 +11523,9 @@ export type PostAuthLoginMfaResponses = {
      */
     200: {
         data: CompletedLogIn;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7228,6 +11545,9 @@ export type PostAuthLoginMfaDisownResponses = {
      */
     200: {
         data: CompletedLogIn;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7247,6 +11567,9 @@ export type PostAuthLoginMfaEnrollResponses = {
      */
     200: {
         data: TotpEnrolment;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7266,6 +11589,9 @@ export type PostAuthLoginTermsResponses = {
      */
     200: {
         data: CompletedLogIn;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7284,7 +11610,13 @@ export type PostAuthLogoutResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7304,6 +11636,9 @@ export type PostAuthMagicLinkSendResponses = {
      */
     200: {
         data: SentLink;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7340,6 +11675,9 @@ export type GetAuthMagicLinkVerifyResponses = {
      */
     200: {
         data: LinkLogIn;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7359,6 +11697,9 @@ export type PostAuthMagicLinkVerifyResponses = {
      */
     200: {
         data: LinkLogIn;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7378,6 +11719,9 @@ export type PostAuthOauthExchangeResponses = {
      */
     200: {
         data: ExchangedLogIn;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7397,6 +11741,9 @@ export type GetAuthOauthProvidersResponses = {
      */
     200: {
         data: ProviderList;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7449,12 +11796,21 @@ export type GetAuthOauthProviderCallbackData = {
         provider: string;
     };
     query: {
+        /**
+         * Authorization code of the provider. Required without `error`.
+         */
         code?: string;
+        /**
+         * Error code of the provider, if it has denied the request.
+         */
         error?: string;
         /**
          * Issuer identifier (RFC 9207).
          */
         iss?: string;
+        /**
+         * The `state` of the authorization request, which identifies the login.
+         */
         state: string;
     };
     url: '/auth/oauth/{provider}/callback';
@@ -7475,6 +11831,9 @@ export type PostAuthOauthProviderCallbackResponses = {
      */
     200: {
         data: FederatedLogIn;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7496,6 +11855,9 @@ export type PostAuthOauthProviderLinkResponses = {
      */
     200: {
         data: StartedLink;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7515,6 +11877,9 @@ export type PostAuthPasskeysAuthenticateBeginResponses = {
      */
     200: {
         data: RequestOptions;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7534,6 +11899,9 @@ export type PostAuthPasskeysAuthenticateCompleteResponses = {
      */
     200: {
         data: PasskeyLogIn;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7553,6 +11921,9 @@ export type PostAuthPasskeysRegisterBeginResponses = {
      */
     200: {
         data: CreationOptions;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7572,6 +11943,9 @@ export type PostAuthPasskeysRegisterCompleteResponses = {
      */
     201: {
         data: Registered;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7590,7 +11964,13 @@ export type PostAuthPasswordForgotResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7610,7 +11990,13 @@ export type PostAuthPasswordResetResponses = {
      */
     200: {
         data: PasswordChanged;
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7630,6 +12016,9 @@ export type PostAuthRefreshResponses = {
      */
     200: {
         data: SessionTokens;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7649,7 +12038,13 @@ export type PostAuthRegisterResponses = {
      */
     201: {
         data: Registration;
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message?: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7698,6 +12093,9 @@ export type PostAuthSsoDiscoverResponses = {
      */
     200: {
         data: Discovered;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7756,7 +12154,13 @@ export type PostAuthVerifyEmailResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7775,7 +12179,13 @@ export type PostAuthVerifyEmailSendResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7795,6 +12205,9 @@ export type PostClaimsPreviewResponses = {
      */
     200: {
         data: ClaimsPreview;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7832,6 +12245,9 @@ export type GetClientsResponses = {
      */
     200: {
         data: Clients;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7851,6 +12267,9 @@ export type PostClientsResponses = {
      */
     201: {
         data: ClientWithSecret;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7871,7 +12290,13 @@ export type DeleteClientsClientIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7893,6 +12318,9 @@ export type GetClientsClientIdResponses = {
      */
     200: {
         data: OAuthClient;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7914,6 +12342,9 @@ export type PatchClientsClientIdResponses = {
      */
     200: {
         data: ClientWithSecret;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7935,6 +12366,9 @@ export type PostClientsClientIdAccessCheckResponses = {
      */
     200: {
         data: AccessCheck;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7970,6 +12404,9 @@ export type GetClientsClientIdGrantsResponses = {
      */
     200: {
         data: Grants;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -7991,6 +12428,9 @@ export type PostClientsClientIdRotateSecretResponses = {
      */
     200: {
         data: ClientSecret;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8061,6 +12501,9 @@ export type GetEventsData = {
          * Maximum number of events.
          */
         limit?: number;
+        /**
+         * Types of events, or patterns such as `user.*`, separated by commas; all by default.
+         */
         types?: string;
     };
     url: '/events';
@@ -8072,6 +12515,9 @@ export type GetEventsResponses = {
      */
     200: {
         data: Events;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8086,6 +12532,9 @@ export type GetEventsStreamData = {
          * Starts behind this sequence number; by default, with the next event. The header `Last-Event-ID` replaces it.
          */
         after?: number;
+        /**
+         * Types of events, or patterns such as `user.*`, separated by commas; all by default.
+         */
         types?: string;
     };
     url: '/events/stream';
@@ -8131,6 +12580,9 @@ export type GetGroupsResponses = {
      */
     200: {
         data: GroupList;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8150,6 +12602,9 @@ export type PostGroupsResponses = {
      */
     201: {
         data: Group;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8170,7 +12625,13 @@ export type DeleteGroupsGroupIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8192,6 +12653,9 @@ export type GetGroupsGroupIdResponses = {
      */
     200: {
         data: Group;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8213,6 +12677,9 @@ export type PatchGroupsGroupIdResponses = {
      */
     200: {
         data: Group;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8248,6 +12715,9 @@ export type GetGroupsGroupIdMembersResponses = {
      */
     200: {
         data: GroupMembers;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8269,7 +12739,13 @@ export type DeleteGroupsGroupIdMembersUserIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8291,7 +12767,13 @@ export type PutGroupsGroupIdMembersUserIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8311,6 +12793,9 @@ export type GetHealthClusterResponses = {
      */
     200: {
         data: ClusterView;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8376,6 +12861,9 @@ export type GetHooksResponses = {
      */
     200: {
         data: Hooks;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8396,7 +12884,13 @@ export type DeleteHooksPointResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8418,6 +12912,9 @@ export type PutHooksPointResponses = {
      */
     200: {
         data: Hook;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8439,6 +12936,9 @@ export type PostHooksPointRotateSecretResponses = {
      */
     200: {
         data: Hook;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8460,6 +12960,9 @@ export type PostHooksPointTestResponses = {
      */
     200: {
         data: HookTest;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8493,6 +12996,9 @@ export type GetLdapConnectionsResponses = {
      */
     200: {
         data: LdapConnections;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8512,6 +13018,9 @@ export type PostLdapConnectionsResponses = {
      */
     201: {
         data: LdapConnection;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8532,7 +13041,13 @@ export type DeleteLdapConnectionsLdapIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8554,6 +13069,9 @@ export type GetLdapConnectionsLdapIdResponses = {
      */
     200: {
         data: LdapConnection;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8575,6 +13093,9 @@ export type PatchLdapConnectionsLdapIdResponses = {
      */
     200: {
         data: LdapConnection;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8610,6 +13131,9 @@ export type GetLdapConnectionsLdapIdRunsResponses = {
      */
     200: {
         data: LdapRuns;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8636,6 +13160,9 @@ export type PostLdapConnectionsLdapIdSyncResponses = {
      */
     202: {
         data: LdapRun;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8657,6 +13184,9 @@ export type PostLdapConnectionsLdapIdTestResponses = {
      */
     200: {
         data: LdapTest;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8756,6 +13286,9 @@ export type GetOrganizationsResponses = {
      */
     200: {
         data: Organizations;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8775,6 +13308,9 @@ export type PostOrganizationsResponses = {
      */
     201: {
         data: CreatedOrganization;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8794,6 +13330,9 @@ export type PostOrganizationsInvitesAcceptResponses = {
      */
     200: {
         data: JoinedOrganization;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8815,6 +13354,9 @@ export type GetOrganizationsInvitesTokenResponses = {
      */
     200: {
         data: ShownInvitation;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8835,7 +13377,13 @@ export type DeleteOrganizationsOrgIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8857,6 +13405,9 @@ export type GetOrganizationsOrgIdResponses = {
      */
     200: {
         data: Organization;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8878,6 +13429,9 @@ export type PatchOrganizationsOrgIdResponses = {
      */
     200: {
         data: Organization;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8899,6 +13453,9 @@ export type PutOrganizationsOrgIdResponses = {
      */
     200: {
         data: Organization;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8934,6 +13491,9 @@ export type GetOrganizationsOrgIdAccessKeysResponses = {
      */
     200: {
         data: AccessKeyList;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8955,6 +13515,9 @@ export type PostOrganizationsOrgIdAccessKeysResponses = {
      */
     201: {
         data: AccessKey;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8976,7 +13539,13 @@ export type DeleteOrganizationsOrgIdAccessKeysAccessKeyIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -8999,6 +13568,9 @@ export type PostOrganizationsOrgIdAccessKeysAccessKeyIdRotateResponses = {
      */
     200: {
         data: AccessKey;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9034,6 +13606,9 @@ export type GetOrganizationsOrgIdConnectionsResponses = {
      */
     200: {
         data: Connections;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9055,6 +13630,9 @@ export type PostOrganizationsOrgIdConnectionsResponses = {
      */
     201: {
         data: Connection;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9076,7 +13654,13 @@ export type DeleteOrganizationsOrgIdConnectionsConnectionIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9099,6 +13683,9 @@ export type GetOrganizationsOrgIdConnectionsConnectionIdResponses = {
      */
     200: {
         data: Connection;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9121,6 +13708,9 @@ export type PatchOrganizationsOrgIdConnectionsConnectionIdResponses = {
      */
     200: {
         data: Connection;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9156,6 +13746,9 @@ export type GetOrganizationsOrgIdDomainsResponses = {
      */
     200: {
         data: Domains;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9177,6 +13770,9 @@ export type PostOrganizationsOrgIdDomainsResponses = {
      */
     201: {
         data: Domain;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9198,7 +13794,13 @@ export type DeleteOrganizationsOrgIdDomainsDomainResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9221,6 +13823,9 @@ export type PostOrganizationsOrgIdDomainsDomainVerifyResponses = {
      */
     200: {
         data: Domain;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9264,6 +13869,9 @@ export type GetOrganizationsOrgIdInvitesResponses = {
      */
     200: {
         data: Invitations;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9285,6 +13893,9 @@ export type PostOrganizationsOrgIdInvitesResponses = {
      */
     201: {
         data: SentInvitation;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9306,7 +13917,13 @@ export type DeleteOrganizationsOrgIdInvitesInviteIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9329,6 +13946,9 @@ export type PostOrganizationsOrgIdInvitesInviteIdResendResponses = {
      */
     200: {
         data: SentInvitation;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9349,7 +13969,13 @@ export type PostOrganizationsOrgIdLeaveResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9393,6 +14019,9 @@ export type GetOrganizationsOrgIdMembersResponses = {
      */
     200: {
         data: Members;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9414,6 +14043,9 @@ export type PostOrganizationsOrgIdMembersResponses = {
      */
     201: {
         data: Member;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9435,7 +14067,13 @@ export type DeleteOrganizationsOrgIdMembersUserIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9458,6 +14096,9 @@ export type GetOrganizationsOrgIdMembersUserIdResponses = {
      */
     200: {
         data: Member;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9494,6 +14135,9 @@ export type GetOrganizationsOrgIdMembersUserIdResourcesResponses = {
      */
     200: {
         data: Resources;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9516,7 +14160,13 @@ export type DeleteOrganizationsOrgIdMembersUserIdResourcesResourceIdResponses = 
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9540,6 +14190,9 @@ export type PutOrganizationsOrgIdMembersUserIdResourcesResourceIdResponses = {
      */
     200: {
         data: Resource;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9562,6 +14215,9 @@ export type PostOrganizationsOrgIdMembersUserIdRoleResponses = {
      */
     200: {
         data: Member;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9583,6 +14239,9 @@ export type GetOrganizationsOrgIdScimResponses = {
      */
     200: {
         data: ScimState;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9603,7 +14262,13 @@ export type DeleteOrganizationsOrgIdScimTokenResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9625,6 +14290,9 @@ export type PostOrganizationsOrgIdScimTokenResponses = {
      */
     201: {
         data: NewScimToken;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9645,7 +14313,13 @@ export type DeleteOrganizationsOrgIdSetupLinksResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9667,6 +14341,9 @@ export type PostOrganizationsOrgIdSetupLinksResponses = {
      */
     201: {
         data: SetupLink;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9688,6 +14365,9 @@ export type PostOrganizationsOrgIdSwitchResponses = {
      */
     200: {
         data: SwitchedSession;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9709,6 +14389,9 @@ export type PostOrganizationsOrgIdTransferResponses = {
      */
     200: {
         data: Organization;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9728,6 +14411,9 @@ export type GetPasskeysResponses = {
      */
     200: {
         data: Passkeys;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9748,7 +14434,13 @@ export type DeletePasskeysCredentialIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9770,6 +14462,9 @@ export type PatchPasskeysCredentialIdResponses = {
      */
     200: {
         data: Passkey;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9789,6 +14484,9 @@ export type GetPermissionsResponses = {
      */
     200: {
         data: PermissionList;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9808,6 +14506,9 @@ export type PostPermissionsResponses = {
      */
     201: {
         data: DefinedPermission;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9828,7 +14529,13 @@ export type DeletePermissionsPermissionIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9850,6 +14557,9 @@ export type PatchPermissionsPermissionIdResponses = {
      */
     200: {
         data: DefinedPermission;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9901,6 +14611,9 @@ export type GetResourceServersResponses = {
      */
     200: {
         data: ResourceServers;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9920,6 +14633,9 @@ export type PostResourceServersResponses = {
      */
     201: {
         data: ResourceServer;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9940,7 +14656,13 @@ export type DeleteResourceServersResourceServerIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9962,6 +14684,9 @@ export type GetResourceServersResourceServerIdResponses = {
      */
     200: {
         data: ResourceServer;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -9983,6 +14708,9 @@ export type PatchResourceServersResourceServerIdResponses = {
      */
     200: {
         data: ResourceServer;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10002,6 +14730,9 @@ export type GetRolesResponses = {
      */
     200: {
         data: Roles;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10021,6 +14752,9 @@ export type PostRolesResponses = {
      */
     201: {
         data: Role;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10041,7 +14775,13 @@ export type DeleteRolesRoleIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10063,6 +14803,9 @@ export type GetRolesRoleIdResponses = {
      */
     200: {
         data: Role;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10084,6 +14827,9 @@ export type PatchRolesRoleIdResponses = {
      */
     200: {
         data: Role;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10105,6 +14851,9 @@ export type PostRolesRoleIdMembersResponses = {
      */
     200: {
         data: Member;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10127,6 +14876,9 @@ export type DeleteRolesRoleIdMembersUserIdResponses = {
      */
     200: {
         data: Member;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10636,6 +15388,9 @@ export type DeleteSessionsResponses = {
      */
     200: {
         data: Revoked;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10655,6 +15410,9 @@ export type GetSessionsResponses = {
      */
     200: {
         data: OwnSessions;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10691,7 +15449,13 @@ export type DeleteSessionsSessionIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10711,6 +15475,9 @@ export type GetTenantResponses = {
      */
     200: {
         data: CurrentTenant;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10730,6 +15497,9 @@ export type PatchTenantResponses = {
      */
     200: {
         data: CurrentTenant;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10749,6 +15519,9 @@ export type GetTenantConfigurationResponses = {
      */
     200: {
         data: ConfigurationDocument;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10781,6 +15554,9 @@ export type PutTenantConfigurationResponses = {
      */
     200: {
         data: ConfigurationPlan;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10800,6 +15576,9 @@ export type PostTenantMailTestResponses = {
      */
     200: {
         data: TestMailResult;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10819,6 +15598,9 @@ export type PostTenantSigningKeysRotateResponses = {
      */
     200: {
         data: SigningKey;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10843,6 +15625,9 @@ export type GetTenantStatsResponses = {
      */
     200: {
         data: TenantStats;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10862,6 +15647,9 @@ export type GetTenantTextsResponses = {
      */
     200: {
         data: LanguageList;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10882,7 +15670,13 @@ export type DeleteTenantTextsLanguageResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10904,6 +15698,9 @@ export type GetTenantTextsLanguageResponses = {
      */
     200: {
         data: Texts;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10925,6 +15722,9 @@ export type PutTenantTextsLanguageResponses = {
      */
     200: {
         data: Texts;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -10945,10 +15745,25 @@ export type GetTenantsTenantIdWellKnownJwksJsonResponses = {
      * Success
      */
     200: {
+        /**
+         * Public keys that verify the tenant's signatures, as JWKs (RFC 7517).
+         */
         keys: Array<{
+            /**
+             * Signature algorithm that the key is used with.
+             */
             alg: string;
+            /**
+             * Id of the key. A signed token names it in its header `kid`.
+             */
             kid: string;
+            /**
+             * Type of the key, which determines its other members (RFC 7518 §6).
+             */
             kty: string;
+            /**
+             * Always `sig`: the key verifies signatures.
+             */
             use: string;
         }>;
     };
@@ -10983,6 +15798,9 @@ export type GetTrustedIssuersResponses = {
      */
     200: {
         data: TrustedIssuers;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11002,6 +15820,9 @@ export type PostTrustedIssuersResponses = {
      */
     201: {
         data: TrustedIssuer;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11022,7 +15843,13 @@ export type DeleteTrustedIssuersIssuerIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11044,6 +15871,9 @@ export type GetTrustedIssuersIssuerIdResponses = {
      */
     200: {
         data: TrustedIssuer;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11065,6 +15895,9 @@ export type PatchTrustedIssuersIssuerIdResponses = {
      */
     200: {
         data: TrustedIssuer;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11092,6 +15925,9 @@ export type GetUsersData = {
          * Exact email address.
          */
         email?: string;
+        /**
+         * True for users with a verified email address, false for all others.
+         */
         emailVerified?: boolean;
         /**
          * Id in another system.
@@ -11135,6 +15971,9 @@ export type GetUsersResponses = {
      */
     200: {
         data: Users;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11154,6 +15993,9 @@ export type PostUsersResponses = {
      */
     201: {
         data: ManagedUser;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11185,6 +16027,9 @@ export type PostUsersImportResponses = {
      */
     200: {
         data: Imported;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11203,7 +16048,13 @@ export type DeleteUsersMeResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11223,6 +16074,9 @@ export type GetUsersMeResponses = {
      */
     200: {
         data: Profile;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11242,6 +16096,9 @@ export type PutUsersMeResponses = {
      */
     200: {
         data: UpdatedProfile;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11275,6 +16132,9 @@ export type GetUsersMeAccessKeysResponses = {
      */
     200: {
         data: AccessKeyList;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11294,6 +16154,9 @@ export type PostUsersMeAccessKeysResponses = {
      */
     201: {
         data: AccessKey;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11314,7 +16177,13 @@ export type DeleteUsersMeAccessKeysAccessKeyIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11336,6 +16205,9 @@ export type PostUsersMeAccessKeysAccessKeyIdRotateResponses = {
      */
     200: {
         data: AccessKey;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11355,7 +16227,13 @@ export type PostUsersMeChangePasswordResponses = {
      */
     200: {
         data: PasswordChanged;
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11375,6 +16253,9 @@ export type GetUsersMeDevicesResponses = {
      */
     200: {
         data: DeviceList;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11395,7 +16276,13 @@ export type DeleteUsersMeDevicesDeviceIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11425,6 +16312,9 @@ export type GetUsersMeExportResponses = {
      */
     200: {
         data: Exported;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11458,6 +16348,9 @@ export type GetUsersMeGrantsResponses = {
      */
     200: {
         data: Grants;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11478,7 +16371,13 @@ export type DeleteUsersMeGrantsGrantIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11512,6 +16411,9 @@ export type GetUsersMeGroupsResponses = {
      */
     200: {
         data: UserGroups;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11531,6 +16433,9 @@ export type GetUsersMeIdentitiesResponses = {
      */
     200: {
         data: IdentityList;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11551,7 +16456,13 @@ export type DeleteUsersMeIdentitiesProviderResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11585,6 +16496,9 @@ export type GetUsersMeInvitationsResponses = {
      */
     200: {
         data: OwnInvitations;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11604,6 +16518,9 @@ export type GetUsersMeMfaResponses = {
      */
     200: {
         data: SecondFactorStatus;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11623,6 +16540,9 @@ export type PostUsersMeMfaBackupCodesResponses = {
      */
     200: {
         data: BackupCodes;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11642,6 +16562,9 @@ export type PostUsersMeMfaStepUpResponses = {
      */
     200: {
         data: SteppedUp;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11660,7 +16583,13 @@ export type DeleteUsersMeMfaTotpResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11680,6 +16609,9 @@ export type PostUsersMeMfaTotpEnrollResponses = {
      */
     200: {
         data: TotpEnrolment;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11699,6 +16631,9 @@ export type PostUsersMeMfaTotpVerifyResponses = {
      */
     200: {
         data: BackupCodes;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11717,7 +16652,13 @@ export type PostUsersMeVerifyEmailConfirmResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11736,7 +16677,13 @@ export type PostUsersMeVerifyEmailSendResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11755,7 +16702,13 @@ export type PostUsersMeVerifyPhoneConfirmResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11774,7 +16727,13 @@ export type PostUsersMeVerifyPhoneSendResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11795,7 +16754,13 @@ export type DeleteUsersUserIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11817,6 +16782,9 @@ export type GetUsersUserIdResponses = {
      */
     200: {
         data: ManagedUser;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11838,6 +16806,9 @@ export type PatchUsersUserIdResponses = {
      */
     200: {
         data: ManagedUser;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11873,6 +16844,9 @@ export type GetUsersUserIdAccessKeysResponses = {
      */
     200: {
         data: AccessKeyList;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11894,6 +16868,9 @@ export type PostUsersUserIdAccessKeysResponses = {
      */
     201: {
         data: AccessKey;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11915,7 +16892,13 @@ export type DeleteUsersUserIdAccessKeysAccessKeyIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11938,6 +16921,9 @@ export type PostUsersUserIdAccessKeysAccessKeyIdRotateResponses = {
      */
     200: {
         data: AccessKey;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11973,6 +16959,9 @@ export type GetUsersUserIdGrantsResponses = {
      */
     200: {
         data: Grants;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -11994,7 +16983,13 @@ export type DeleteUsersUserIdGrantsGrantIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12030,6 +17025,9 @@ export type GetUsersUserIdGroupsResponses = {
      */
     200: {
         data: UserGroups;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12051,6 +17049,9 @@ export type GetUsersUserIdIdentitiesResponses = {
      */
     200: {
         data: IdentityList;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12072,7 +17073,13 @@ export type DeleteUsersUserIdIdentitiesProviderResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12094,6 +17101,9 @@ export type PostUsersUserIdImpersonationsResponses = {
      */
     201: {
         data: ImpersonationLink;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12115,6 +17125,9 @@ export type GetUsersUserIdLoginCheckResponses = {
      */
     200: {
         data: LoginCheck;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12135,7 +17148,13 @@ export type PostUsersUserIdMailsResponses = {
      * Accepted
      */
     202: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12157,6 +17176,9 @@ export type DeleteUsersUserIdMfaResponses = {
      */
     200: {
         data: ManagedUser;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12178,6 +17200,9 @@ export type GetUsersUserIdMfaResponses = {
      */
     200: {
         data: SecondFactorStatus;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12213,6 +17238,9 @@ export type GetUsersUserIdOrganizationsResponses = {
      */
     200: {
         data: Organizations;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12234,6 +17262,9 @@ export type GetUsersUserIdOverviewResponses = {
      */
     200: {
         data: UserOverview;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12255,6 +17286,9 @@ export type GetUsersUserIdPasskeysResponses = {
      */
     200: {
         data: Passkeys;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12276,7 +17310,13 @@ export type DeleteUsersUserIdPasskeysCredentialIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12298,6 +17338,9 @@ export type PostUsersUserIdPasswordLinkResponses = {
      */
     200: {
         data: PasswordLink;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12319,6 +17362,9 @@ export type PostUsersUserIdPermissionsCheckResponses = {
      */
     200: {
         data: CheckedPermissions;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12340,6 +17386,9 @@ export type PostUsersUserIdReactivateResponses = {
      */
     200: {
         data: ManagedUser;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12361,6 +17410,9 @@ export type DeleteUsersUserIdSessionsResponses = {
      */
     200: {
         data: Revoked;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12396,6 +17448,9 @@ export type GetUsersUserIdSessionsResponses = {
      */
     200: {
         data: Sessions;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12417,7 +17472,13 @@ export type DeleteUsersUserIdSessionsSessionIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12439,6 +17500,9 @@ export type PostUsersUserIdSuspendResponses = {
      */
     200: {
         data: ManagedUser;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12460,6 +17524,9 @@ export type PostUsersUserIdUnlockResponses = {
      */
     200: {
         data: ManagedUser;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12493,6 +17560,9 @@ export type GetWebhooksResponses = {
      */
     200: {
         data: Webhooks;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12512,6 +17582,9 @@ export type PostWebhooksResponses = {
      */
     201: {
         data: CreatedWebhook;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12531,6 +17604,9 @@ export type GetWebhooksEventTypesResponses = {
      */
     200: {
         data: EventTypes;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12550,6 +17626,9 @@ export type PostWebhooksVerifyResponses = {
      */
     200: {
         data: Verified;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12570,7 +17649,13 @@ export type DeleteWebhooksWebhookIdResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12592,6 +17677,9 @@ export type GetWebhooksWebhookIdResponses = {
      */
     200: {
         data: Webhook;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12613,6 +17701,9 @@ export type PatchWebhooksWebhookIdResponses = {
      */
     200: {
         data: Webhook;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12634,6 +17725,9 @@ export type PutWebhooksWebhookIdResponses = {
      */
     200: {
         data: Webhook;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12669,6 +17763,9 @@ export type GetWebhooksWebhookIdDeliveriesResponses = {
      */
     200: {
         data: Deliveries;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12690,7 +17787,13 @@ export type PostWebhooksWebhookIdDeliveriesDeliveryIdRedeliverResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12711,7 +17814,13 @@ export type PostWebhooksWebhookIdReplayResponses = {
      * Success
      */
     200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
         message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12733,6 +17842,9 @@ export type PostWebhooksWebhookIdRotateSecretResponses = {
      */
     200: {
         data: CreatedWebhook;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
@@ -12754,6 +17866,9 @@ export type PostWebhooksWebhookIdTestResponses = {
      */
     200: {
         data: Delivery;
+        /**
+         * Always true: the request has succeeded.
+         */
         success: boolean;
     };
 };
