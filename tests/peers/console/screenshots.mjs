@@ -43,10 +43,10 @@ if (directory) {
   await save(image('user'), `users/${data.user.id}`);
   await save(image('cluster'), 'cluster', { colorScheme: 'dark' });
   const signIn = join(ROOT, 'docs/images/sign-in.png');
-  await visitor.page.emulateMedia({ colorScheme: 'light' });
-  await visitor.page.goto(`${node.url}/ui/sign-in?tenant_id=${data.tenant.id}`);
-  await visitor.page.evaluate(() => (document.body.style.fontFamily = '"Liberation Sans", Arial, sans-serif'));
-  await visitor.page.screenshot({ path: signIn });
+  const page = await browser.newPage({ viewport: { width: 1120, height: 700 } });
+  await page.goto(`${node.url}/ui/sign-in?tenant=${data.tenant.id}`);
+  await page.evaluate(() => (document.body.style.fontFamily = '"Liberation Sans", Arial, sans-serif'));
+  await page.screenshot({ path: signIn });
   // 256 colours need a third of the bytes.
   const images = ['overview', 'users', 'user', 'cluster'].map(image);
   execFileSync('pngquant', ['--force', '--nofs', '--ext', '.png', signIn, ...images]);
