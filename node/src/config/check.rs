@@ -284,11 +284,12 @@ pub fn warnings(config: &Config, inputs: &[Input]) -> Vec<String> {
         warnings.push(format!("requests without a key are accepted for the tenant {tenant}, although {url} is not a loopback address: clear tenancy.default_tenant to reject them"));
     }
     let port = config.http.listen.port();
-    if config.http.public_url.as_str() == "http://localhost:3000"
-        && ![0, 3000].contains(&port)
-        && config.cluster.join.is_empty()
-    {
-        warnings.push(format!("links and tokens name http://localhost:3000, but the node listens on port {port}: set http.public_url, such as --public-url http://localhost:{port}"));
+    if config.http.public_url.as_str() == "http://localhost:3000" && ![0, 3000].contains(&port) {
+        warnings.push(if config.cluster.join.is_empty() {
+            format!("links and tokens name http://localhost:3000, but the node listens on port {port}: set http.public_url, such as --public-url http://localhost:{port}")
+        } else {
+            "links and tokens name http://localhost:3000: if the first node of the cluster printed another URL, pass it as --public-url, or the nodes reject each other's tokens".into()
+        });
     }
     let is_encrypted = config.storage.key_file.is_some() || config.storage.key_secret.is_some();
     if !is_encrypted && !data_dir::is_trial(&config.node.data_dir) {

@@ -348,6 +348,8 @@ fn start_up_warns_about_an_open_tenant_and_an_unencrypted_key() {
     )
     .unwrap();
     assert!(super::warnings(&moved, &[])[0].ends_with("--public-url http://localhost:4000"));
+    let joining = "[http]\nlisten = \"127.0.0.1:4000\"\n[cluster]\njoin = [\"a:7000\"]";
+    assert!(super::warnings(&load_text(joining, &[], &[]).unwrap(), &[])[0].contains("first node"));
     let open = load_text("[http]\npublic_url = \"https://id.example.com\"", &[], &[]).unwrap();
     assert!(super::warnings(&open, &[])[0].contains("requests without a key are accepted"));
     let closed = "[http]\npublic_url = \"https://id.example.com\"\n[tenancy]\ndefault_tenant = \"\"\n\

@@ -64,8 +64,11 @@ impl ClusterPort {
         clock: Arc<NodeClock>,
     ) -> Result<Self, Error> {
         let address = config.cluster.listen;
-        let taken =
-            |error| failed(format!("{address} cannot be listened on: {error} (cluster.listen)"));
+        let taken = |error| {
+            failed(format!(
+                "{address} cannot be listened on: {error}; choose another port, such as --set cluster.listen=127.0.0.1:7001"
+            ))
+        };
         let listener = TcpListener::bind(address).map_err(taken)?;
         let bound = listener.local_addr().map_err(taken)?;
         let advertised = config.cluster.advertise.clone();

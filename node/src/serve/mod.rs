@@ -53,8 +53,9 @@ pub(crate) async fn start(builder: Builder, config: Config) -> Result<Node, Erro
     settings.trial_token = builder.trial_token;
     // Bind the ports first: a second process must fail before it touches the data directory.
     let (public, http_address) =
-        listen(Some(config.http.listen).filter(|_| builder.listens)).await?;
-    let (admin, admin_address) = listen(config.http.admin_listen).await?;
+        listen(Some(config.http.listen).filter(|_| builder.listens), "--port or http.listen")
+            .await?;
+    let (admin, admin_address) = listen(config.http.admin_listen, "http.admin_listen").await?;
     let http_address = http_address.unwrap_or(config.http.listen);
     let clock = SystemClock::default();
     let port =
@@ -93,9 +94,14 @@ pub(crate) async fn start(builder: Builder, config: Config) -> Result<Node, Erro
 /// Binds an optional listener, and returns it with its actual address.
 async fn listen(
     address: Option<SocketAddr>,
+    setting: &str,
 ) -> Result<(Option<TcpListener>, Option<SocketAddr>), Error> {
     let Some(address) = address else { return Ok((None, None)) };
-    let unusable = |error| failed(format!("{address} cannot be listened on: {error}"));
+    let unusable = |error| {
+        failed(format!(
+            "{address} cannot be listened on: {error}; choose another port with {setting}"
+        ))
+    };
     let listener = TcpListener::bind(address).await.map_err(unusable)?;
     let bound = listener.local_addr().map_err(unusable)?;
     Ok((Some(listener), Some(bound)))

@@ -17,7 +17,7 @@ use tokio_rustls::TlsConnector;
 use url::Url;
 
 const NOT_PERMITTED: &str = "must have a public IP address. For a private one, add its network to \
-    outbound.ldap_networks in the configuration file of each node";
+    outbound.ldap_networks in the configuration file of each node, or with `janua serve --set`";
 
 /// The IP addresses that directories may have, besides the public ones.
 #[derive(Debug, Clone, Default)]

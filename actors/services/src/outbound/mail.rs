@@ -16,7 +16,7 @@ use crate::smtp::{Mail, Relay, SmtpError};
 const DELIVERY: Duration = Duration::from_secs(30);
 
 const RULE: &str = "must require TLS and have a public IP address. For any other server, add its network to \
-    outbound.allowed_networks in the configuration file of each node";
+    outbound.allowed_networks in the configuration file of each node, or with `janua serve --set`";
 
 impl Outbound {
     /// Checks the present addresses of a tenant's mail server.

@@ -31,7 +31,7 @@ const PRIVATE_DOMAINS: &str = "arpa cluster consul corp docker domain home inter
 /// The rule that a rejected URL breaks.
 const RULE: &str = "must be an https URL with a public IP address. A secret key or an administrator may \
     also set a private one, once the operator has added its network to outbound.allowed_networks in the \
-    configuration file of each node";
+    configuration file of each node, or with `janua serve --set`";
 
 /// The reason for a connection that was not opened.
 const NO_ADDRESS: &str = "the name has no public address for https, and none that outbound.allowed_networks \

@@ -189,7 +189,8 @@ pub struct Settings {
     /// Address and port of the console, /admin and /metrics [http.admin_listen; default: as --listen]
     #[arg(long, value_name = "ADDR")]
     admin_listen: Option<String>,
-    /// Public URL of the cluster [http.public_url; default: http://localhost, with the port of --listen]
+    /// Public URL, the same on all nodes [http.public_url; default: http://localhost with the port of --listen,
+    /// or with 3000 if cluster.join or cluster.secret is set]
     #[arg(long, value_name = "URL")]
     public_url: Option<String>,
     /// Log level [log.level; default: info]
@@ -252,8 +253,9 @@ impl Settings {
 /// Returns the failure for a subcommand that other servers have, with the name that it has here.
 pub fn suggest_command(given: &str) -> Option<Failure> {
     let meant = match given {
-        "start" | "start-dev" | "run" => "`janua serve`, or `janua serve --dev` for a trial",
+        "start" | "start-dev" | "run" | "dev" => "`janua serve`, or `janua serve --dev` for a trial",
         "status" => "`janua cluster status`, or `janua health` for one node",
+        "stop" => "Ctrl-C or SIGTERM to stop a node",
         "version" => "`janua --version`",
         _ => return None,
     };
