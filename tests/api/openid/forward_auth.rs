@@ -134,12 +134,26 @@ async fn identity_headers_are_validated_encoded_and_bounded() {
         json!({ "headers": { "Remote-User": "'a'" } }),
         json!({ "headers": { "X-A_B": "'a'" } }),
         json!({ "headers": { "X-Accel-Redirect": "'a'" } }),
+        json!({ "headers": { "X-Tenant-ID": "'a'" } }),
         json!({ "headers": { "X-A": "'a'", "x-a": "'b'" } }),
         json!({ "headers": { "X-A": "user.metadata.role" } }),
     ] {
         change(&node, &site, json!({ "forwardAuth": invalid })).await.expect_http(400);
     }
     change(&node, &site, json!({ "firstParty": false })).await.expect_http(400);
+}
+
+#[tokio::test]
+async fn a_visitor_sends_no_identity_header_in_any_spelling() {
+    let node = Node::prepare().start().await;
+    let fields = json!({ "forwardAuth": { "headers": { "X-Role": "null" } } });
+    let site = ProxiedSite::create(&node, fields).await;
+    let cookie = site.log_in(&mut node.signed_in(&node.register("ada").await).await).await;
+    for name in ["Remote-Groups", "REMOTE-USER", "Remote.Email", "X-Role", "x_role"] {
+        site.check("/", &cookie, &[]).await.expect_http(200);
+        site.check("/", &cookie, &[(name, "admins")]).await.expect_http(400);
+    }
+    site.check("/", &cookie, &[("Remote-Addr", "a"), ("X-Roles", "a")]).await.expect_http(200);
 }
 
 #[tokio::test]

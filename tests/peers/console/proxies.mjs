@@ -127,9 +127,11 @@ test('forward authentication', async (t) => {
     });
 
     await t.test(`${proxy}: no forged identity header arrives`, async () => {
-      const headers = { 'Remote-User': 'forged', 'Remote-Name': 'forged', 'X-Role': 'forged', 'X-Tenant-ID': 'other' };
-      assert.equal(await send('/replaced', { headers }), 200);
-      assert.ok(!received.get('/replaced')['remote-name']);
+      for (const name of ['Remote-User', 'Remote-Name', 'X-Role'])
+        assert.equal(await send('/forged', { headers: { [name]: 'forged' } }), proxy === 'nginx' ? 500 : 400);
+      const headers = { 'X-Tenant-ID': 'other' };
+      assert.equal(await send('/honest', { headers }), 200);
+      assert.ok(!received.get('/honest')['remote-name']);
       // nginx drops such a header itself.
       assert.equal(await send('/merged', { headers: { Remote_User: 'forged' } }), proxy === 'nginx' ? 200 : 400);
       for (const method of ['GET', 'POST', 'OPTIONS'])

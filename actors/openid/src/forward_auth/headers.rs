@@ -75,13 +75,11 @@ impl ProxiedSite {
         STANDARD.iter().map(HeaderName::as_str).chain(own)
     }
 
-    /// True for another spelling of an identity header, such as `Remote_User`. CGI-style servers merge the two.
-    pub fn is_imitated_by(&self, sent: &HeaderName) -> bool {
-        let is_other = |letter: char| !letter.is_ascii_alphanumeric() && letter != '-';
-        sent.as_str().contains(is_other) && {
-            let merged = sent.as_str().replace(is_other, "-");
-            self.header_names().any(|name| name.eq_ignore_ascii_case(&merged))
-        }
+    /// True for an identity header in any spelling, such as `Remote_User`. CGI-style servers merge the spellings.
+    pub fn is_identity_header(&self, sent: &HeaderName) -> bool {
+        let fold =
+            |byte: u8| if byte.is_ascii_alphanumeric() { byte.to_ascii_lowercase() } else { b'-' };
+        self.header_names().any(|name| name.bytes().map(fold).eq(sent.as_str().bytes().map(fold)))
     }
 
     pub(super) async fn headers(

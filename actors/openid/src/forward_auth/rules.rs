@@ -12,10 +12,10 @@ const MAX_ORIGIN_BYTES: usize = 255;
 const MAX_HEADERS: usize = 20;
 const MAX_NAME_BYTES: usize = 64;
 
-/// Headers that Janua sets itself, or on which proxies act. A name that ends with `-` is a prefix.
+/// Headers that Janua or proxies set, remove or act on. A name that ends with `-` is a prefix.
 const RESERVED: &str = "x-janua- x-ratelimit- x-accel- x-request-id x-frame-options \
     x-content-type-options x-forwarded-for x-forwarded-host x-forwarded-proto x-forwarded-uri \
-    x-forwarded-method";
+    x-forwarded-method x-forwarded-port x-forwarded-server x-real-ip x-tenant-id x-api-key";
 
 /// True for an origin in the form that browsers send. Proxies receive it in their configuration.
 fn is_origin(text: &str) -> bool {

@@ -57,7 +57,8 @@ async fn check(call: Call, _: Empty) -> Result<Raw, Error> {
         Some(family) => site.check(family, address).await?,
         None => CookieCheck::Ended,
     };
-    if let Some(name) = headers.keys().find(|name| site.is_imitated_by(name)) {
+    // Decision: some proxies keep the visitor's value if ours is empty, such as Caddy 2.10 to 2.11.1.
+    if let Some(name) = headers.keys().find(|name| site.is_identity_header(name)) {
         return Err(Error::invalid(vec![Detail::new(
             name.as_str(),
             "imitates an identity header",
