@@ -9,7 +9,7 @@ use std::collections::HashSet;
 
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::view::View;
-use janua_state::identity::groups::{Scope, claim_value};
+use janua_state::identity::groups::{Scope, claim_value, claim_value_with};
 use janua_state::identity::organizations::access::SessionRequest;
 use janua_state::identity::organizations::{Admission, Member, access};
 use janua_state::identity::roles::{Role, RoleId, SystemRole};
@@ -45,8 +45,10 @@ pub struct Groups {
 }
 
 /// Encodes a name that an organization has chosen. Returns `None` for a name that is left out.
+///
+/// Invariant: the result has no white space. Some applications split there, so `x admins` would pass for `admins`.
 fn encode_name(name: &str) -> Option<String> {
-    claim_value(name).filter(|_| !SystemRole::reserves(name))
+    claim_value_with(name, char::is_whitespace).filter(|_| !SystemRole::reserves(name))
 }
 
 /// A list that is being read.
@@ -133,6 +135,10 @@ impl LiveFamily {
             {
                 list.push(name);
             }
+            // Decision: applications behind a proxy parse the header loosely, so it has no value of a stranger.
+            if self.authorization.is_for_cookie {
+                return Ok(list.groups);
+            }
         }
         let members = self.accepted_memberships(view, now)?;
         for member in &members {
@@ -183,7 +189,8 @@ mod tests {
     #[test]
     fn a_name_neither_splits_nor_imitates_a_system_role() {
         let encoded = encode_name("é ,;:|%\"\\\n\u{85}");
-        assert_eq!(encoded.as_deref(), Some("é %2C%3B%3A%7C%25%22%5C%0A%C2%85"));
+        assert_eq!(encoded.as_deref(), Some("é%20%2C%3B%3A%7C%25%22%5C%0A%C2%85"));
+        assert_eq!(encode_name("x\u{2003}admins").as_deref(), Some("x%E2%80%83admins"));
         for name in ["admin", " OWNER\t", "\u{a0}Viewer", "admın", &"é".repeat(129)] {
             assert_eq!(encode_name(name), None, "{name}");
         }

@@ -220,6 +220,27 @@ async fn only_the_settings_of_the_client_give_its_headers_an_organization() {
 }
 
 #[tokio::test]
+async fn an_organization_adds_groups_only_at_its_own_client_and_without_spaces() {
+    let node = Node::prepare().start().await;
+    let ada = node.register_verified("ada").await;
+    let own = ada.session.creates_organization("Own").await;
+    let role = json!({ "name": "x admins", "permissions": ["content:read"] });
+    let role = ada.session.post("/roles", role).await.expect_ok(201).text_of("id");
+    ada.session.post(&format!("/roles/{role}/members"), json!({ "userId": ada.id })).await;
+    group_of(&node, "Wiki staff", &ada).await;
+    let mut browser = node.signed_in(&ada).await;
+    for (fields, groups) in [
+        (json!({}), "Wiki staff"),
+        (json!({ "defaultScopes": ["organization"] }), "Wiki staff"),
+        (json!({ "organizationId": own }), "owner,x%2520admins"),
+    ] {
+        let site = ProxiedSite::create(&node, fields).await;
+        let cookie = site.log_in(&mut browser).await;
+        assert_eq!(site.check("/", &cookie, &[]).await.header("remote-groups"), groups);
+    }
+}
+
+#[tokio::test]
 async fn an_ended_cookie_does_not_use_up_the_limit_of_its_user() {
     let node = Node::with("limits.oauth", "20/hour").start().await;
     let (ada, site) = (node.register("ada").await, ProxiedSite::create(&node, json!({})).await);

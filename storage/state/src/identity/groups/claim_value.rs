@@ -8,12 +8,17 @@ const SEPARATORS: &str = ",;:|%\"\\";
 
 /// Encodes a name. Returns `None` for a name that is left out.
 pub fn claim_value(name: &str) -> Option<String> {
+    claim_value_with(name, |_| false)
+}
+
+/// Encodes a name as [`claim_value`] does, with further separators.
+pub fn claim_value_with(name: &str, is_separator: fn(char) -> bool) -> Option<String> {
     if name.is_empty() || name.len() > MAX_NAME_BYTES {
         return None;
     }
     let mut encoded = String::with_capacity(name.len());
     for character in name.chars() {
-        if character.is_control() || SEPARATORS.contains(character) {
+        if character.is_control() || SEPARATORS.contains(character) || is_separator(character) {
             for byte in character.encode_utf8(&mut [0; 4]).bytes() {
                 encoded.push_str(&format!("%{byte:02X}"));
             }
