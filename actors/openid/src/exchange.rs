@@ -108,12 +108,7 @@ impl Provider {
         else {
             return Ok(None);
         };
-        let (settings, profile) = (&exchange.client.settings, &user.profile);
-        let username = settings.username.of(profile);
-        let is_unverified = !profile.email_verified && profile.email.as_ref() == Some(&username);
-        if !(settings.requires_verified_email && is_unverified) {
-            claims.set("username", username);
-        }
+        claims.set("username", exchange.client.settings.username.of(&user.profile));
         claims.set("act", json!(token.act));
         Ok(Some((claims, exchange.scopes)))
     }

@@ -13,7 +13,7 @@ use janua_state::frame::event::PendingEvent;
 use janua_state::frame::snapshot::Snapshot;
 use janua_state::frame::view::View;
 use janua_state::identity::groups::{Group, GroupId, Scope};
-use janua_state::identity::organizations::access::allows_address;
+use janua_state::identity::organizations::access::{self, SessionRequest, allows_address};
 use janua_state::identity::organizations::{Member, Organization};
 use janua_state::identity::sessions::{Method, Session};
 use janua_state::identity::users::{Status, User};
@@ -92,6 +92,12 @@ pub(crate) fn login_address(session: &Session) -> Option<IpAddr> {
 }
 
 impl Authorization {
+    /// The login at the time of the approval.
+    pub(crate) fn applicant<'a>(&'a self, account: Option<&'a User>) -> Applicant<'a> {
+        let addresses = [self.login_address, self.address];
+        Applicant { user: self.user, account, methods: &self.methods, addresses }
+    }
+
     /// The reason for which a client no longer admits this login.
     pub(crate) fn refusal(
         &self,
@@ -99,9 +105,7 @@ impl Authorization {
         client: &Client,
         account: Option<&User>,
     ) -> Result<Option<AccessReason>, StorageError> {
-        let addresses = [self.login_address, self.address];
-        let applicant = Applicant { user: self.user, account, methods: &self.methods, addresses };
-        client.settings.access.refusal(view, applicant)
+        client.settings.access.refusal(view, self.applicant(account))
     }
 
     /// True if a client still admits this login, under the same `sub`. Another user may have received the former one.
@@ -272,6 +276,35 @@ fn allows_impersonation(
 }
 
 impl Client {
+    /// Checks that the client admits a login, in the organization of a request. Returns the membership there.
+    ///
+    /// Invariant: a client receives the tokens of a user only after this check, by an approval or by an exchange.
+    pub(crate) fn admit(
+        &self,
+        view: &View<'_>,
+        user: &User,
+        applicant: Applicant<'_>,
+        request: SessionRequest<'_>,
+        organization: Option<OrganizationId>,
+    ) -> Result<Option<Member>, ApplyError> {
+        let settings = &self.settings;
+        let restriction = access::restriction(view, applicant.user, request.session.connection)?;
+        if restriction.is_some() && restriction != settings.organization {
+            return Err(Rejection::RestrictedSession.into());
+        }
+        if settings.organization.is_some() && organization != settings.organization {
+            return Err(Rejection::OrganizationNotFound.into());
+        }
+        let member =
+            organization.map(|id| access::authorize(view, id, request, None)).transpose()?;
+        if (settings.requires_verified_email && !user.owner_verified)
+            || settings.access.refusal(view, applicant)?.is_some()
+        {
+            return Err(Rejection::InsufficientPermissions.into());
+        }
+        Ok(member)
+    }
+
     /// Checks the conditions that do not depend on a login.
     pub fn check_user(&self, view: &View<'_>, user: &User) -> Result<AccessReason, StorageError> {
         match self.settings.organization {

@@ -9,7 +9,7 @@ use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::view::View;
-use janua_state::identity::organizations::access::{self, SessionRequest};
+use janua_state::identity::organizations::access::SessionRequest;
 use janua_state::identity::organizations::domain_access::{Addition, DomainAccess};
 use janua_state::identity::sessions::{Method, Session};
 use serde::{Deserialize, Serialize};
@@ -137,23 +137,10 @@ impl Approval {
             ClientRef::Document(client) => *client,
         };
         let settings = &client.settings;
-        let restriction = access::restriction(&view, session.user, session.connection)?;
-        if restriction.is_some() && restriction != settings.organization {
-            return Err(Rejection::RestrictedSession.into());
-        }
         let organization = self.organization.or(settings.organization);
-        if settings.organization.is_some() && organization != settings.organization {
-            return Err(Rejection::OrganizationNotFound.into());
-        }
         let request = SessionRequest { session: &session, address: self.address, now };
-        let member =
-            organization.map(|id| access::authorize(&view, id, request, None)).transpose()?;
-        if settings.requires_verified_email && !context.user()?.owner_verified {
-            return Err(Rejection::InsufficientPermissions.into());
-        }
-        if settings.access.refusal(&view, Applicant::of(&session, self.address))?.is_some() {
-            return Err(Rejection::InsufficientPermissions.into());
-        }
+        let applicant = Applicant::of(&session, self.address);
+        let member = client.admit(&view, &context.user()?, applicant, request, organization)?;
         let earlier = view.get::<Grant>((session.user, client.id))?;
         let is_granted = earlier.is_some_and(|grant| grant.covers(&self.access, organization));
         if !(self.has_consented || settings.is_first_party || is_granted) {

@@ -5,7 +5,9 @@
 use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
+use janua_state::frame::command::ApplyError;
 use janua_state::frame::view::View;
+use janua_state::identity::organizations::access::SessionRequest;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -148,19 +150,22 @@ impl Exchange {
 }
 
 impl LiveFamily {
-    /// True if `access` and `organizationId` of an acting client admit the login.
+    /// True if an acting client admits the login.
     fn is_admitted_by(
         &self,
         view: &View<'_>,
         client: &Client,
         now: Timestamp,
     ) -> Result<bool, StorageError> {
-        if let Some(only) = client.settings.organization
-            && (self.authorization.membership.is_some_and(|(named, _)| named != only)
-                || self.accepted_member_of(view, only, now)?.is_none())
-        {
-            return Ok(false);
+        let (login, session) = (&self.authorization, self.login());
+        let request = SessionRequest { session: &session, address: login.address, now };
+        // The client of an organization accepts no token that names another one.
+        let named = login.membership.map(|(id, _)| id);
+        let organization = client.settings.organization.map(|only| named.unwrap_or(only));
+        let applicant = login.applicant(Some(&self.user));
+        match client.admit(view, &self.user, applicant, request, organization) {
+            Err(ApplyError::Storage(error)) => Err(error),
+            admitted => Ok(admitted.is_ok()),
         }
-        Ok(self.authorization.refusal(view, client, Some(&self.user))?.is_none())
     }
 }

@@ -111,16 +111,6 @@ impl LiveFamily {
         now: Timestamp,
     ) -> Result<Option<Member>, StorageError> {
         let Some((organization, _)) = self.authorization.membership else { return Ok(None) };
-        self.accepted_member_of(view, organization, now)
-    }
-
-    /// The membership in any organization, under the same condition.
-    pub(crate) fn accepted_member_of(
-        &self,
-        view: &View<'_>,
-        organization: OrganizationId,
-        now: Timestamp,
-    ) -> Result<Option<Member>, StorageError> {
         let session = self.login();
         let request =
             SessionRequest { session: &session, address: self.authorization.address, now };

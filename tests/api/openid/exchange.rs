@@ -182,18 +182,19 @@ async fn a_chain_of_exchanges_ends_for_good_with_a_right_of_any_acting_client() 
 }
 
 #[tokio::test]
-async fn a_client_that_requires_a_verified_address_passes_on_no_other_one() {
+async fn a_client_that_requires_a_verified_address_exchanges_no_token_of_another_user() {
     let mut scene = Scene::start().await;
-    let subject = scene.subject().await;
+    let unverified = scene.subject().await;
+    scene.browser = scene.node.signed_in(&scene.node.register_verified("bob").await).await;
+    let verified = scene.subject().await;
     let Scene { node, agent, .. } = &scene;
-    for is_required in [false, true] {
-        let change = json!({ "requireVerifiedEmail": is_required });
-        node.manage(Method::PATCH, &format!("/clients/{}", agent.id), change).await.expect_ok(200);
-        let token = exchanged(agent, &subject).await;
-        let described = agent.post("introspect", &[("token", &token)]).await.body;
-        assert_eq!(described["active"], true);
-        assert_eq!(described.to_string().contains('@'), !is_required, "{described}");
-    }
+    let earlier = exchanged(agent, &unverified).await;
+    assert!(agent.is_active(&earlier).await);
+    let change = json!({ "requireVerifiedEmail": true });
+    node.manage(Method::PATCH, &format!("/clients/{}", agent.id), change).await.expect_ok(200);
+    agent.exchange(&unverified, API).await.expect_oauth_error(400, "invalid_request");
+    assert!(!agent.is_active(&earlier).await);
+    assert!(agent.is_active(&exchanged(agent, &verified).await).await);
 }
 
 #[tokio::test]

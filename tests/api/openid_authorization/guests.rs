@@ -3,6 +3,7 @@
 use janua_tests::customers::Customer;
 use janua_tests::issuer::Issuer;
 use janua_tests::node::answer;
+use janua_tests::oauth_client::{EXCHANGE_GRANT, OAuthClient};
 use janua_tests::{Node, User};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -101,6 +102,27 @@ async fn the_tokens_of_a_restricted_login_name_the_organization_or_are_denied() 
     configure(&node, &acme, json!({ "allowedIpRanges": [] })).await;
     assert_eq!(introspect().await, [false, false]);
     assert_eq!(client.post("token", &refresh).await.body["error"], "invalid_grant");
+}
+
+#[tokio::test]
+async fn only_a_client_of_the_organization_exchanges_the_token_of_a_restricted_login() {
+    const API: &str = "https://api.example";
+
+    let Scene { node, acme, mut tab, restricted: (client, _), .. } = Scene::new().await;
+    let server = json!({ "name": "API", "identifier": API });
+    node.manage(Method::POST, "/resource-servers", server).await.expect_ok(201);
+    let change = json!({ "resources": [{ "identifier": API }] });
+    node.manage(Method::PATCH, &format!("/clients/{}", client.id), change).await.expect_ok(200);
+    let tokens = client.tokens(&mut tab, &[("resource", API)]).await;
+    for (organization, status) in [(Value::Null, 400), (json!(acme.id), 200)] {
+        let fields = json!({
+            "grantTypes": [EXCHANGE_GRANT], "exchanges": [{ "from": API, "to": API }],
+            "organizationId": organization,
+        });
+        let agent = OAuthClient::create(&node, fields).await;
+        let response = agent.exchange(tokens.get("access_token"), API).await;
+        assert_eq!(response.status, status, "{}", response.text);
+    }
 }
 
 #[tokio::test]
