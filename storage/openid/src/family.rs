@@ -152,7 +152,6 @@ impl NewFamily {
         }
         let mut live = checked?;
         context.act_in(&live.session);
-        live.require_renewable(&context.view())?;
         require_same_resource(live.resource.as_ref(), self.resource.as_deref())?;
         let issuance = live.issue(context, self.id, live.scopes())?;
 
@@ -198,7 +197,7 @@ impl Family {
 
     /// Reads the records on which the family depends, and fails if it has ended.
     pub fn live(&self, view: &View<'_>, now: Timestamp) -> Result<LiveFamily, Failure> {
-        self.check_at(view, None, None, now)
+        self.live_at(view, None, None, now)
     }
 
     /// Ends the family, and its session if it has one of its own.

@@ -51,7 +51,8 @@ impl Family {
         Authorization { address, ..self.authorization.clone() }
     }
 
-    pub(crate) fn check_at(
+    /// Checks one use of the family. `client` is the stored client, if the same request has read it.
+    pub fn live_at(
         &self,
         view: &View<'_>,
         client: Option<&Arc<Client>>,
@@ -62,20 +63,6 @@ impl Family {
             return Err(Denial::Ended.into());
         }
         self.authorization_at(address).check(view, self.session_key().1, client, now)
-    }
-
-    /// Checks one use of the cookie. No refresh ever follows, so the rules of a refresh apply too. `client` is the
-    /// stored client, if the same request has read it.
-    pub fn live_at(
-        &self,
-        view: &View<'_>,
-        client: Option<&Arc<Client>>,
-        address: Option<IpAddr>,
-        now: Timestamp,
-    ) -> Result<LiveFamily, Failure> {
-        let live = self.check_at(view, client, address, now)?;
-        live.require_renewable(view)?;
-        Ok(live)
     }
 
     /// True if the browser is still signed in, and the access rule denies it.

@@ -90,6 +90,8 @@ impl Authorization {
             resource,
             restriction,
         };
+        // The user may have come under a rule since the login, such as by a group of `login.mfaGroupIds`.
+        live.login().require_login_rules(view)?;
         // The client of an organization admits its users without reading a claim.
         if only.is_some() {
             live.accepted_member(view, now)?.ok_or(Denial::Ended)?;
@@ -124,11 +126,6 @@ impl LiveFamily {
     pub fn allows_refresh(&self) -> bool {
         !self.authorization.is_for_cookie
             && self.client.has_kept_grant_type(GrantType::RefreshToken, self.authorization.epochs)
-    }
-
-    /// Checks that the session may receive further tokens. [`Authorization::check`] has found that it continues.
-    pub(crate) fn require_renewable(&self, view: &View<'_>) -> Result<(), Failure> {
-        Ok(self.login().require_login_rules(view)?)
     }
 
     /// The scopes that the client has been allowed since the authorization.

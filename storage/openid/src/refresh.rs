@@ -63,7 +63,6 @@ impl Family {
     /// Reads the records on which the family depends, if it may receive further tokens.
     fn renewable(&self, view: &View<'_>, now: Timestamp) -> Result<LiveFamily, Failure> {
         let live = self.live(view, now)?;
-        live.require_renewable(view)?;
         if live.allows_refresh() { Ok(live) } else { Err(Denial::Ended.into()) }
     }
 

@@ -49,6 +49,33 @@ async fn an_organization_chooses_no_name_with_foreign_authority() {
 }
 
 #[tokio::test]
+async fn a_login_without_a_second_factor_never_shows_a_group_that_requires_one() {
+    let node = Node::start().await;
+    let create = async |name: &str| {
+        node.manage(Method::POST, "/groups", json!({ "name": name })).await.text_of("id")
+    };
+    let (staff, admins) = (create("staff").await, create("admins").await);
+    node.configure(json!({ "login": { "mfaGroupIds": [admins] } })).await;
+    let client = OAuthClient::create(&node, json!({})).await;
+    for (name, is_introspected) in [("alice", false), ("bob", true)] {
+        let user = node.register_verified(name).await;
+        let tokens = client.tokens(&mut node.signed_in(&user).await, "openid groups").await;
+        let token = tokens.member("access_token");
+        for (group, expected) in [(&staff, json!(["staff"])), (&admins, Value::Null)] {
+            let membership = format!("/groups/{group}/members/{}", user.id);
+            node.manage(Method::PUT, &membership, Value::Null).await;
+            let response = if is_introspected {
+                client.post("introspect", &[("token", token)]).await
+            } else {
+                client.userinfo(token).await
+            };
+            assert_eq!(response.body["groups"], expected, "{}", response.text);
+        }
+        assert!(!client.is_active(token).await);
+    }
+}
+
+#[tokio::test]
 async fn the_largest_token_is_accepted_and_userinfo_has_all_groups() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
