@@ -208,7 +208,7 @@ pub(crate) fn end_session(
     let Some(SessionClients(clients)) = context.get::<SessionClients>(key)? else { return Ok(()) };
     context.delete::<SessionClients>(key);
     context.delete::<IdleCheck>(key);
-    if !session.ends_early(reason, context.now) {
+    if !session.announces_end(reason, context.now) {
         return Ok(());
     }
     let mut found = Vec::new();

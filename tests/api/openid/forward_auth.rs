@@ -1,7 +1,7 @@
 //! Forward authentication, as a proxy uses it. `tests/long/proxies` runs real ones.
 
 use janua_tests::node::answer;
-use janua_tests::oauth_client::{ISSUER, form};
+use janua_tests::oauth_client::{ISSUER, form, part};
 use janua_tests::proxied_site::{NAVIGATE, ORIGIN, ProxiedSite, cookie_of};
 use janua_tests::{Node, Response, User, wait};
 use reqwest::Method;
@@ -182,6 +182,23 @@ async fn a_denial_ends_the_cookie_and_only_a_trusted_proxy_names_the_address() {
         while site.check("/", &cookie, &[]).await.status == 200 {}
         site.check("/", &cookie, &[]).await.expect_http(429);
         site.check("/.janua/logout", &cookie, &[]).await.expect_http(302);
+    }
+}
+
+#[tokio::test]
+async fn a_header_names_the_actor_of_an_impersonation() {
+    let node = Node::prepare().start().await;
+    let ada = node.register("ada").await;
+    let site = ProxiedSite::create(&node, json!({ "access": { "impersonation": true } })).await;
+    let (impersonated, session) = node.impersonate(&node.impersonation_link(&ada).await).await;
+    let claims = part(&session.access_token, 1);
+    let key = claims["act"]["sub"].as_str().expect("an actor");
+    for (mut browser, actor) in [(impersonated, key), (node.signed_in(&ada).await, "")] {
+        let cookie = site.log_in(&mut browser).await;
+        let passed = site.check("/", &cookie, &[]).await.expect_http(200);
+        assert_eq!(passed.header("remote-user"), ada.id);
+        assert_eq!(passed.headers["remote-impersonator"], actor);
+        site.check("/", &cookie, &[("Remote-Impersonator", "operator")]).await.expect_http(400);
     }
 }
 

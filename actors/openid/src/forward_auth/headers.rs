@@ -16,12 +16,13 @@ use super::{ProxiedSite, SCOPES};
 use crate::custom_claims::TokenParties;
 
 /// The headers of every client.
-static STANDARD: [HeaderName; 5] = [
+static STANDARD: [HeaderName; 6] = [
     HeaderName::from_static("remote-user"),
     HeaderName::from_static("remote-username"),
     HeaderName::from_static("remote-email"),
     HeaderName::from_static("remote-name"),
     HeaderName::from_static("remote-groups"),
+    HeaderName::from_static("remote-impersonator"),
 ];
 
 /// Maximum size of all identity headers. With the common headers, a response then has at most 3 KiB.
@@ -110,6 +111,8 @@ impl ProxiedSite {
         let names: usize = self.header_names().map(|name| name.len() + ": \r\n".len()).sum();
         let room = &mut MAX_BYTES.saturating_sub(names);
         let id = fit(room, MAX_BYTES, [profile.id.to_string().as_str()], "");
+        let actor = user.impersonation.as_ref().map(|(actor, _)| actor.as_str());
+        let actor = fit(room, MAX_BYTES, actor, "");
         let username = fit(room, MAX_BYTES, username.as_deref(), "");
         let email = fit(room, MAX_BYTES, profile.email_verified.then_some(email), "");
         let mut headers = Vec::with_capacity(STANDARD.len() + self.settings.headers.len());
@@ -123,7 +126,7 @@ impl ProxiedSite {
         let parts = parts.map(|part| part.trim()).filter(|part| !part.is_empty());
         let name = fit(room, MAX_NAME_BYTES, parts, " ");
         let groups = fit(room, MAX_BYTES, groups.iter().map(String::as_str), ",");
-        headers.extend(STANDARD.iter().cloned().zip([id, username, email, name, groups]));
+        headers.extend(STANDARD.iter().cloned().zip([id, username, email, name, groups, actor]));
         Ok(headers)
     }
 

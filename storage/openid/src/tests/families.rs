@@ -262,3 +262,18 @@ fn an_idle_timeout_ends_the_session_and_notifies_its_clients() {
         assert!(scene.has_event("session.revoked"));
     }
 }
+
+#[test]
+fn only_the_expiry_of_an_impersonation_notifies_its_clients() {
+    for (impersonator, announcements) in [(None, 0), (Some("operator".to_owned()), 1)] {
+        let mut scene = Scene::new();
+        scene.authorize(2, approval(1, "openid"));
+        let (key, expires) = ((user(1), session(1)), scene.now.after(HOUR));
+        let browser = Session { impersonator, expires, ..scene.get::<Session>(key).unwrap() };
+        scene.change(|context| Ok(context.put::<Session>(key, &browser)?));
+        scene.pass(DAY);
+        scene.remove_expired();
+        assert_eq!((scene.count::<Session>(), scene.count::<Logout>()), (0, announcements));
+        assert_eq!(scene.count_events("session.revoked"), announcements);
+    }
+}

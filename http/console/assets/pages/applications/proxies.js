@@ -7,7 +7,14 @@
 
 const APPLICATION = 'http://127.0.0.1:8080';
 
-export const STANDARD_HEADERS = ['Remote-User', 'Remote-Username', 'Remote-Email', 'Remote-Name', 'Remote-Groups'];
+export const STANDARD_HEADERS = [
+  'Remote-User',
+  'Remote-Username',
+  'Remote-Email',
+  'Remote-Name',
+  'Remote-Groups',
+  'Remote-Impersonator',
+];
 
 /** @type {(url: URL, lines: string) => string} */
 const withHttps = (url, lines) => (url.protocol === 'https:' ? lines : '');

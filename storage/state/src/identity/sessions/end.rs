@@ -240,9 +240,11 @@ impl Command for Expire {
 }
 
 impl Session {
-    /// True if an end precedes the expiry, as that by an idle timeout does. Such an end is announced.
-    pub fn ends_early(&self, reason: EndReason, now: Timestamp) -> bool {
-        reason != EndReason::Expired || now < self.expires
+    /// True if an end has an event and logout tokens: it precedes the expiry, as that by an idle timeout does.
+    ///
+    /// Decision: the expiry of an impersonation is announced too. An application's own session would outlast it.
+    pub fn announces_end(&self, reason: EndReason, now: Timestamp) -> bool {
+        reason != EndReason::Expired || now < self.expires || self.is_impersonated()
     }
 }
 
@@ -267,8 +269,9 @@ pub(super) fn end(
     context.put::<EndedSession>(session.id, &marker)?;
     context.session_ended(session.id);
     user.sessions = user.sessions.saturating_sub(1);
-    if session.ends_early(reason, context.now) {
-        let name = if reason == EndReason::Expired { "idle_timeout" } else { reason.as_str() };
+    if session.announces_end(reason, context.now) {
+        let is_idle = reason == EndReason::Expired && context.now < session.expires;
+        let name = if is_idle { "idle_timeout" } else { reason.as_str() };
         context.record(
             PendingEvent::new(REVOKED, session.user)
                 .with("sessionId", session.id.to_string().as_str())

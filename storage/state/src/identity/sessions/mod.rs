@@ -116,10 +116,13 @@ pub const LOGGED_OUT: EventType = EventType::new("user.logout", "User logged out
 /// A session has started.
 pub const CREATED: EventType =
     EventType::new("session.created", "Session started").about("sessionId").with(&[SESSION_ID]);
-/// A session was ended before its expiry.
-pub const REVOKED: EventType = EventType::new("session.revoked", "Session ended before its expiry")
-    .about("sessionId")
-    .with(&[SESSION_ID, REASON]);
+/// A session was ended before its expiry, or an impersonated one has expired.
+pub const REVOKED: EventType = EventType::new(
+    "session.revoked",
+    "Session ended before its expiry, or an impersonation expired",
+)
+.about("sessionId")
+.with(&[SESSION_ID, REASON]);
 /// A refresh token was used a second time.
 pub const REUSE_DETECTED: EventType =
     EventType::new("session.reuse_detected", "Refresh token used a second time")
