@@ -84,10 +84,10 @@ async fn an_invalid_hint_or_address_causes_no_redirect() {
         };
         tab.open(&address(fields)).await;
         if asks {
-            tab.0.expect_text(if matches!(case, 1 | 2) {
-                "id_token_hint"
-            } else {
-                "return address"
+            tab.0.expect_text(match case {
+                0 => "neither an ID token (id_token_hint) nor its client_id",
+                1 | 2 => "invalid ID token (id_token_hint)",
+                _ => "return address",
             });
             tab.submit("/ui/logout", &[("decision", "allow")]).await;
         }

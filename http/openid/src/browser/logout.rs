@@ -67,6 +67,8 @@ enum Destination {
     RejectedAddress,
     /// The same for the hint.
     RejectedHint,
+    /// The same for an address without a parameter that names its client.
+    MissingHint,
     /// A registered address of the client, with `state`.
     Client(Departure),
 }
@@ -77,6 +79,7 @@ impl Destination {
         match self {
             Self::RejectedAddress => Some(&t.logout_address_rejected),
             Self::RejectedHint => Some(&t.logout_hint_rejected),
+            Self::MissingHint => Some(&t.logout_hint_missing),
             Self::Page | Self::Client(_) => None,
         }
     }
@@ -150,7 +153,8 @@ async fn parse(call: &Call, provider: &Provider, sent: &str) -> Result<LogoutReq
     let Some(uri) = parameters.get("post_logout_redirect_uri") else {
         return Ok(LogoutRequest { session, destination: Destination::Page });
     };
-    let destination = match find_client(call, provider, client_id).await? {
+    let Some(client_id) = client_id else { return reject(Destination::MissingHint) };
+    let destination = match find_client(call, provider, &client_id).await? {
         Some(client)
             if provider.allows_redirect(
                 &client,
@@ -170,15 +174,14 @@ async fn parse(call: &Call, provider: &Provider, sent: &str) -> Result<LogoutReq
 async fn find_client(
     call: &Call,
     provider: &Provider,
-    client_id: Option<String>,
+    client_id: &str,
 ) -> Result<Option<Client>, OAuthError> {
-    let Some(client_id) = client_id else { return Ok(None) };
     // No limit rejects the logout of a session. The fetch of a document has one, and its failure only prevents the redirect.
     let is_document = client_id.contains("://");
     if is_document && call.require_within_limit().is_err() {
         return Ok(None);
     }
-    match provider.client(&client_id).await {
+    match provider.client(client_id).await {
         Err(error @ OAuthError::Request(_)) if !is_document => Err(error),
         found => Ok(found.ok()),
     }
