@@ -42,7 +42,7 @@ fn explain(denial: Denial) -> OAuthError {
 }
 
 impl Provider {
-    /// Exchanges a user's access token. It writes no log entry.
+    /// Exchanges a user's access token. It stores nothing, so a log line is its only trace.
     pub(crate) async fn exchange(
         &self,
         request: &TokenRequest<'_>,
@@ -85,13 +85,23 @@ impl Provider {
             claims,
             owner: codec::encode(&delegation)?,
             scope: exchange.scopes.join(" "),
-            audience: Some(exchange.target.identifier),
+            audience: Some(exchange.target.identifier.clone()),
             resource_ttl: exchange.target.access_ttl,
             resource_algorithm: exchange.target.algorithm,
             issued: now,
             ends: Some(subject.expires()),
         };
-        Ok(self.access_token(request, content).await?)
+        let tokens = self.access_token(request, content).await?;
+        tracing::info!(
+            tenant = %self.tenant.id(),
+            client = %client.id,
+            user = %user.profile.id,
+            from = subject.audience(),
+            to = exchange.target.identifier.as_str(),
+            scope = tokens.scope.as_str(),
+            "a client has exchanged a token"
+        );
+        Ok(tokens)
     }
 
     /// Returns the present claims and scopes of an exchanged token, if it has not ended.

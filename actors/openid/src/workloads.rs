@@ -44,7 +44,17 @@ impl Provider {
                 Some(_) if lifetime > f64::from(issuer.max_ttl) => {
                     reason = "exp - iat of the assertion exceeds maxTtl of the trusted issuer";
                 }
-                Some(_) => return Ok(()),
+                Some(_) => {
+                    let subject = claims.get("sub").and_then(Value::as_str).unwrap_or_default();
+                    tracing::info!(
+                        tenant = %self.tenant.id(),
+                        client = %client.id,
+                        issuer = %issuer.id,
+                        subject,
+                        "a workload has authenticated"
+                    );
+                    return Ok(());
+                }
             }
         }
         Err(invalid(reason))

@@ -91,6 +91,18 @@ async fn an_exchanged_token_keeps_its_user_and_names_each_acting_client() {
 }
 
 #[tokio::test]
+async fn an_exchange_leaves_a_log_line_without_its_tokens() {
+    let mut scene = Scene::start().await;
+    let subject = scene.subject().await;
+    let Scene { node, agent, .. } = &scene;
+    let (token, claims) = (exchanged(agent, &subject).await, part(&subject, 1));
+    let user = claims["sub"].as_str().expect("a user");
+    node.log.wait_for(&format!("client={} user={user} from={MCP:?} to={API:?}", agent.id)).await;
+    let log = node.log.text();
+    assert!(!log.contains(&subject) && !log.contains(&token), "{log}");
+}
+
+#[tokio::test]
 async fn the_exchange_of_an_impersonated_login_needs_a_client_that_accepts_it() {
     let mut scene = Scene::start().await;
     let accept = async |node: &Node, client: &OAuthClient| {

@@ -57,6 +57,8 @@ async fn a_workload_authenticates_with_exactly_its_claims_until_its_issuer_is_de
     let server = OAuthClient::create(&node, json!({ "introspects": [API] })).await;
     let (first, second) = (attempt(&valid).await, attempt(&valid).await);
     assert!(server.is_active(first.member("access_token")).await);
+    node.log.wait_for(&format!(r#"client={} issuer={id} subject="job""#, client.id)).await;
+    assert!(!node.log.text().contains(&valid));
     node.manage(Method::DELETE, &issuer, Value::Null).await.expect_ok(200);
     trust(json!({ "issuer": PLATFORM, "jwks": jwks, "maxTtl": 7200 })).await.expect_ok(201);
     assert!(!server.is_active(second.member("access_token")).await);
