@@ -61,8 +61,12 @@ impl FromStr for EmailAddress {
             .without_domain_literal()
             .with_required_tld();
         let quoted = local.starts_with('"');
+        // Mail servers deliver `a%b.example@c.example` and `b.example!a@c.example` to `a@b.example`. Some also decode
+        // an encoded word (RFC 2047), which can hide any address.
+        let is_routed = lower.contains(['%', '!']) || lower.contains("=?");
         if address.len() > MAX_LENGTH
             || quoted
+            || is_routed
             || address.chars().any(char::is_control)
             || email_address::EmailAddress::parse_with_options(&address, options).is_err()
         {
@@ -164,6 +168,18 @@ mod tests {
         assert_eq!(" A@b\u{fc}cher.example \n".parse(), Ok(ascii.clone()));
         assert_eq!("\u{202a}a@b\u{fc}cher.example\u{202c}\u{a0}".parse(), Ok(ascii.clone()));
         assert_eq!(with_ascii_domain(ascii.as_str()), "a@xn--bcher-kva.example");
+    }
+
+    #[test]
+    fn a_local_part_cannot_route_mail_to_another_domain() {
+        for local in ["eve%evil.example", "evil.example!eve", "=?utf-8?q?eve=40evil.example=3e?="] {
+            let text = format!("{local}@corp.example");
+            assert_eq!(text.parse::<EmailAddress>(), Err(InvalidEmail), "{text}");
+            assert_eq!(EmailAddress::asserted(&text), None, "{text}");
+        }
+        for local in ["o'neill+tag", "srs0=ab=cd", "who?", "ada_example.com#ext#"] {
+            assert!(format!("{local}@corp.example").parse::<EmailAddress>().is_ok(), "{local}");
+        }
     }
 
     #[test]
