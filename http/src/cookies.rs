@@ -10,13 +10,22 @@ pub fn name(name: &str, https: bool) -> String {
     [if https { "__Host-" } else { "" }, name].concat()
 }
 
-/// Returns the value of the cookie with this name.
-pub fn get<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+/// Returns the names and values of the cookies of a request.
+///
+/// Invariant: only space and tab are trimmed. A browser lets another host set a name with other white space before
+/// `__Host-`.
+pub fn all(headers: &HeaderMap) -> impl Iterator<Item = (&str, &str)> {
+    const BLANKS: [char; 2] = [' ', '\t'];
     let lines = headers.get_all(COOKIE).iter();
     // The cookies of other applications on the host may contain any bytes.
     let pairs = lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
-    let mut pairs = pairs.filter_map(|pair| str::from_utf8(pair).ok()?.split_once('='));
-    pairs.find_map(|(known, value)| (known.trim() == name).then(|| value.trim()))
+    let pairs = pairs.filter_map(|pair| str::from_utf8(pair).ok()?.split_once('='));
+    pairs.map(|(name, value)| (name.trim_matches(BLANKS), value.trim_matches(BLANKS)))
+}
+
+/// Returns the value of the cookie with this name.
+pub fn get<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+    all(headers).find_map(|(known, value)| (known == name).then_some(value))
 }
 
 /// Creates a `Set-Cookie` header for the given number of seconds; `0` removes the cookie. Scripts
@@ -51,5 +60,15 @@ mod tests {
         headers.append(COOKIE, HeaderValue::from_static("c=3"));
         assert_eq!(get(&headers, "__Host-a"), Some("x-1"));
         assert_eq!((get(&headers, "c"), get(&headers, "a")), (Some("3"), None));
+    }
+
+    #[test]
+    fn other_white_space_does_not_imitate_the_host_prefix() {
+        for space in ['\u{2000}', '\u{a0}', '\u{85}', '\u{3000}'] {
+            let line = format!("{space}__Host-a=planted; \t__Host-a=own");
+            let line = HeaderValue::from_bytes(line.as_bytes()).unwrap();
+            let headers = HeaderMap::from_iter([(COOKIE, line)]);
+            assert_eq!(get(&headers, "__Host-a"), Some("own"), "{space:?}");
+        }
     }
 }

@@ -154,9 +154,8 @@ impl Sessions {
     /// The endpoint selects one. The other cookies of the application stay on this node.
     fn session_cookies(&self, headers: &HeaderMap) -> String {
         let prefix = Cookie::Session(&TenantId::default_tenant()).name(self.is_https);
-        let lines = headers.get_all(COOKIE).iter().filter_map(|line| line.to_str().ok());
-        let pairs = lines.flat_map(|line| line.split(';')).map(str::trim);
-        pairs.filter(|pair| pair.starts_with(&prefix)).collect::<Vec<_>>().join("; ")
+        let own = janua_http::cookies::all(headers).filter(|(name, _)| name.starts_with(&prefix));
+        own.map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join("; ")
     }
 
     async fn call(&self, mut headers: HeaderMap) -> Result<Session, SessionError> {

@@ -65,6 +65,16 @@ async fn a_hosted_login_returns_to_the_application_with_a_valid_cookie() {
 }
 
 #[tokio::test]
+async fn a_cookie_of_a_neighbouring_host_neither_replaces_nor_hides_the_session() {
+    let application = Application::start().await;
+    let alice = User::register(application.api.clone(), "alice").await;
+    let (_, browser) = application.sign_in(&alice.email, "/").await;
+    let own = browser["cookie"].to_str().unwrap();
+    let request = headers(&[("cookie", &format!("\u{2000}janua-session=planted; {own}"))]);
+    assert_eq!(application.node.sessions().check(&request).await.unwrap().user_id, alice.id);
+}
+
+#[tokio::test]
 async fn the_application_selects_the_tenant_and_the_request_does_not() {
     let application = Application::start().await;
     let post = |path| application.api.request(Method::POST, path);
