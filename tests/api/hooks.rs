@@ -97,6 +97,8 @@ async fn no_method_passes_a_denial_and_a_failure_uses_up_no_token() {
                 response.text
             );
             assert_eq!(scene.last_call().body["method"], method);
+            let is_verified = method != "password";
+            assert_eq!(scene.last_call().body["user"]["emailVerified"], is_verified, "{email}");
             if denied != "none" {
                 assert_eq!(
                     response.expect_error(403, "denied_by_hook").body["error"]["message"],
@@ -316,4 +318,17 @@ async fn an_unverified_account_cannot_move_to_a_denied_address() {
     let change = json!({ "email": "eve@evil.example" });
     stranger.session.put("/users/me", change.clone()).await.expect_error(403, "denied_by_hook");
     owner.session.put("/users/me", change).await.expect_ok(200);
+}
+
+#[tokio::test]
+async fn a_hook_can_tell_the_owner_of_an_address_from_a_stranger() {
+    let scene = Scene::start().await;
+    let (stranger, owner) =
+        (scene.node.register("stranger").await, scene.node.register_verified("owner").await);
+    scene.set("login", json!({})).await.expect_ok(200);
+    scene.deny("none");
+    for (user, is_verified) in [(stranger, false), (owner, true)] {
+        user.log_in().await;
+        assert_eq!(scene.last_call().body["user"]["emailVerified"], is_verified);
+    }
 }

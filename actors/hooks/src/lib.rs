@@ -103,6 +103,7 @@ impl DecisionSource for Handlers {
                 decider,
                 user,
                 email,
+                email_verified,
                 username,
                 first_name,
                 last_name,
@@ -121,7 +122,14 @@ impl DecisionSource for Handlers {
             let Some(target) = target.filter(|target| target.decider() == decider) else {
                 return Ok(Decision::Failure);
             };
-            let user = User { id: Some(user.to_string()), email, username, first_name, last_name };
+            let user = User {
+                id: Some(user.to_string()),
+                email,
+                email_verified,
+                username,
+                first_name,
+                last_name,
+            };
             let mut request = hooks.request(context, point, user, &method).await?;
             if let Some(origin) = origin {
                 (request.ip_address, request.user_agent) = (origin.ip_address, origin.user_agent);

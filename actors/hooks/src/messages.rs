@@ -64,6 +64,8 @@ pub struct User {
     pub id: Option<String>,
     /// Normalized email address. It may be unverified.
     pub email: Option<String>,
+    /// True if the person has proven the address. Grant nothing by the address without it.
+    pub email_verified: bool,
     /// Normalized username.
     pub username: Option<String>,
     /// Given name.

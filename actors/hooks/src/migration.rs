@@ -41,6 +41,8 @@ impl PasswordVerifier for Handlers {
 
             let id = account.as_ref().map(|account| account.profile.id);
             let email = name.contains('@').then(|| name.to_owned());
+            let email_verified =
+                email.is_some() && account.as_ref().is_some_and(|account| account.owner_verified);
             let username = account.as_ref().and_then(|account| account.profile.username.clone());
             let names =
                 account.map(|account| (account.profile.first_name, account.profile.last_name));
@@ -48,6 +50,7 @@ impl PasswordVerifier for Handlers {
             let user = User {
                 id: id.map(|id| id.to_string()),
                 email: email.clone(),
+                email_verified,
                 username: username.clone(),
                 first_name,
                 last_name,

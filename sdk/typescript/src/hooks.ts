@@ -5,7 +5,10 @@ export type HookPoint = 'registration' | 'login' | 'password';
 /** The request that a hook receives. */
 export interface HookRequest {
   point: HookPoint;
-  user: Record<'id' | 'email' | 'username' | 'firstName' | 'lastName', string | null>;
+  user: Record<'id' | 'email' | 'username' | 'firstName' | 'lastName', string | null> & {
+    /** True if the person has proven the address. Grant nothing by the address without it. */
+    emailVerified: boolean;
+  };
   /** A name of the setting `login.methods`, `invitation` or `connection`. */
   method: string;
   ipAddress: string | null;

@@ -28,6 +28,8 @@ pub struct Question {
     pub decider: Decider,
     pub user: UserId,
     pub email: Option<String>,
+    /// True if the person has proven the address.
+    pub email_verified: bool,
     pub username: Option<String>,
     pub first_name: Option<String>,
     pub last_name: Option<String>,

@@ -22,12 +22,15 @@ pub(crate) fn admit_registration(
     source: AccountSource,
 ) -> Result<(), ApplyError> {
     let Some(method) = method_name(source) else { return Ok(()) };
+    // These methods mark the address as verified after they have created the account.
+    let is_by_mail = matches!(source, AccountSource::Own(Method::MagicLink | Method::EmailCode));
     for decider in deciders(context, Occasion::Registration)? {
         let question = Question {
             occasion: Occasion::Registration,
             decider,
             user: new.id,
             email: new.email.clone(),
+            email_verified: new.email_verified || is_by_mail,
             username: new.username.clone(),
             first_name: new.first_name.clone(),
             last_name: new.last_name.clone(),
@@ -73,6 +76,7 @@ pub(crate) fn admit_login(
             decider,
             user: profile.id,
             email: profile.email.clone(),
+            email_verified: user.owner_verified && profile.email.is_some(),
             username: profile.username.clone(),
             first_name: profile.first_name.clone(),
             last_name: profile.last_name.clone(),
