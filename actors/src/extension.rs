@@ -144,11 +144,15 @@ pub trait DecisionSource: Send + Sync {
 /// A verifier of passwords that another server stores.
 pub trait PasswordVerifier: Send + Sync {
     /// Verifies the password of a login after the lockout check. It creates the account if necessary.
+    ///
+    /// It counts the attempt in the lockout `counter`. A wrong password is
+    /// [`InvalidCredentials`](janua_state::frame::command::Rejection::InvalidCredentials), and is counted already.
     fn verify<'a>(
         &'a self,
         tenant: &'a TenantRef,
         context: &'a Context,
         email: &'a str,
+        counter: &'a str,
         password: &'a Plaintext,
     ) -> BoxFuture<'a, Result<ExternalPassword, RequestError>>;
 }
@@ -158,8 +162,6 @@ pub trait PasswordVerifier: Send + Sync {
 pub enum ExternalPassword {
     /// The verifier is not responsible for the email address.
     Unknown,
-    /// The password is wrong, and counts for the lockout.
-    Wrong,
     /// The login continues for this user and this generation of the password.
     Correct { user: UserId, generation: u32 },
 }

@@ -332,3 +332,42 @@ async fn a_hook_can_tell_the_owner_of_an_address_from_a_stranger() {
         assert_eq!(scene.last_call().body["user"]["emailVerified"], is_verified);
     }
 }
+
+#[tokio::test]
+async fn a_client_error_denies_although_failures_are_allowed() {
+    let scene = Scene::start().await;
+    let alice = scene.node.register("alice").await;
+    scene.set("login", json!({ "onFailure": "allow" })).await.expect_ok(200);
+    scene.deny("none");
+    scene.backend.will_answer(&[403, 500, 404]);
+    alice.guess(PASSWORD).await.expect_error(403, "denied_by_hook");
+    alice.guess(PASSWORD).await.expect_ok(200);
+    let tested = scene.node.manage(Method::POST, "/hooks/login/test", Value::Null).await;
+    assert_eq!(tested.expect_ok(200).data()["ok"], false);
+}
+
+#[tokio::test]
+async fn each_password_that_reaches_the_hook_counts_unless_it_is_allowed() {
+    let scene = Scene::start().await;
+    let (node, api) = (&scene.node, &scene.node.api);
+    let (ada, eve) = ("ada@example.com", "eve@example.com");
+    let closed = json!({ "url": "http://127.0.0.1:1/" });
+    node.manage(Method::PUT, "/hooks/password", closed).await.expect_ok(200);
+    for _ in 0..6 {
+        api.login(ada, "old").await.expect_error(503, "hook_failed");
+    }
+
+    scene.set("password", json!({ "timeoutMs": 1000 })).await.expect_ok(200);
+    scene.deny("none");
+    for (status, expected) in [(401, 401), (403, 401), (500, 503), (401, 401), (NO_RESPONSE, 503)] {
+        scene.backend.will_answer(&[status]);
+        api.login(eve, "guess").await.expect_http(expected);
+    }
+    api.login(eve, "old").await.expect_error(423, "account_locked");
+
+    scene.backend.will_answer(&[401; 4]);
+    for _ in 0..4 {
+        api.login(ada, "typo").await.expect_error(401, "invalid_credentials");
+    }
+    api.login(ada, "old").await.expect_ok(200);
+}

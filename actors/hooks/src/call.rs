@@ -11,7 +11,7 @@ use janua_actors::proposal::idempotency_keys;
 use janua_base::codec;
 use janua_base::url_source::UrlSource;
 use janua_hooks_state::{Hook, Point};
-use janua_services::outbound;
+use janua_services::outbound::{self, OutboundError};
 use janua_state::frame::decision::Decider;
 use tokio::time::{Instant, timeout};
 
@@ -41,6 +41,23 @@ pub struct CallResult {
     /// The response, or the reason of the failure. A reason quotes nothing of a body, which may repeat a password.
     pub response: Result<Response, String>,
     pub duration: Duration,
+    pub(crate) delivery: Delivery,
+}
+
+/// The progress of the request of a call.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Delivery {
+    /// The hook has not received the request.
+    NotSent,
+    /// The hook may have received the request.
+    Sent,
+    /// The hook has responded with this 4xx status, which is a denial.
+    ClientError(u16),
+}
+
+/// Describes a status other than 200.
+pub(crate) fn wrong_status(status: u16) -> String {
+    format!("the status is {status}, and must be 200")
 }
 
 impl Hooks<'_> {
@@ -88,16 +105,20 @@ impl Hooks<'_> {
     ) -> Result<CallResult, RequestError> {
         let _slot = self.tenant.node().outbound.slot(self.tenant.party(None)).await?;
         let (point, started) = (request.point.name(), Instant::now());
+        let mut delivery = Delivery::Sent;
         let response = match target {
             Target::Url(hook) => {
                 let signed = self.sign(hook, &request).await?;
-                timeout(Duration::from_millis(hook.settings.timeout_ms.into()), self.send(signed))
-                    .await
+                let within = Duration::from_millis(hook.settings.timeout_ms.into());
+                timeout(within, self.send(signed, &mut delivery)).await
             }
             Target::Handler(handler) => timeout(HANDLER_TIMEOUT, run(handler, request)).await,
         };
         let response = response.unwrap_or_else(|_| Err("no response within the timeout".into()));
         let response = response.and_then(Response::checked);
+        if let Delivery::ClientError(status) = delivery {
+            tracing::warn!(tenant = %self.tenant.id(), point, status, "a hook has denied by its status");
+        }
         let outcome = match &response {
             Ok(Response::Allow { .. }) => "allow",
             Ok(Response::Deny { .. }) => "deny",
@@ -107,7 +128,7 @@ impl Hooks<'_> {
             }
         };
         metrics::counter!("janua_hook_calls_total", "outcome" => outcome).increment(1);
-        Ok(CallResult { response, duration: started.elapsed() })
+        Ok(CallResult { response, duration: started.elapsed(), delivery })
     }
 
     async fn sign(self, hook: &Hook, request: &Request) -> Result<outbound::Request, RequestError> {
@@ -133,15 +154,32 @@ impl Hooks<'_> {
             .map_err(|error| RequestError::unavailable(error.to_string()))
     }
 
-    async fn send(self, request: outbound::Request) -> Result<Response, String> {
+    async fn send(
+        self,
+        request: outbound::Request,
+        delivery: &mut Delivery,
+    ) -> Result<Response, String> {
         let node = self.tenant.node();
         if node.are_deliveries_paused() {
+            *delivery = Delivery::NotSent;
             return Err("hooks are paused after a restore, until the operator resumes them".into());
         }
         let response = node.outbound.send(request, UrlSource::Server).await;
+        if matches!(response, Err(OutboundError::Forbidden(..) | OutboundError::NoConnection(..))) {
+            *delivery = Delivery::NotSent;
+        }
         let response = response.map_err(|error| error.to_string())?;
-        if response.status() != http::StatusCode::OK {
-            return Err(format!("the status is {}, and must be 200", response.status().as_u16()));
+        let status = response.status();
+        // Invariant: `onFailure` allows no 4xx. A visitor can cause one, for example at a firewall before the hook.
+        if status.is_client_error() {
+            *delivery = Delivery::ClientError(status.as_u16());
+            return Ok(match serde_json::from_slice::<Response>(response.body()) {
+                Ok(denial @ Response::Deny { .. }) => denial,
+                _ => Response::deny(""),
+            });
+        }
+        if status != http::StatusCode::OK {
+            return Err(wrong_status(status.as_u16()));
         }
         if response.body().len() > MAX_RESPONSE_BYTES {
             return Err("the response has more than 16 KiB".into());

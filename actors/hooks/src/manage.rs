@@ -14,7 +14,7 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::identity::impact::Impact;
 
-use crate::call::Target;
+use crate::call::{Delivery, Target, wrong_status};
 use crate::{CallResult, Hooks, User};
 
 /// Associated data of an encrypted secret.
@@ -105,7 +105,12 @@ impl Hooks<'_> {
         let user = User { email: Some("test@example.com".into()), ..User::default() };
         let mut request = self.request(context, point, user, "password").await?;
         request.password = (point == Point::Password).then(|| request.id.clone());
-        self.call(&Target::Url(hook), request).await
+        let mut result = self.call(&Target::Url(hook), request).await?;
+        // A wrong path or secret would deny every user.
+        if let Delivery::ClientError(status) = result.delivery {
+            result.response = Err(wrong_status(status));
+        }
+        Ok(result)
     }
 
     /// Reads records with the authority of a request.

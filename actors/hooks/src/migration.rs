@@ -4,16 +4,36 @@ use futures::future::BoxFuture;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::extension::{ExternalPassword, PasswordVerifier};
-use janua_actors::tenant::TenantRef;
+use janua_actors::tenant::{LimitKey, TenantRef};
 use janua_base::ids::UserId;
-use janua_hooks_state::{Hook, MigratePassword, MigratedAddress, Point};
+use janua_hooks_state::{BeginAttempt, EndAttempt, Hook, MigratePassword, MigratedAddress, Point};
 use janua_services::hashing::Plaintext;
 use janua_state::frame::command::Rejection;
-use janua_state::identity::users::NewUser;
+use janua_state::identity::users::{self, NewUser};
 use serde_json::Value;
 
-use crate::call::Target;
+use crate::call::{Delivery, Target};
 use crate::{Handlers, Hooks, Response, User};
+
+impl Handlers {
+    /// Returns the hook that verifies the password of a name, if there is one, and the account of the name.
+    async fn password_target(
+        &self,
+        tenant: &TenantRef,
+        name: &str,
+    ) -> Result<Option<(Target, Option<users::User>)>, RequestError> {
+        let records = tenant.shard().read().await?;
+        let view = tenant.view(&records);
+        let hook = Hook::enabled(&view, Point::Password)?;
+        let has_moved = MigratedAddress::exists(&view, name)?;
+        let account = view.user_by_login_name(name)?;
+        // Many databases ignore accents. Each such spelling would be a new account with its own lockout.
+        let can_create = !has_moved && name.is_ascii() && name.contains('@');
+        let is_due = account.as_ref().map_or(can_create, |account| account.password_migration);
+        let target = hook.map(Target::Url).or_else(|| self.target(Point::Password));
+        Ok(target.filter(|_| is_due).map(|target| (target, account)))
+    }
+}
 
 impl PasswordVerifier for Handlers {
     fn verify<'a>(
@@ -21,21 +41,17 @@ impl PasswordVerifier for Handlers {
         tenant: &'a TenantRef,
         context: &'a Context,
         name: &'a str,
+        counter: &'a str,
         password: &'a Plaintext,
     ) -> BoxFuture<'a, Result<ExternalPassword, RequestError>> {
         Box::pin(async move {
-            let (hook, account, has_moved) = {
-                let records = tenant.shard().read().await?;
-                let view = tenant.view(&records);
-                let hook = Hook::enabled(&view, Point::Password)?;
-                let has_moved = MigratedAddress::exists(&view, name)?;
-                (hook, view.user_by_login_name(name)?, has_moved)
-            };
-            // Many databases ignore accents. Each such spelling would be a new account with its own lockout.
-            let can_create = !has_moved && name.is_ascii() && name.contains('@');
-            let is_due = account.as_ref().map_or(can_create, |account| account.password_migration);
-            let target = hook.map(Target::Url).or_else(|| self.target(Point::Password));
-            let Some(target) = target.filter(|_| is_due) else {
+            if self.password_target(tenant, name).await?.is_none() {
+                return Ok(ExternalPassword::Unknown);
+            }
+            // The calls of one counter run one at a time, so that each can withdraw its own count.
+            let _permit = tenant.enter(LimitKey::Resource(counter.into()), 1).await?;
+            // The previous call may have moved the password.
+            let Some((target, account)) = self.password_target(tenant, name).await? else {
                 return Ok(ExternalPassword::Unknown);
             };
 
@@ -58,10 +74,31 @@ impl PasswordVerifier for Handlers {
             let (hooks, node) = (Hooks::of(tenant), tenant.node());
             let mut request = hooks.request(context, Point::Password, user, "password").await?;
             request.password = Some(password.expose_sent().into());
-            let former = match hooks.call(&target, request).await?.response {
+            let (step, policy) = (context.for_step(), tenant.settings().await?.lockout_policy());
+            let attempt =
+                tenant.propose(&step, BeginAttempt { counter: counter.into(), policy }).await?;
+            let result = hooks.call(&target, request).await;
+            // A timeout or an error may be the hook's reaction to a wrong password.
+            let is_failed = result.as_ref().is_ok_and(|result| {
+                result.delivery != Delivery::NotSent
+                    && !matches!(result.response, Ok(Response::Allow { .. }))
+            });
+            let end = EndAttempt { attempt, user: id, name: name.into(), is_failed };
+            if !is_failed {
+                node.propose_anywhere(tenant.number(), &Context::system(), &end).await?;
+            }
+            let response = result?.response;
+            let former = match response {
                 Ok(Response::Allow { user, .. }) => user.unwrap_or_default(),
-                Ok(Response::Deny { .. }) => return Ok(ExternalPassword::Wrong),
-                Err(_) => return Err(Rejection::HookFailed.into()),
+                Ok(Response::Deny { .. }) => {
+                    return Err(tenant.record_failure(context, &end).await);
+                }
+                Err(_) => {
+                    if is_failed {
+                        tenant.record_failure(&step, &end).await;
+                    }
+                    return Err(Rejection::HookFailed.into());
+                }
             };
 
             let (ms, random) = node.clock.id_bits();
@@ -78,7 +115,7 @@ impl PasswordVerifier for Handlers {
                 ..NewUser::new(id)
             };
             let migrate = MigratePassword { decider: target.decider(), user, is_new };
-            match tenant.propose(&context.for_step(), migrate).await {
+            match tenant.propose(&step, migrate).await {
                 Ok(generation) => Ok(ExternalPassword::Correct { user: id, generation }),
                 // Another request has stored a password meanwhile, which now decides.
                 Err(RequestError::Rejected(Rejection::Stale, _)) => Ok(ExternalPassword::Unknown),

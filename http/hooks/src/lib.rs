@@ -98,7 +98,7 @@ async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
 
 async fn test(call: Call, _: Empty) -> Result<Data<HookTest>, Error> {
     let (hooks, point) = (Hooks::of(call.tenant()?), call.parameter("point")?);
-    let CallResult { response, duration } = hooks.test(&call.context(), point).await?;
+    let CallResult { response, duration, .. } = hooks.test(&call.context(), point).await?;
     let (decision, message) = match response {
         Ok(Response::Allow { .. }) => (Some(HookDecision::Allow), None),
         Ok(Response::Deny { message }) => (Some(HookDecision::Deny), Some(message)),

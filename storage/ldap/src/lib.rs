@@ -17,7 +17,7 @@ pub use janua_base::ids::LdapConnectionId;
 use janua_state::frame::capability::{Capability, CommandType, RecordType};
 use janua_state::frame::event_type::{DetailType, EventType};
 use janua_state::identity::hooks::Hooks;
-pub use login::{AcceptEntry, AcceptedEntry, BeginBind, EndBind, OpenBind};
+pub use login::{AcceptEntry, AcceptedEntry, BeginBind, EndBind};
 pub use settings::{Attributes, Preset, Search, Settings};
 
 /// Registration of the capability.

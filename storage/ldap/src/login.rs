@@ -7,7 +7,7 @@ use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::priority::Priority;
-use janua_state::identity::passwords::{self, Lockout, LockoutPolicy};
+use janua_state::identity::passwords::{self, Lockout, LockoutPolicy, OpenAttempt};
 use janua_state::identity::sessions;
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
@@ -24,38 +24,21 @@ pub struct BeginBind {
     pub policy: LockoutPolicy,
 }
 
-/// A counted attempt whose result is open.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OpenBind {
-    begin: BeginBind,
-    before: Option<Lockout>,
-    after: Lockout,
-}
-
-impl Reply for OpenBind {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
-
 impl Command for BeginBind {
     const NAME: &'static str = "ldap.begin_bind";
     const PRIORITY: Option<Priority> = Some(Priority::Interactive);
     const CHARGE: Charge = Charge::Exempt;
-    type Reply = OpenBind;
+    type Reply = OpenAttempt;
 
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<OpenBind, ApplyError> {
-        let before = passwords::require_unlocked(context, &self.counter)?;
-        let after = Lockout::with_one_more(before.clone(), &self.policy, context.now);
-        context.put::<Lockout>(&self.counter, &after)?;
-        Ok(OpenBind { begin: self, before, after })
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<OpenAttempt, ApplyError> {
+        OpenAttempt::begin(context, self.counter, self.policy)
     }
 }
 
 /// Records the result of a bind. Only a wrong password remains counted. A rejection after a timeout is a second result.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EndBind {
-    pub bind: OpenBind,
+    pub bind: OpenAttempt,
     /// The account and the name, for the event of a rejection.
     pub user: Option<UserId>,
     pub name: String,
@@ -70,14 +53,8 @@ impl Command for EndBind {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let OpenBind { begin: BeginBind { counter, policy }, before, after } = self.bind;
-        // A server may have unlocked the account meanwhile.
-        if context.get::<Lockout>(&counter)? == Some(after) {
-            match before {
-                Some(before) => context.put::<Lockout>(&counter, &before)?,
-                None => context.delete::<Lockout>(&counter),
-            }
-        }
+        self.bind.withdraw(context)?;
+        let OpenAttempt { counter, policy, .. } = self.bind;
         let Some(rejection) = self.rejection else { return Ok(()) };
         if rejection == Rejection::InvalidCredentials {
             // Invariant: a late rejection renews a lock. It may be that of an open attempt, whose timeout would remove it.

@@ -121,25 +121,29 @@ impl<C: Command + Send + Sync + 'static> PasswordAttempt<C> {
             Ok(None) => {}
             Ok(Some(verified)) => return Ok(AttemptResult::Correct(verified)),
             Err(rejection @ RequestError::Rejected(Rejection::InvalidCredentials, _)) => {
-                // A name without an entry costs a hash too.
-                let check = tenant.node().verify_password(self.party, self.password, None).await;
-                let delay = check.map_or(Duration::ZERO, |check| check.delay);
-                return Ok(AttemptResult::Wrong { rejection, delay });
+                return Ok(counted_failure(&tenant, self.party, &self.password, rejection).await);
             }
             Err(error) => return Err(error),
         }
         let permit = acquire_permit(&tenant, &self.counter).await?;
         let mut user = None;
         if let Some(name) = &self.external {
-            match verify_externally(&tenant, &context, name, &self.password).await? {
-                ExternalPassword::Correct { user, generation } => {
+            let result =
+                verify_externally(&tenant, &context, name, &self.counter, &self.password).await;
+            match result {
+                Ok(ExternalPassword::Correct { user, generation }) => {
                     let verified =
                         VerifiedPassword { user: Some(user), generation, rehashed: None, permit };
                     return Ok(AttemptResult::Correct(verified));
                 }
-                ExternalPassword::Wrong => self.stored = None,
+                Err(rejection @ RequestError::Rejected(Rejection::InvalidCredentials, _)) => {
+                    return Ok(
+                        counted_failure(&tenant, self.party, &self.password, rejection).await
+                    );
+                }
+                Err(error) => return Err(error),
                 // A concurrent login may have stored the password.
-                ExternalPassword::Unknown => {
+                Ok(ExternalPassword::Unknown) => {
                     let records = tenant.shard().read().await?;
                     let account = tenant.view(&records).user_by_login_name(name)?;
                     user = account.as_ref().map(|account| account.profile.id);
@@ -165,6 +169,17 @@ impl<C: Command + Send + Sync + 'static> PasswordAttempt<C> {
     }
 }
 
+/// Completes an attempt that another server has rejected, and that is counted. It costs a hash, like an unknown name.
+async fn counted_failure(
+    tenant: &TenantRef,
+    party: Party,
+    password: &Plaintext,
+    rejection: RequestError,
+) -> AttemptResult {
+    let check = tenant.node().verify_password(party, password.clone(), None).await;
+    AttemptResult::Wrong { rejection, delay: check.map_or(Duration::ZERO, |check| check.delay) }
+}
+
 /// Rejects an attempt whose failure could not be counted. A correct password must have the same result.
 fn require_space(tenant: &TenantRef, context: &Context) -> Result<(), RequestError> {
     if tenant.shard().is_out_of_space(tenant.number(), context, tenant.node().clock.now())? {
@@ -177,11 +192,12 @@ async fn verify_externally(
     tenant: &TenantRef,
     context: &Context,
     name: &str,
+    counter: &str,
     password: &Plaintext,
 ) -> Result<ExternalPassword, RequestError> {
     for extension in tenant.node().extensions() {
         let Some(verifier) = extension.password_verifier() else { continue };
-        match verifier.verify(tenant, context, name, password).await? {
+        match verifier.verify(tenant, context, name, counter, password).await? {
             ExternalPassword::Unknown => {}
             known => return Ok(known),
         }

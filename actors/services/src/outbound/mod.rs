@@ -58,6 +58,9 @@ pub enum OutboundError {
     /// The URL is not allowed.
     #[error("{0} may not be called: it {1}")]
     Forbidden(String, &'static str),
+    /// The connection has failed, so the server has received no request.
+    #[error("no answer from {0}: {1}")]
+    NoConnection(String, String),
     /// The server did not respond.
     #[error("no answer from {0}: {1}")]
     NoResponse(String, String),
@@ -114,7 +117,12 @@ impl Outbound {
         let reach = self.settings.reach(request.url(), source, is_named).map_err(forbidden)?;
         self.settings.check_for_proxy(&mut request, reach).await.map_err(forbidden)?;
         let no_response = |error: reqwest::Error| {
-            OutboundError::NoResponse(host.clone(), self.settings.reason(&error, reach))
+            let reason = self.settings.reason(&error, reach);
+            if error.is_connect() {
+                OutboundError::NoConnection(host.clone(), reason)
+            } else {
+                OutboundError::NoResponse(host.clone(), reason)
+            }
         };
         // Each call has its own client. A server may close a reused connection at the moment of its next use, and
         // calls are too rare to benefit from reuse.

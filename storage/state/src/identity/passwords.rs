@@ -11,7 +11,7 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::frame::capability::{Capability, CommandType, RecordType};
-use crate::frame::command::{ApplyError, Charge, Command, Rejection};
+use crate::frame::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
@@ -255,6 +255,48 @@ pub fn count(
     }
     context.put::<Lockout>(name, &lockout)?;
     Ok(ApplyError::FailedAttempt(Rejection::InvalidCredentials))
+}
+
+/// An attempt whose password another server verifies. It counts as a failure until its result is known.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OpenAttempt {
+    /// Key of the lockout.
+    pub counter: String,
+    pub policy: LockoutPolicy,
+    before: Option<Lockout>,
+    after: Lockout,
+}
+
+impl Reply for OpenAttempt {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+impl OpenAttempt {
+    /// Counts an attempt. A locked counter rejects it.
+    pub fn begin(
+        context: &mut ApplyContext<'_, '_>,
+        counter: String,
+        policy: LockoutPolicy,
+    ) -> Result<Self, ApplyError> {
+        let before = require_unlocked(context, &counter)?;
+        let after = Lockout::with_one_more(before.clone(), &policy, context.now);
+        context.put::<Lockout>(&counter, &after)?;
+        Ok(Self { counter, policy, before, after })
+    }
+
+    /// Removes the attempt from its counter.
+    pub fn withdraw(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        // A server may have unlocked the account meanwhile.
+        if context.get::<Lockout>(&self.counter)?.as_ref() == Some(&self.after) {
+            match &self.before {
+                Some(before) => context.put::<Lockout>(&self.counter, before)?,
+                None => context.delete::<Lockout>(&self.counter),
+            }
+        }
+        Ok(())
+    }
 }
 
 /// Key of the failed attempts in the sessions of a user. No email address or username has this form.
