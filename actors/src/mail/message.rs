@@ -68,6 +68,8 @@ pub enum MailKind {
     CertificateExpiring,
     /// A mail of an extension, by its name.
     Extension(String),
+    /// Notice that wrong codes have locked the second factor.
+    CodesLocked,
 }
 
 impl MailKind {

@@ -20,6 +20,7 @@ impl TenantRef {
             NoticeKind::NewDevice => (MailKind::NewDevice, "/ui/account"),
             NoticeKind::MfaReset => (MailKind::MfaReset, "/ui/account"),
             NoticeKind::PasswordChanged => (MailKind::PasswordChanged, "/ui/account"),
+            NoticeKind::CodesLocked => (MailKind::CodesLocked, "/ui/account"),
             NoticeKind::MfaAdded => (MailKind::MfaAdded, "/ui/account"),
             NoticeKind::MfaRemoved => (MailKind::MfaRemoved, "/ui/account"),
             NoticeKind::PasskeyAdded => (MailKind::PasskeyAdded, "/ui/account"),

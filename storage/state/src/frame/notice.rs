@@ -39,6 +39,8 @@ pub enum NoticeKind {
     AccountUnlinked,
     /// The last certificate of a SAML connection expires soon.
     CertificateExpiring,
+    /// Wrong codes have locked the second factor.
+    CodesLocked,
 }
 
 /// A thing that has ended, was disabled, or ends soon. Append-only.

@@ -5,9 +5,14 @@
 //! The tenant's lockout policy also counts all wrong codes of a user, separately from wrong
 //! passwords. An attacker who guesses codes already has the password, and a valid password must not
 //! reset the count. While codes are locked, a passkey works.
+//!
+//! Decision: each further lock lasts twice as long, and wrong codes count for a week. An attacker could otherwise guess
+//! for ever, or stay just below the lock. A valid code resets both.
+
+use std::time::Duration;
 
 use janua_base::error::StorageError;
-use janua_base::ids::{DeviceId, OrganizationId, UserId};
+use janua_base::ids::{DeviceId, OrganizationId, TenantNumber, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -17,6 +22,7 @@ use crate::features::passkeys::{Assertion, CeremonyPurpose};
 use crate::frame::command::{ApplyError, Charge, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
+use crate::frame::notice::{Notice, NoticeKind};
 use crate::frame::record::{self, Bound, Record};
 use crate::frame::view::View;
 use crate::identity::passwords::{ACCOUNT_LOCKED, Lockout, LockoutPolicy};
@@ -27,12 +33,22 @@ use crate::identity::users::User;
 /// The number of wrong codes that use up a temporary token.
 pub const GUESSES: u32 = 5;
 
+/// Duration at which locks stop growing.
+const MAX_LOCK: Duration = Duration::from_secs(24 * 3600);
+
+/// Time for which a wrong code, or the end of a lock, is stored.
+const RETENTION: Duration = Duration::from_secs(7 * 24 * 3600);
+
 /// The wrong codes of a user.
 ///
 /// Decision: logins that are restricted to an organization have a count of their own. Otherwise the operator of its
 /// identity provider could lock the second factor of a guest everywhere. So do the logins with one device token.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FailedCodes(Lockout);
+pub struct FailedCodes {
+    lockout: Lockout,
+    /// Number of locks since the last valid code.
+    locks: u32,
+}
 
 impl Record for FailedCodes {
     const KIND: u16 = 37;
@@ -40,7 +56,7 @@ impl Record for FailedCodes {
     type Key<'a> = (UserId, (Option<OrganizationId>, Option<DeviceId>));
 
     fn expires(&self) -> Option<Timestamp> {
-        self.0.expires()
+        self.lockout.expires()
     }
 }
 
@@ -206,7 +222,7 @@ impl<'a> Guesses<'a> {
     ///
     /// Invariant: while codes are locked, no response distinguishes valid codes from wrong ones.
     pub(super) fn require_unlocked(self, context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        if let Some(FailedCodes(lockout)) = context.get(self.key())? {
+        if let Some(FailedCodes { lockout, .. }) = context.get(self.key())? {
             lockout.require_open(context.now)?;
         }
         Ok(())
@@ -219,16 +235,40 @@ impl<'a> Guesses<'a> {
         method: Method,
     ) -> Result<ApplyError, ApplyError> {
         let Self { user, policy, .. } = self;
-        let before = context.get(self.key())?.map(|FailedCodes(lockout)| lockout);
-        let lockout = Lockout::with_one_more(before, policy, context.now);
+        let before = context.get::<FailedCodes>(self.key())?;
+        let mut locks = before.as_ref().map_or(0, |codes| codes.locks);
+        let doubled = policy.duration.saturating_mul(2_u32.saturating_pow(locks));
+        let policy = LockoutPolicy {
+            attempts: policy.attempts,
+            window: policy.window.max(RETENTION),
+            duration: doubled.min(MAX_LOCK).max(policy.duration),
+        };
+        let mut lockout =
+            Lockout::with_one_more(before.map(|codes| codes.lockout), &policy, context.now);
         context.record(wrong_proof(Some(user), method.name(), "invalid_mfa_code"));
         if let Some(until) = lockout.locked_until {
             let locked = PendingEvent::new(ACCOUNT_LOCKED, user).with("method", method.name());
             context.record(locked.with("until", until.to_string().as_str()));
+            if locks == 0 {
+                report_lock(context, user)?;
+            }
+            locks = locks.saturating_add(1);
+            lockout.expires = until.after(RETENTION);
         }
-        context.put::<FailedCodes>(self.key(), &FailedCodes(lockout))?;
+        context.put::<FailedCodes>(self.key(), &FailedCodes { lockout, locks })?;
         Ok(ApplyError::FailedAttempt(Rejection::InvalidMfaCode))
     }
+}
+
+/// Sends the notice of a lock. Administrators of the console receive no notices.
+fn report_lock(context: &mut ApplyContext<'_, '_>, user: UserId) -> Result<(), StorageError> {
+    if context.tenant != TenantNumber::CLUSTER
+        && let Some(user) = context.get::<User>(user)?
+        && let Some(notice) = Notice::new(NoticeKind::CodesLocked, &user)
+    {
+        notice.send_change(context, &user)?;
+    }
+    Ok(())
 }
 
 /// Removes the wrong codes of a user. Returns true if there were any.
@@ -247,6 +287,10 @@ impl View<'_> {
         user: UserId,
         now: Timestamp,
     ) -> Result<Option<Timestamp>, StorageError> {
-        Ok(self.list::<FailedCodes>(user)?.iter().filter_map(|codes| codes.0.closed(now)).max())
+        Ok(self
+            .list::<FailedCodes>(user)?
+            .iter()
+            .filter_map(|codes| codes.lockout.closed(now))
+            .max())
     }
 }

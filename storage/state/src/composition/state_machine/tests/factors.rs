@@ -10,6 +10,7 @@ use crate::features::passkeys;
 use crate::features::passkeys::{
     AllowedUser, Assertion, Begin, CHALLENGE_TTL_MS, Ceremony, CeremonyPurpose, CredentialOwner,
 };
+use crate::frame::notice::NoticeKind;
 use crate::identity::sessions::LoginOutcome;
 use crate::identity::users::{DeleteOwnAccount, Passkey};
 
@@ -174,6 +175,44 @@ fn wrong_codes_use_up_a_token_and_lock_codes_for_the_user() {
     world.pass(POLICY.duration);
     world.present_password(4);
     assert!(world.answer(temporary(4), 10, totp(101)).is_ok());
+    assert_eq!(world.count_events("user.account_locked"), 1);
+}
+
+#[test]
+fn locks_of_codes_grow_until_a_valid_code_and_the_first_one_has_a_notice() {
+    let mut world = World::with_app();
+    let count_notices = |world: &World| {
+        world.notices().iter().filter(|notice| notice.kind == NoticeKind::CodesLocked).count()
+    };
+    let lock = |world: &mut World, number: u8, minutes: u64| {
+        world.present_password(number);
+        for _ in 0..GUESSES {
+            assert_eq!(world.answer(temporary(number), 100, WRONG), Err(WRONG_CODE));
+        }
+        let duration = Duration::from_secs(60 * minutes);
+        let until = world.view().codes_locked_until(user(1), world.now).expect("no fault");
+        assert_eq!(until, Some(world.now.after(duration)));
+        world.pass(duration);
+        world.remove_expired();
+    };
+    for (number, minutes) in (1..).zip([15, 30, 60, 120, 240, 480, 960, 1440, 1440]) {
+        lock(&mut world, number, minutes);
+    }
+    assert_eq!(count_notices(&world), 1);
+    world.present_password(20);
+    assert!(world.answer(temporary(20), 20, totp(101)).is_ok());
+    lock(&mut world, 21, 15);
+    assert_eq!(count_notices(&world), 2);
+}
+
+#[test]
+fn slow_guesses_lock_codes_too() {
+    let mut world = World::with_app();
+    for number in 1..=5 {
+        world.pass(HOUR);
+        world.present_password(number);
+        assert_eq!(world.answer(temporary(number), 10, WRONG), Err(WRONG_CODE));
+    }
     assert_eq!(world.count_events("user.account_locked"), 1);
 }
 
