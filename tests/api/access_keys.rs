@@ -40,6 +40,11 @@ async fn a_personal_access_key_is_created_verified_rotated_and_revoked() {
     let (id, key) = (created.text_of("id"), created.text_of("key"));
     let expected = json!({ "valid": true, "keyId": id, "userId": admin.id, "organizationId": organization, "permissions": ["content:read"] });
     assert_eq!(verify(&node, &key, None).await.data(), &expected);
+    janua_tests::wait::until("the user has a mail", async || {
+        let mails = node.mails_to(&admin.email).await;
+        mails.into_iter().find(|mail| mail.text.contains("personal access key"))
+    })
+    .await;
     node.api.me(&key).await.expect_error(401, "invalid_token");
     for path in [OWN, "/users/me/export"] {
         let listed = admin.session.get(path).await.expect_ok(200).text;

@@ -22,10 +22,9 @@ async fn every_node_verifies_an_access_key_and_counts_for_that_key_or_its_sender
             node.api.request(Method::POST, "/access-keys/verify").header("X-API-Key", &server);
         answer(request.json(&json!({ "key": key, "ipAddress": address }))).await
     };
-    let session = first.register("alice").await.session;
-    let create = async || {
-        session.post("/users/me/access-keys", json!({ "name": "CI" })).await.text_of("key")
-    };
+    let keys = format!("/users/{}/access-keys", first.register("alice").await.id);
+    let create =
+        async || first.manage(Method::POST, &keys, json!({ "name": "CI" })).await.text_of("key");
     // A follower that lacks the new key first counts it for the IP address, so this request has its own.
     let verified =
         from_replica(follower, async || verify(follower, &create().await, "192.0.2.3").await).await;

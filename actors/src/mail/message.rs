@@ -70,6 +70,8 @@ pub enum MailKind {
     Extension(String),
     /// Notice that wrong codes have locked the second factor.
     CodesLocked,
+    /// Notice that a personal access key was created or rotated.
+    AccessKeyIssued,
 }
 
 impl MailKind {

@@ -25,6 +25,7 @@ impl TenantRef {
             NoticeKind::MfaRemoved => (MailKind::MfaRemoved, "/ui/account"),
             NoticeKind::PasskeyAdded => (MailKind::PasskeyAdded, "/ui/account"),
             NoticeKind::PasskeyRemoved => (MailKind::PasskeyRemoved, "/ui/account"),
+            NoticeKind::AccessKeyIssued => (MailKind::AccessKeyIssued, "/ui/account"),
             NoticeKind::AccountLinked => (MailKind::AccountLinked, "/ui/account"),
             NoticeKind::AccountUnlinked => (MailKind::AccountUnlinked, "/ui/account"),
         };

@@ -9,7 +9,7 @@ use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{ApplyError, Charge, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::EventType;
-use janua_state::frame::notice::{Item, NoticeKind};
+use janua_state::frame::notice::{Item, Notice, NoticeKind};
 use janua_state::frame::permission::Permissions;
 use janua_state::identity::api_keys;
 use janua_state::identity::authorship::Ending;
@@ -220,7 +220,9 @@ fn issue(
     key.save(context)?;
     context.record_author::<AccessKey>(key.hash, Ending::listed("access_key", key.id))?;
     context.record(key.event(event));
-    if let Authority::Role { .. } = key.authority {
+    if let Owner::User(user) = key.authority.owner() {
+        Notice::send_or_reject(context, NoticeKind::AccessKeyIssued, user)?;
+    } else {
         let user = key.author_id();
         let text = if user.is_some() { "mail.item_key_author" } else { "mail.item_key" };
         let items = [Item::Text { key: text.into(), id: key.id.to_string(), user }];

@@ -5,6 +5,7 @@ use janua_base::secret::SecretHash;
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::capability::Capability;
 use janua_state::frame::command::Rejection;
+use janua_state::frame::notice::NoticeKind;
 use janua_state::frame::permission::{Permission, Permissions};
 use janua_state::identity::hooks::Hooks;
 use janua_state::identity::organizations::{Delete, Member, RemoveMember, SetRole};
@@ -238,11 +239,34 @@ fn a_secret_needs_a_recent_login_and_all_permissions_of_its_key() {
 }
 
 #[test]
+fn each_personal_secret_has_its_notice_or_is_refused() {
+    let (mut world, owner) = (new_world(), Owner::User(user(2)));
+    let rotate = |number| Rotate { owner, id: id(1), secret: secret(number) };
+    world.propose_as(acting(2), create(1, personal("content:read"))).expect("a key");
+    for number in 2..=20 {
+        world.propose_as(acting(2), rotate(number)).expect("a key");
+    }
+    let created = world.propose_as(acting(2), create(21, personal("content:read")));
+    for refused in [created, world.propose_as(acting(2), rotate(21))] {
+        assert!(matches!(refused, Err(Rejection::LimitReached { .. })), "{refused:?}");
+    }
+    assert!(verify(&world, 20).is_some() && verify(&world, 21).is_none());
+    world.act(Principal::Operator, rotate(22)).expect("a server has no limit");
+    world.pass(HOUR / 20);
+    world.propose_as(acting(2), rotate(23)).expect("a key");
+    let mut notices = world.notices();
+    notices.retain(|notice| notice.kind == NoticeKind::AccessKeyIssued);
+    assert_eq!(notices.len(), 22);
+}
+
+#[test]
 fn a_user_has_at_most_50_keys_and_an_organization_200() {
     let mut world = new_world();
     for (numbers, authority) in [(0..50, personal("content:read")), (50..250, with_role(VIEWER))] {
         for number in numbers {
-            world.act(acting(2), create(number, authority.clone())).expect("a key");
+            // A user can create only 20 personal keys at once.
+            let principal = if number < 30 { Principal::Operator } else { acting(2) };
+            world.act(principal, create(number, authority.clone())).expect("a key");
         }
         assert_eq!(world.act(acting(2), create(250, authority)), Err(Rejection::TooMany));
     }

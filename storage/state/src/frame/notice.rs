@@ -41,6 +41,8 @@ pub enum NoticeKind {
     CertificateExpiring,
     /// Wrong codes have locked the second factor.
     CodesLocked,
+    /// A personal access key was created or rotated.
+    AccessKeyIssued,
 }
 
 /// A thing that has ended, was disabled, or ends soon. Append-only.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use janua_base::error::StorageError;
-use janua_base::ids::MessageId;
+use janua_base::ids::{MessageId, UserId};
 use janua_base::rate::Rate;
 
 use crate::frame::command::ApplyError;
@@ -60,11 +60,37 @@ impl Notice {
         context: &mut ApplyContext<'_, '_>,
         user: &User,
     ) -> Result<(), StorageError> {
+        let counted = self.count_change(context, user);
+        ignore_rejection(counted.and_then(|()| self.write(context, Urgency::Ordinary)))
+    }
+
+    /// Writes a notice without which its cause must not happen. An account without an email address receives none.
+    ///
+    /// # Errors
+    ///
+    /// Rejects the cause if the outbox is full, or if a user exceeds the limit of notices.
+    pub fn send_or_reject(
+        context: &mut ApplyContext<'_, '_>,
+        kind: NoticeKind,
+        user: UserId,
+    ) -> Result<(), ApplyError> {
+        let Some(user) = context.get::<User>(user)? else { return Ok(()) };
+        let Some(notice) = Self::new(kind, &user) else { return Ok(()) };
+        if !context.principal.is_server() {
+            notice.count_change(context, &user)?;
+        }
+        notice.write(context, Urgency::Ordinary)
+    }
+
+    fn count_change(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        user: &User,
+    ) -> Result<(), ApplyError> {
         // Each kind has its own count, so that one cannot hide another. An unproven address has only one.
         let kind = if user.owner_verified { self.kind as u8 } else { 0 };
         let key = format!("change {kind} {}", user.profile.id);
-        let counted = NOTICES.take(context, &key);
-        ignore_rejection(counted.and_then(|_| self.write(context, Urgency::Ordinary)))
+        NOTICES.take(context, &key).map(drop)
     }
 
     fn try_send(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
