@@ -101,7 +101,8 @@ async fn a_disabled_method_has_no_login_registration_reset_or_setup() {
     node.api.post("/auth/password/forgot", json!({ "email": owner.email })).await.expect_ok(200);
     let reset = node.mail_to(&owner.email).await.token();
     for (way, response) in scene.enter_all(only("passkey")).await {
-        if METHODS.contains(&way) {
+        // The invitations are accepted with a password.
+        if way != "connection" {
             disabled(response);
         } else {
             assert!(has_session(&response), "{way}: {}", response.text);
@@ -120,6 +121,7 @@ async fn a_disabled_method_has_no_login_registration_reset_or_setup() {
     disabled(owner.session.post("/users/me/change-password", body).await);
     disabled(owner.session.post("/auth/oauth/acme/link", json!({ "redirectUri": PAGE })).await);
     let (path, body) = scene.prepare("member", "new@corp.example").await;
+    disabled(node.api.post(&path, body.clone()).await);
     assert!(has_session(&node.api.post(&path, json!({ "token": body["token"] })).await));
     let id = owner.session.get("/passkeys").await.data()["passkeys"][0]["id"].clone();
     let removed = owner.session.delete(&format!("/passkeys/{}", id.as_str().expect("an id"))).await;

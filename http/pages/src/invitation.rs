@@ -50,6 +50,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .errors(NEW_PASSWORD)
             .errors(&[
                 Code::InsufficientPermissions,
+                Code::LoginMethodDisabled,
                 Code::TokenUsed,
                 Code::AccountSuspended,
                 Code::SsoRequired,

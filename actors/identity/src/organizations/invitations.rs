@@ -334,12 +334,14 @@ impl<'a> Invitations<'a> {
         let permit = self.tenant.enter(LimitKey::Registrations(email.clone()), 1).await?;
         let NewMember { username, password, first_name, last_name, accepted_terms } = new;
         let username = Users::of(self.tenant).chosen_name(username).await?;
+        let allows_password = settings.login.methods.contains(&LoginMethod::Password);
         // This check only avoids an unnecessary hash: `apply` decides.
         let password = match (Users::of(self.tenant).has_account(&email).await?, password) {
             (true, Some(_)) => return Err(Rejection::EmailAlreadyExists.into()),
             (true, None) => return Err(Rejection::AuthenticationRequired.into()),
-            (false, None) if settings.login.methods.contains(&LoginMethod::Password) => {
-                return Err(RequestError::missing("password"));
+            (false, None) if allows_password => return Err(RequestError::missing("password")),
+            (false, Some(_)) if !allows_password => {
+                return Err(Rejection::LoginMethodDisabled.into());
             }
             (false, password) => password,
         };

@@ -55,7 +55,7 @@ pub(super) fn invitation_endpoints() -> Vec<Endpoint> {
             .errors(&[Code::TokenUsed, Code::OrganizationNotFound]),
         post("/organizations/invites/accept", Access::Public, Limit::Authentication, accept)
             .describes("Accept an invitation as the current user, or register by it")
-            .errors(&[Code::RegistrationDomainNotAllowed])
+            .errors(&[Code::LoginMethodDisabled, Code::RegistrationDomainNotAllowed])
             .errors(&[Code::DeniedByHook, Code::HookFailed])
             .tenant_from_body()
             .errors(NEW_PASSWORD)

@@ -25,6 +25,7 @@ use crate::frame::record::{Bound, Record};
 use crate::frame::subject_index;
 use crate::frame::subject_index::Subject;
 use crate::identity::authorship::Ending;
+use crate::identity::login_policy::LoginMethod;
 use crate::identity::roles::RoleId;
 use crate::identity::sessions::{Login, LoginKind, LoginOutcome, Method, NewSession};
 use crate::identity::users::{AccountSource, EmailOwner, NewUser, Profile, Status};
@@ -379,6 +380,9 @@ impl Command for RegisterByInvitation {
         let (invitation, organization) = redeem(context, self.token)?;
         if self.user.email.as_ref() != Some(&invitation.email) {
             return Err(Rejection::InvitedAddressDiffers.into());
+        }
+        if self.user.password.is_some() {
+            context.view().require_method(LoginMethod::Password)?;
         }
         let new = NewUser { email_verified: true, ..self.user };
         let mut user = new.create(context, AccountSource::Invitation(invitation.invited_by))?;
