@@ -1,9 +1,8 @@
 //! The tenants of given API keys, in shard 0. A generated key contains its tenant and needs no route.
 //!
-//! Invariant: a route grants nothing, and lasts as long as its tenant. No other tenant therefore receives the requests of
-//! applications that still send a revoked key.
+//! Invariant: a route grants nothing, and outlives its key and its tenant. No other tenant therefore receives the requests
+//! of applications that still send that key.
 
-use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
@@ -12,7 +11,7 @@ use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
 
-/// Maximum number of routes to a tenant. One log entry removes them all.
+/// Maximum number of routes to a tenant.
 const MAX_ROUTES: usize = 4000;
 
 /// The tenant of a given API key.
@@ -33,21 +32,6 @@ impl Record for RoutedKeys {
     const KIND: u16 = 236;
     const BOUND: Bound = Bound::Servers;
     type Key<'a> = TenantNumber;
-}
-
-impl RoutedKeys {
-    /// Removes the routes to a deleted tenant.
-    pub(crate) fn release(
-        context: &mut ApplyContext<'_, '_>,
-        tenant: TenantNumber,
-    ) -> Result<(), StorageError> {
-        let Some(Self(keys)) = context.get::<Self>(tenant)? else { return Ok(()) };
-        for key in keys {
-            context.delete::<KeyRoute>(key);
-        }
-        context.delete::<Self>(tenant);
-        Ok(())
-    }
 }
 
 /// Routes given keys to a tenant, before its own shard stores them.

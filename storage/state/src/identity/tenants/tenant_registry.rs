@@ -19,7 +19,6 @@ use crate::frame::priority::Priority;
 use crate::frame::record::{self, Bound, Record};
 use crate::frame::size::Growth;
 use crate::frame::view::View;
-use crate::identity::api_keys::RoutedKeys;
 use crate::identity::backups::RECOVERY_KEY_SET;
 
 /// A tenant, by its id. Slug and name are copies for the search.
@@ -250,7 +249,6 @@ impl Command for Unpublish {
         let entry =
             context.get::<TenantRegistryEntry>(self.id.as_str())?.ok_or(Rejection::NotFound)?;
         let number = entry.number;
-        RoutedKeys::release(context, number)?;
         context.delete::<TenantRegistryEntry>(self.id.as_str());
         let count = context.view().tenant_count()?.saturating_sub(1);
         context.put::<TenantCount>((), &TenantCount(count))?;

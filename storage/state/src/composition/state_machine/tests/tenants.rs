@@ -237,7 +237,7 @@ fn a_failure_belongs_to_one_expression_of_a_claim() {
 }
 
 #[test]
-fn a_given_key_has_one_tenant_until_that_is_deleted() {
+fn a_given_key_has_one_tenant_even_after_that_is_deleted() {
     let mut world = World::new();
     for name in ["acme", "other"] {
         let number = world.reserve(name).expect("a number");
@@ -251,7 +251,9 @@ fn a_given_key_has_one_tenant_until_that_is_deleted() {
     assert_eq!(world.propose_for(CLUSTER, route("ten_other")), Err(Rejection::KeyTaken));
     world.unpublish("acme").expect("a deletion");
     assert_eq!(world.propose_for(CLUSTER, route("ten_acme")), Err(Rejection::NotFound));
-    assert_eq!(world.propose_for(CLUSTER, route("ten_other")), Ok(()));
+    assert_eq!(world.propose_for(CLUSTER, route("ten_other")), Err(Rejection::KeyTaken));
+    let own = AddRoutes { keys: vec![token(2)], ..route("ten_other") };
+    assert_eq!(world.propose_for(CLUSTER, own), Ok(()));
 }
 
 #[test]
