@@ -27,6 +27,7 @@ pub struct TrustedIssuerFields {
     pub jwks: Option<Option<String>>,
     pub jwks_uri: Option<Option<String>>,
     pub max_ttl: Option<u32>,
+    pub is_enabled: Option<bool>,
 }
 
 impl TrustedIssuerFields {
@@ -83,7 +84,16 @@ impl Provider {
         }
         let (id, created) = (self.new_id(TrustedIssuerId::new), self.now());
         let max_ttl = fields.max_ttl.unwrap_or(DEFAULT_MAX_TTL);
-        Ok(TrustedIssuer { id, issuer, keys, is_weakly_issued: false, max_ttl, created })
+        let is_enabled = fields.is_enabled.unwrap_or(true);
+        Ok(TrustedIssuer {
+            id,
+            issuer,
+            keys,
+            is_weakly_issued: false,
+            max_ttl,
+            is_enabled,
+            created,
+        })
     }
 
     /// Changes a trusted issuer.
@@ -101,9 +111,8 @@ impl Provider {
         if let Some(keys) = &keys {
             self.check_key_source(keys).await?;
         }
-        self.tenant
-            .propose(context, UpdateTrustedIssuer { id, keys, max_ttl: fields.max_ttl })
-            .await
+        let (max_ttl, is_enabled) = (fields.max_ttl, fields.is_enabled);
+        self.tenant.propose(context, UpdateTrustedIssuer { id, keys, max_ttl, is_enabled }).await
     }
 
     /// Deletes a trusted issuer, which ends the tokens of its clients.

@@ -3,7 +3,7 @@
 //! Decision: `jti` is not spent, because Kubernetes reuses a token until it rotates. `maxTtl` limits a stolen one.
 
 use janua_base::url_source::UrlSource;
-use janua_openid_state::{Client, TrustedIssuer, Workload};
+use janua_openid_state::{Client, TrustedIssuer};
 use serde_json::{Map, Value};
 
 use crate::authentication::{LEEWAY, audiences, invalid};
@@ -13,7 +13,7 @@ use crate::{OAuthError, Provider};
 impl Provider {
     /// Authenticates a client with `federated_jwt`.
     ///
-    /// Invariant: the client keeps only the workloads whose issuers existed before the verification. Its new token counts
+    /// Invariant: the client keeps only the workloads whose issuers were enabled before the verification. Its new token counts
     /// these, so a concurrent deletion also ends it.
     pub(crate) async fn accept_workload(
         &self,
@@ -27,7 +27,11 @@ impl Provider {
         let lifetime = self.workload_lifetime(&claims)?;
         let workloads = &mut client.settings.federation;
         let issuers = self.read(|view| {
-            Workload::remove_deleted(workloads, view)?;
+            for workload in std::mem::take(workloads) {
+                if workload.is_active(view)? {
+                    workloads.push(workload);
+                }
+            }
             let matching = workloads.iter().filter(|workload| workload.matches(&claims));
             matching.map(|it| view.get::<TrustedIssuer>(it.issuer)).collect::<Result<Vec<_>, _>>()
         });

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Authorization, Client, Denial, Failure, GrantType, ResourceServer, ResourceServerId,
-    TrustedIssuer, Workload, scopes,
+    TrustedIssuerId, Workload, scopes,
 };
 
 /// A setting of a client or resource server on which tokens depend. Append-only.
@@ -60,7 +60,7 @@ impl RightsHistory {
 pub struct Epochs {
     client: u32,
     server: u32,
-    /// The number of the client's workloads. The deletion of their issuer starts no epoch, but lowers this number.
+    /// The number of the client's workloads. A deleted or disabled issuer starts no epoch, but lowers this number.
     workloads: u8,
 }
 
@@ -179,6 +179,15 @@ impl Client {
             && has_resource
     }
 
+    /// Starts an epoch in which the workloads of an issuer are new. Returns false if the client has none of them.
+    pub(crate) fn restart_workloads(&mut self, issuer: TrustedIssuerId) -> bool {
+        let after = self.rights();
+        let mut before = after.clone();
+        before.retain(|right| !matches!(right, Right::Workload(one) if one.issuer == issuer));
+        self.history.record(&before, &after);
+        before != after
+    }
+
     /// True if the client has lost no workload since an authorization, also not with its issuer.
     pub(crate) fn has_kept_workloads(
         &self,
@@ -188,7 +197,7 @@ impl Client {
         let mut kept = 0;
         for workload in self.settings.workloads() {
             let has_entry = self.history.has_kept(&Right::Workload(workload.clone()), since.client);
-            kept += usize::from(has_entry && view.contains::<TrustedIssuer>(workload.issuer)?);
+            kept += usize::from(has_entry && workload.is_active(view)?);
         }
         Ok(kept >= usize::from(since.workloads))
     }

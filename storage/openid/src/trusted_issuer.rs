@@ -19,7 +19,7 @@ use serde_json::{Map, Value, json};
 use crate::client_impact::is_weak;
 use crate::client_index::has_protected_workload;
 use crate::events::{ISSUER_CREATED, ISSUER_DELETED, ISSUER_UPDATED};
-use crate::{AuthMethod, ClientSettings, TrustedIssuerId};
+use crate::{AuthMethod, Client, ClientSettings, TrustedIssuerId};
 
 /// The location of public keys. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -55,6 +55,8 @@ pub struct TrustedIssuer {
     pub is_weakly_issued: bool,
     /// Maximum of `exp - iat`, in seconds.
     pub max_ttl: u32,
+    /// False if its workloads cannot authenticate, and their tokens have ended.
+    pub is_enabled: bool,
     pub created: Timestamp,
 }
 
@@ -63,7 +65,8 @@ impl Record for TrustedIssuer {
     const BOUND: Bound = Bound::Servers;
     const DEFINE: Option<Define<Self>> = Some(|trusted, _| {
         let values = (&trusted.issuer, &trusted.keys, trusted.max_ttl);
-        Ok(vec![Definition::new(Self::SECTION, trusted.id, &values)?])
+        let definition = Definition::new(Self::SECTION, trusted.id, &values)?;
+        Ok(vec![Definition { is_disabled: !trusted.is_enabled, ..definition }])
     });
     type Key<'a> = TrustedIssuerId;
 }
@@ -85,6 +88,14 @@ impl TrustedIssuer {
     ) -> Result<Self, ApplyError> {
         context.require(Impact::WeakenRule)?;
         context.record_author::<Self>(self.id, Ending::listed("trusted_issuer", self.id))?;
+        self.write(context, event)
+    }
+
+    fn write(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        event: EventType,
+    ) -> Result<Self, ApplyError> {
         context.put::<Self>(self.id, &self)?;
         context.record(self.event(event));
         Ok(self)
@@ -96,6 +107,7 @@ impl TrustedIssuer {
             .with("issuer", &self.issuer)
             .with("jwksUri", self.keys.jwks_uri())
             .with("maxTtl", self.max_ttl)
+            .with("enabled", self.is_enabled)
             .with("createdAt", self.created.to_string());
         PendingEvent::new(event_type, None)
             .with("issuerId", self.id.to_string().as_str())
@@ -126,6 +138,11 @@ impl Workload {
         json!({ "issuerId": self.issuer.to_string(), "subject": self.subject, "claims": claims })
     }
 
+    /// True if its issuer exists and is enabled.
+    pub fn is_active(&self, view: &View<'_>) -> Result<bool, StorageError> {
+        Ok(view.get::<TrustedIssuer>(self.issuer)?.is_some_and(|issuer| issuer.is_enabled))
+    }
+
     /// Removes the workloads of issuers that were deleted since.
     pub fn remove_deleted(workloads: &mut Vec<Self>, view: &View<'_>) -> Result<(), StorageError> {
         for workload in std::mem::take(workloads) {
@@ -154,6 +171,7 @@ pub struct UpdateTrustedIssuer {
     pub id: TrustedIssuerId,
     pub keys: Option<KeySource>,
     pub max_ttl: Option<u32>,
+    pub is_enabled: Option<bool>,
 }
 
 /// Deletes a trusted issuer, which ends the tokens of its clients.
@@ -179,15 +197,30 @@ impl Command for UpdateTrustedIssuer {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<TrustedIssuer, ApplyError> {
         let mut issuer = context.get::<TrustedIssuer>(self.id)?.ok_or(Rejection::NotFound)?;
         let keys = self.keys.filter(|keys| *keys != issuer.keys);
+        let max_ttl = self.max_ttl.unwrap_or(issuer.max_ttl);
+        let is_enabling = !issuer.is_enabled && self.is_enabled == Some(true);
+        issuer.is_enabled = self.is_enabled.unwrap_or(issuer.is_enabled);
+        if !issuer.is_enabled && keys.is_none() && max_ttl == issuer.max_ttl {
+            return issuer.write(context, ISSUER_UPDATED);
+        }
         // The holder of the new keys, or of an old token, can act as each client of the issuer.
-        let accepts_more = keys.is_some() || self.max_ttl > Some(issuer.max_ttl);
+        let accepts_more = is_enabling || keys.is_some() || max_ttl > issuer.max_ttl;
         if accepts_more && has_protected_workload(&context.view(), self.id)? {
             context.require(Impact::RouteLogins)?;
         }
         if let Some(keys) = keys {
             (issuer.keys, issuer.is_weakly_issued) = (keys, is_weak(context)?);
         }
-        issuer.max_ttl = self.max_ttl.unwrap_or(issuer.max_ttl);
+        issuer.max_ttl = max_ttl;
+        if is_enabling {
+            // The limits of an entry bound this loop.
+            let clients = Client::of_servers(&context.view())?;
+            for mut client in clients {
+                if client.restart_workloads(self.id) {
+                    context.put::<Client>(client.id, &client)?;
+                }
+            }
+        }
         issuer.save(context, ISSUER_UPDATED)
     }
 }

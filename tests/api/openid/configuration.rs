@@ -215,3 +215,36 @@ async fn a_client_with_exchanges_names_no_issuer_of_a_weak_key() {
         apply(&node, "", &body).await.expect_http(status);
     }
 }
+
+#[tokio::test]
+async fn disabling_a_configured_issuer_ends_its_tokens_for_ever() {
+    let (node, key) = (Node::start().await, ClientKey::generate("ci"));
+    create_api(&node).await;
+    let mut document = json!({
+        "trustedIssuers": { "ci": { "issuer": PLATFORM, "jwks": { "keys": [key.jwk] } } },
+        "clients": { "job": service() },
+    });
+    let federation = json!([{ "issuer": "ci", "subject": "job" }]);
+    let fields = json!({ "authMethod": "federated_jwt", "federation": federation });
+    merge(&mut document["clients"]["job"], &fields);
+    apply(&node, "", &document).await.expect_ok(200);
+    let (job, token) = (client(&node, "job", ""), key.workload_token(&json!({})));
+    let server = OAuthClient::create(&node, json!({ "introspects": [API] })).await;
+    let old = job.post_as_workload(&token, &[CLIENT_CREDENTIALS]).await;
+    assert!(server.is_active(old.member("access_token")).await);
+
+    let listed = get(&node, "/trusted-issuers").await;
+    let path = format!("/trusted-issuers/{}", listed["trustedIssuers"][0]["id"].as_str().unwrap());
+    for (is_enabled, status) in [(false, 200), (false, 200), (true, 409)] {
+        node.manage(Method::PATCH, &path, json!({ "enabled": is_enabled }))
+            .await
+            .expect_http(status);
+    }
+    for (query, status) in [("", 401), ("?force=true", 200)] {
+        apply(&node, query, &document).await.expect_ok(200);
+        job.post_as_workload(&token, &[CLIENT_CREDENTIALS]).await.expect_http(status);
+        assert!(!server.is_active(old.member("access_token")).await);
+    }
+    let new = job.post_as_workload(&token, &[CLIENT_CREDENTIALS]).await;
+    assert!(server.is_active(new.member("access_token")).await);
+}

@@ -34,7 +34,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .describes("Trust an issuer whose workloads authenticate as clients"),
         get(ONE, READ, Limit::Api, show).describes("Get a trusted issuer").errors(not_found),
         patch(ONE, WRITE, Limit::Api, update)
-            .describes("Change a trusted issuer")
+            .describes("Change a trusted issuer; disabling it ends the tokens of its clients")
             .errors(unchangeable),
         delete(ONE, WRITE, Limit::Api, remove)
             .describes("Delete a trusted issuer, which ends the tokens of its clients")
@@ -64,14 +64,17 @@ pub(super) struct TrustedIssuerRequest {
     #[garde(inner(range(min = 1, max = 31_536_000)))]
     #[schema(minimum = 1, maximum = 31_536_000, example = 3600)]
     max_ttl: Option<u32>,
+    /// False rejects its workloads, and ends their tokens; true by default.
+    #[schema(example = true)]
+    enabled: Option<bool>,
 }
 
 impl From<TrustedIssuerRequest> for TrustedIssuerFields {
     fn from(
-        TrustedIssuerRequest { issuer, jwks, jwks_uri, max_ttl }: TrustedIssuerRequest,
+        TrustedIssuerRequest { issuer, jwks, jwks_uri, max_ttl, enabled }: TrustedIssuerRequest,
     ) -> Self {
         let jwks = jwks.map(|set| set.map(|set| Value::Object(set).to_string()));
-        Self { issuer, jwks, jwks_uri, max_ttl }
+        Self { issuer, jwks, jwks_uri, max_ttl, is_enabled: enabled }
     }
 }
 
@@ -94,6 +97,8 @@ struct TrustedIssuer {
     /// Maximum lifetime (`exp - iat`) of an accepted token, in seconds.
     #[schema(example = 3600)]
     max_ttl: u32,
+    /// True if its workloads can authenticate.
+    enabled: bool,
     /// The source of the document that manages it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "git")]
@@ -121,6 +126,7 @@ impl From<records::TrustedIssuer> for TrustedIssuer {
             jwks: stored.keys.jwks().and_then(|text| serde_json::from_str(text).ok()),
             jwks_uri: stored.keys.jwks_uri().map(String::from),
             max_ttl: stored.max_ttl,
+            enabled: stored.is_enabled,
             managed_by: None,
             created_at: stored.created.to_string(),
         }
@@ -213,7 +219,12 @@ impl Section for TrustedIssuerSection {
         };
         let new = provider.prepare_trusted_issuer(before.as_ref(), fields.into()).await?;
         let saved = if let Some(records::TrustedIssuer { id, .. }) = before {
-            plan.run(UpdateTrustedIssuer { id, keys: Some(new.keys), max_ttl: Some(new.max_ttl) })?
+            plan.run(UpdateTrustedIssuer {
+                id,
+                keys: Some(new.keys),
+                max_ttl: Some(new.max_ttl),
+                is_enabled: Some(new.is_enabled),
+            })?
         } else {
             plan.run(CreateTrustedIssuer(new))?
         };

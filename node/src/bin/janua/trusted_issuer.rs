@@ -15,6 +15,7 @@ const PATH: &str = "/trusted-issuers";
 const COLUMNS: &[Column] = &[
     ("ID", |issuer| text(&issuer["id"])),
     ("MAX TTL", |issuer| text(&issuer["maxTtl"])),
+    ("ENABLED", |issuer| text(&issuer["enabled"])),
     ("ISSUER", |issuer| text(&issuer["issuer"])),
 ];
 
@@ -35,7 +36,7 @@ pub enum TrustedIssuerCommand {
         #[command(flatten)]
         target: Target,
     },
-    /// Change the keys of an issuer, or the maximum lifetime of its tokens
+    /// Change the keys of an issuer or the maximum lifetime of its tokens, or disable it
     Update {
         /// The issuer's id
         id: TrustedIssuerId,
@@ -68,11 +69,14 @@ pub struct IssuerOptions {
     /// Maximum lifetime of its tokens; 3600 for a new issuer
     #[arg(long, value_name = "SECONDS")]
     max_ttl: Option<u32>,
+    /// With false, reject its workloads and end their tokens
+    #[arg(long, value_name = "BOOL")]
+    enabled: Option<bool>,
 }
 
 impl IssuerOptions {
     fn to_body(&self, issuer: Option<&str>) -> Value {
-        let mut body = json!({ "issuer": issuer, "maxTtl": self.max_ttl });
+        let mut body = json!({ "issuer": issuer, "maxTtl": self.max_ttl, "enabled": self.enabled });
         if self.discovery || self.jwks.is_some() || self.jwks_uri.is_some() {
             body["jwks"] = json!(self.jwks);
             body["jwksUri"] = json!(self.jwks_uri);

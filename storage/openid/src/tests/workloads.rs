@@ -26,12 +26,13 @@ fn the_tokens_of_a_client_survive_a_new_workload_and_end_with_a_lost_one() {
             keys,
             is_weakly_issued: false,
             max_ttl: 3600,
+            is_enabled: true,
             created: START,
         };
         scene.propose(CreateTrustedIssuer(new)).unwrap();
     }
     let tokens = [&[1][..], &[1, 2], &[1], &[1, 2]].map(|numbers| federate(&mut scene, numbers));
-    let update = UpdateTrustedIssuer { id: id(1), keys: None, max_ttl: Some(60) };
+    let update = UpdateTrustedIssuer { id: id(1), keys: None, max_ttl: Some(60), is_enabled: None };
     assert_eq!(scene.propose(update).unwrap().max_ttl, 60);
     assert_eq!(tokens.map(|since| is_valid(&scene, since)), [true, false, true, true]);
     scene.propose(DeleteTrustedIssuer { id: id(1) }).unwrap();

@@ -1,15 +1,16 @@
 /** The platforms whose workloads authenticate as applications. */
 
-import { Card, Id, listFilter, rowActions, subject, table, useList } from '../../components/index.js';
+import { Card, Id, listFilter, rowActions, status, subject, table, useList } from '../../components/index.js';
 import { action, html, request, t } from '../../lib/index.js';
 
 const example = { issuer: 'https://token.actions.githubusercontent.com' };
 
-/** @type {Field<'jwksUri' | 'jwks' | 'maxTtl'>[]} */
+/** @type {Field<'jwksUri' | 'jwks' | 'maxTtl' | 'enabled'>[]} */
 const SETTINGS = [
   { name: 'jwksUri', label: t('JWKS URL'), type: 'url', hint: t('Only for an issuer without a discovery document.') },
   { name: 'jwks', label: t('Public keys'), type: 'json', hint: t('Only for an issuer that Janua cannot reach.') },
   { name: 'maxTtl', label: t('Maximum lifetime of its tokens'), type: 'seconds', isRequired: true },
+  { name: 'enabled', label: t('Enabled'), type: 'checkbox' },
 ];
 
 export const trustIssuer = action({
@@ -18,7 +19,7 @@ export const trustIssuer = action({
   label: t('Trust an issuer'),
   icon: 'plus',
   description: t('Then add its workloads to an application, under Delegation.'),
-  initial: { maxTtl: 3600 },
+  initial: { maxTtl: 3600, enabled: true },
   fields: [
     { name: 'issuer', label: t('Issuer'), type: 'url', placeholder: example.issuer, isRequired: true },
     ...SETTINGS,
@@ -32,6 +33,10 @@ const COLUMNS = [
     label: t('Issuer'),
     cell: ({ issuer, jwks, jwksUri }) =>
       subject({ icon: 'server', name: issuer, detail: jwks ? 'JWKS' : (jwksUri ?? t('Discovery document')) }),
+  },
+  {
+    label: t('Status'),
+    cell: ({ enabled }) => (enabled ? status('good', t('Enabled')) : status('neutral', t('Disabled'))),
   },
   { label: 'ID', cell: ({ id }) => html`<${Id} value=${id} />` },
   { label: t('Actions'), isActions: true, cell: issuerActions },
