@@ -235,6 +235,23 @@ async fn only_force_restores_a_given_secret_after_its_rotation() {
 }
 
 #[tokio::test]
+async fn an_adoption_that_adds_scopes_replaces_the_secret() {
+    let node = Node::start().await;
+    for (name, scope, is_kept) in [("same", "tenant:read", true), ("wider", "*", false)] {
+        let body = json!({ "name": name, "type": "secret", "scopes": ["tenant:read"] });
+        let old = node.manage(Method::POST, "/api-keys", body).await.expect_ok(201).text_of("key");
+        let key = json!({ "type": "secret", "scopes": [scope] });
+        let document = json!({ "source": name, "apiKeys": { name: key } });
+        let applied = apply(&node, "", &document).await.expect_ok(200);
+        let new = applied.data()["secrets"][format!("apiKeys.{name}")].as_str();
+        assert_eq!(new.is_none(), is_kept);
+        assert_eq!(tenant_of(&node, &old).await.status == 200, is_kept);
+        assert_eq!(changes(apply(&node, "", &document).await), 0);
+        tenant_of(&node, new.unwrap_or(old.as_str())).await.expect_ok(200);
+    }
+}
+
+#[tokio::test]
 async fn a_key_gains_no_scope_by_taking_a_name_of_the_document() {
     let (node, _, document) = start().await;
     let body = json!({ "name": "Weak", "type": "secret", "scopes": ["api_keys:write"] });

@@ -145,6 +145,12 @@ impl<'a> ApiKeys<'a> {
         Ok((update, rotate.filter(|rotate| rotate.hash != before.hash)))
     }
 
+    /// Returns the command that ends the secrets of a key at once, with the generated new one.
+    pub fn prepare_new_secret(self, key: &ApiKey) -> (Rotate, Secret) {
+        let secret = self.generate(key.kind);
+        (Rotate { id: key.id, hash: secret.hash(), prefix: shown(&secret), grace_ms: 0 }, secret)
+    }
+
     /// Rejects a given secret that is malformed or belongs to another tenant. Returns true if it still needs a route.
     pub async fn check_given(
         self,

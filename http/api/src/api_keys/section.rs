@@ -76,7 +76,15 @@ impl Section for ApiKeySection {
             plan.generated_secret = lacks_secret.then_some(secret);
             return Ok(plan.run(create)?.id.to_string());
         };
-        let (update, rotate) = ApiKeys::prepare_replace(&before, new, given)?;
+        let (update, mut rotate) = ApiKeys::prepare_replace(&before, new, given)?;
+        // Invariant: a secret gains no scope because its key has a name that a document uses.
+        let is_adopted = plan.view().managed_by(ApiKey::SECTION, &before.id.to_string())?.is_none();
+        let adds_scopes = update.scopes.as_ref().is_some_and(|all| !before.scopes.cover_all(all));
+        if is_adopted && adds_scopes && lacks_secret {
+            let (replacement, secret) = keys.prepare_new_secret(&before);
+            rotate = Some(replacement);
+            plan.generated_secret = Some(secret);
+        }
         // The new secret comes first, because the former one may not gain rights.
         if let Some(rotate) = rotate {
             plan.run(rotate)?;
