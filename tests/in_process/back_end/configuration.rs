@@ -194,6 +194,30 @@ async fn only_force_restores_a_rotated_secret_of_the_settings() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn another_issuer_receives_no_stored_secret() {
+    let product = Product::new().await;
+    let corp = |fields: Value| json!({ "settings": { "oauth": { "corp": fields } } });
+    let at = |host: &str| corp(json!({ "clientId": "id", "issuer": format!("https://{host}") }));
+    let given = |host: &str| {
+        let mut body = at(host);
+        body["settings"]["oauth"]["corp"]["clientSecret"] = json!("first");
+        body
+    };
+    for line in ["PATCH /tenant", PUT] {
+        product.must(line, given("a.example")).await;
+        product.must(line, at("a.example")).await;
+        let refused = product.call(line, at("b.example")).await;
+        assert_eq!(refused.status, 400, "{line}");
+        let field = refused.json()["error"]["details"][0]["field"].clone();
+        assert_eq!(field, "settings.oauth.corp.clientSecret");
+        product.must(line, given("b.example")).await;
+    }
+    assert!(product.changes("", given("b.example")).await.is_empty());
+    product.must(PUT, corp(json!({ "clientId": "id" }))).await;
+    assert!(!product.get("/tenant").await["overrides"].to_string().contains("clientSecret"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_weak_key_cannot_make_the_next_document_enable_a_provider() {
     let product = Product::new().await;
     product.must(PUT, document()).await;

@@ -193,6 +193,7 @@ impl<'a> TenantConfiguration<'a> {
         let (mut after, patch) = (before.clone(), Value::Object(changes.settings.clone()));
         merge(&mut after, &encrypt_settings(&cached.key, &*node.clock, &patch)?);
         drop_former_trust(&before, &patch, &mut after);
+        confine_client_secrets(&before, &patch, &mut after)?;
         let (old, new) = (&cached.settings, merge_settings(node, &after)?);
         if patch["tokens"]["claims"].is_array() {
             // One form for all spellings, so that sending back a response changes nothing.
@@ -276,6 +277,34 @@ fn drop_former_trust(before: &Value, patch: &Value, after: &mut Value) {
             fields.remove("trustMfa");
         }
     }
+}
+
+/// Rejects another issuer for a stored `clientSecret`. The removal of an issuer also removes that secret.
+///
+/// Invariant: a stored secret gains no receiver. Only a caller who knows it can send it to another issuer.
+fn confine_client_secrets(
+    before: &Value,
+    patch: &Value,
+    after: &mut Value,
+) -> Result<(), RequestError> {
+    let Some(Value::Object(providers)) = after.get_mut("oauth") else { return Ok(()) };
+    for (name, provider) in providers {
+        let name = name.as_str();
+        let is_stored = patch["oauth"][name]["clientSecret"].is_null()
+            && provider["clientSecret"].as_str().is_some_and(|secret| !secret.is_empty());
+        let issuer = provider["issuer"].as_str().unwrap_or_default();
+        if !is_stored || issuer == before["oauth"][name]["issuer"].as_str().unwrap_or_default() {
+            continue;
+        }
+        if !issuer.is_empty() {
+            let field = format!("settings.oauth.{name}.clientSecret");
+            return Err(RequestError::field(&field, "is required with another issuer"));
+        }
+        if let Value::Object(fields) = provider {
+            fields.remove("clientSecret");
+        }
+    }
+    Ok(())
 }
 
 /// The paths below `at` whose values differ. A list is one value.

@@ -89,6 +89,8 @@ impl Planner<'_> {
             !(value.is_null() || is_secret_setting(path) && value.as_str() == Some(""))
         });
         step.marks = self.reset_omitted(marks, &wanted, &before, &mut patch);
+        let mut planned = before.clone();
+        merge(&mut planned, &patch);
         for (path, value) in wanted {
             let (old, stored) = (marks.get(&path), find(&before, &path));
             let source = self.command.source.clone();
@@ -105,10 +107,13 @@ impl Planner<'_> {
             let mut given_secrets = old.map(|old| old.given_secrets.clone()).unwrap_or_default();
             if let Some(text) = value.as_str().filter(|_| may_compare && is_secret_setting(&path)) {
                 let is_change = !is_same_secret(&cached, stored, &value)?;
+                // Another issuer receives only a secret that the patch contains.
+                let is_needed =
+                    is_change || issuer_of(&before, &path) != issuer_of(&planned, &path);
                 let is_accepted =
                     self.accept_secret(&mut given_secrets, SecretHash::of(text), is_change);
                 rotated.extend((!is_accepted).then(|| path.clone()));
-                if !is_change || !is_accepted {
+                if !is_needed || !is_accepted {
                     remove(&mut patch, &path);
                 }
             }
@@ -207,6 +212,12 @@ impl Planner<'_> {
 fn is_same_secret(cached: &CachedTenant, stored: &Value, given: &Value) -> Result<bool, Error> {
     let (Some(stored), Some(given)) = (stored.as_str(), given.as_str()) else { return Ok(false) };
     Ok(decrypt_setting(cached, stored)?.hash() == SecretHash::of(given))
+}
+
+/// The issuer that receives the secret at a path; empty if there is none.
+fn issuer_of<'a>(settings: &'a Value, path: &str) -> &'a str {
+    let (parent, _) = path.rsplit_once('.').unwrap_or_default();
+    find(settings, parent)["issuer"].as_str().unwrap_or_default()
 }
 
 /// The path of a setting in the document.
