@@ -54,7 +54,7 @@ fn changes(response: Response) -> usize {
 
 #[tokio::test]
 async fn only_the_document_changes_its_resources_and_only_force_undoes_a_revocation() {
-    let (node, receiver, document) = start().await;
+    let (node, receiver, mut document) = start().await;
     let applied = apply(&node, "", &document).await.expect_ok(200);
     has_exactly(&applied.data()["secrets"], &["hooks.login", "webhooks.crm"]);
     let mut export = get(&node, PATH).await;
@@ -97,9 +97,15 @@ async fn only_the_document_changes_its_resources_and_only_force_undoes_a_revocat
     let mut renamed = document.clone();
     renamed["apiKeys"] = json!({ "build": document["apiKeys"]["ci"] });
     apply(&node, "?allowDelete=true", &renamed).await.expect_error(400, "validation_error");
-    for (query, is_on) in [("", false), ("", false), ("?force=true", true)] {
+    apply(&node, "?force=true", &document).await.expect_error(400, "validation_error");
+    let new = format!("{KEY}-new");
+    for (query, value, is_on) in
+        [("", KEY, false), ("", new.as_str(), false), ("?force=true", new.as_str(), true)]
+    {
+        document["apiKeys"]["ci"]["key"] = value.into();
         assert_eq!(changes(apply(&node, query, &document).await), 3);
-        assert_eq!(tenant_of(&node, KEY).await.status == 200, is_on);
+        assert_eq!(tenant_of(&node, value).await.status == 200, is_on);
+        tenant_of(&node, KEY).await.expect_error(401, "invalid_token");
         assert_eq!(get(&node, &webhook).await["active"], is_on);
         assert_eq!(managed(&node, "/hooks", "hooks").await["enabled"], is_on);
     }
@@ -215,7 +221,7 @@ async fn a_document_has_the_rules_and_needs_the_scopes_of_the_endpoints() {
 }
 
 #[tokio::test]
-async fn only_force_restores_a_given_secret_after_its_rotation() {
+async fn force_restores_the_rotated_secret_of_a_hook_but_never_that_of_an_api_key() {
     let (node, _, mut document) = start().await;
     document["hooks"]["login"]["secret"] = KEY.into();
     apply(&node, "", &document).await.expect_ok(200);
@@ -227,10 +233,13 @@ async fn only_force_restores_a_given_secret_after_its_rotation() {
     let mut renamed = document.clone();
     renamed["apiKeys"] = json!({ "build": document["apiKeys"]["ci"] });
     apply(&node, "?allowDelete=true", &renamed).await.expect_error(400, "validation_error");
-    for (query, is_restored) in [("", false), ("", false), ("?force=true", true)] {
-        assert_eq!(changes(apply(&node, query, &document).await), 2);
-        assert_eq!(tenant_of(&node, KEY).await.status == 200, is_restored);
+    for _ in 0..2 {
+        assert_eq!(changes(apply(&node, "", &document).await), 2);
     }
+    apply(&node, "?force=true", &document).await.expect_error(400, "validation_error");
+    tenant_of(&node, KEY).await.expect_error(401, "invalid_token");
+    document["apiKeys"]["ci"]["key"] = format!("{KEY}-new").into();
+    assert_eq!(changes(apply(&node, "?force=true", &document).await), 2);
     assert_eq!(changes(apply(&node, "", &document).await), 0);
 }
 
@@ -319,10 +328,12 @@ async fn a_weak_key_cannot_prepare_a_change_that_needs_all_scopes() {
     node.manage(Method::PUT, "/hooks/password", hook(false)).await.expect_ok(200);
 
     let mut keys = json!({ "source": "git", "apiKeys": all["apiKeys"] });
+    keys["apiKeys"]["ci"]["scopes"] = json!(["*"]);
     apply(&node, "", &keys).await.expect_ok(200);
     let key = managed_path(&node, "/api-keys", "apiKeys").await;
     node.manage(Method::DELETE, &key, Value::Null).await.expect_http(200);
     keys["apiKeys"]["ci"]["scopes"] = json!([]);
+    keys["apiKeys"]["ci"]["key"] = format!("{KEY}-new").into();
 
     let retention = json!({ "settings": { "auditRetentionDays": 3000 } });
     node.manage(Method::PATCH, "/tenant", retention.clone()).await.expect_ok(200);

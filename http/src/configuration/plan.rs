@@ -48,8 +48,6 @@ pub struct Plan<'r> {
     pub given_secret: Option<Secret>,
     /// The given API keys that need a route to the tenant before the plan applies.
     pub unrouted_keys: Vec<SecretHash>,
-    /// True if the document may restore what was revoked.
-    pub is_forced: bool,
     draft: Transaction<'r>,
     commands: Vec<EncodedCommand>,
     listed_bytes: AtomicUsize,
@@ -75,7 +73,6 @@ impl<'r> Plan<'r> {
             generated_secret: None,
             given_secret: None,
             unrouted_keys: Vec::new(),
-            is_forced: false,
             draft,
             commands: Vec::new(),
             listed_bytes: AtomicUsize::new(0),

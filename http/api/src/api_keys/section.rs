@@ -59,10 +59,9 @@ impl Section for ApiKeySection {
                     RequestError::field("key", "is not available; generate another one").into()
                 );
             }
-            let revoked = plan.view().get::<RevokedSecret>(given.hash())?;
-            let is_revoked = revoked.is_some_and(|RevokedSecret(owner)| Some(owner) != id);
-            if is_revoked && !plan.is_forced {
-                return Err(RequestError::field("key", "was revoked; generate another one").into());
+            if plan.view().contains::<RevokedSecret>(given.hash())? {
+                let rule = "was revoked or rotated; generate another one";
+                return Err(RequestError::field("key", rule).into());
             }
             if keys.check_given(new.kind, given).await? {
                 plan.unrouted_keys.push(given.hash());

@@ -85,8 +85,7 @@ async fn attempt(
         IdempotencyCheck::Replay(accepted) => accepted,
         IdempotencyCheck::New(first) => {
             let records = tenant.shard().read().await?;
-            let mut plan = Plan::new(app, tenant, context, &records).await?;
-            plan.is_forced = options.force;
+            let plan = Plan::new(app, tenant, context, &records).await?;
             let (command, applied, unrouted_keys) = Planner::run(plan, document, options).await?;
             if command.steps.is_empty() {
                 return Ok(applied);

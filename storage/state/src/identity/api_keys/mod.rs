@@ -25,7 +25,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::definition::{Define, Definition};
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
-use crate::frame::permission::{Permission, Permissions};
+use crate::frame::permission::Permissions;
 use crate::frame::record::{Bound, Record};
 use crate::identity::audit::resources;
 use crate::identity::authorship::Ending;
@@ -292,7 +292,7 @@ impl Command for Create {
         if context.list::<CurrentSecret>(())?.len() >= MAX_KEYS {
             return Err(Rejection::TooMany.into());
         }
-        claim_secret(context, self.key.id, self.key.hash)?;
+        require_unused(context, self.key.hash)?;
         Ceiling::save(context, self.key.id)?;
         self.key.create(context)?;
         let usage = Usage { prefix: self.prefix, last_used: None };
@@ -342,7 +342,7 @@ impl Command for Rotate {
         if let Some(replaced) = key.replaced(context)? {
             context.delete::<ApiKey>(replaced.hash);
         }
-        claim_secret(context, self.id, self.hash)?;
+        require_unused(context, self.hash)?;
         Ceiling::save(context, self.id)?;
         let end = context.now.after_ms(self.grace_ms);
         let end = key.expires.map_or(end, |expires| expires.min(end));
@@ -370,19 +370,10 @@ impl Command for Rotate {
     }
 }
 
-/// Invariant: a given secret never overwrites that of another key.
-fn claim_secret(
-    context: &mut ApplyContext<'_, '_>,
-    id: ApiKeyId,
-    hash: SecretHash,
-) -> Result<(), ApplyError> {
-    // A revoked secret may have had any scope.
-    let is_revoked = context.get::<RevokedSecret>(hash)?.is_some_and(|former| former.0 != id);
-    if is_revoked && !context.scopes()?.covers(&Permission::ALL) {
-        return Err(Rejection::MissingPermission(Permission::ALL).into());
-    }
-    context.delete::<RevokedSecret>(hash);
-    if context.contains::<ApiKey>(hash)? { Err(Rejection::KeyTaken.into()) } else { Ok(()) }
+/// Invariant: a given secret never overwrites that of another key, and a revoked one never returns.
+fn require_unused(context: &ApplyContext<'_, '_>, hash: SecretHash) -> Result<(), ApplyError> {
+    let is_used = context.contains::<ApiKey>(hash)? || context.contains::<RevokedSecret>(hash)?;
+    if is_used { Err(Rejection::KeyTaken.into()) } else { Ok(()) }
 }
 
 fn record(context: &mut ApplyContext<'_, '_>, event_type: EventType, id: ApiKeyId) {

@@ -11,7 +11,7 @@ use crate::frame::priority::Priority;
 use crate::frame::record::{Bound, Record};
 use crate::identity::sessions::Impersonation;
 
-/// A revoked or rotated secret of a managed key. Without `force`, no document gives it to another key.
+/// A revoked or rotated secret of a managed key. No document gives it again.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct RevokedSecret(pub ApiKeyId);
 
