@@ -29,6 +29,7 @@ fn apply(node: &Node, text: &str, flags: &str) -> Janua {
 async fn janua_apply_prints_the_plan_or_the_line_of_a_fault_with_its_exit_code() {
     let node = Node::start().await;
     let literal = format!("{SECRET}-2");
+    let hidden = "name: Wiki\n    access: {allow: {groups: [{env: SECRET}]}}";
     for (from, to, flags, code, words) in [
         ("name:", "colour:", "--dry-run", 1, "acme.yaml:5: clients.wiki.colour"),
         ("name:", "colour:", "", 1, "acme.yaml:5: clients.wiki.colour"),
@@ -41,6 +42,7 @@ async fn janua_apply_prints_the_plan_or_the_line_of_a_fault_with_its_exit_code()
         ("https:", "", "--json", 1, "\"line\":7"),
         ("SECRET", "ABSENT", "", 1, "acme.yaml:6: clients.wiki.secret: the environment variable"),
         ("{env: SECRET}", "${SECRET}", "", 1, "acme.yaml:6: clients.wiki.secret: is a placeholder"),
+        ("name: Wiki", hidden, "", 1, "{env: SECRET}"),
         ("Wiki", "a: b", "", 1, "acme.yaml:5: "),
         ("groups", "clients", "", 1, "duplicate"),
         (ACME, "", "--allow-delete", 1, "must be a mapping"),

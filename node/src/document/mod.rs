@@ -2,6 +2,7 @@
 
 mod location;
 
+use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
 use std::{env, fmt, fs};
 
@@ -98,8 +99,7 @@ impl Document {
     fn resolve(&mut self) -> Result<(), Vec<Fault>> {
         let mut faults = self.placeholders();
         for (steps, reference) in references(&self.written) {
-            let escape = |step: &String| format!("/{}", step.replace('~', "~0").replace('/', "~1"));
-            let pointer: String = steps.iter().map(escape).collect();
+            let pointer = pointer_to(&steps);
             match reference.read(&self.file) {
                 Ok(text) => {
                     let number = text.parse::<u64>().ok().filter(|_| pointer == "/revision");
@@ -136,14 +136,49 @@ impl Document {
     pub fn faults(&self, error: &Value) -> Vec<Fault> {
         let details = error["details"].as_array().into_iter().flatten();
         let mut faults: Vec<_> = details
-            .filter_map(|one| Some(self.fault(one["field"].as_str()?, one["message"].as_str()?)))
+            .filter_map(|one| one["field"].as_str().zip(one["message"].as_str()))
+            .map(|(path, message)| self.fault(path, &self.without_values(path, message)))
             .collect();
         if faults.is_empty() {
-            faults.push(Fault::new(&self.file, error["message"].as_str().unwrap_or("is refused")));
+            let message = error["message"].as_str().unwrap_or("is refused");
+            faults.push(Fault::new(&self.file, self.without_values("", message)));
         }
         let code = error["code"].as_str().map(str::to_owned);
         faults.into_iter().map(|fault| Fault { code: code.clone(), ..fault }).collect()
     }
+
+    /// Replaces the values of references in the message about a field by the references as written.
+    ///
+    /// Invariant: a fault shows no value of a reference, because a secret may stand in any field by mistake.
+    fn without_values(&self, path: &str, message: &str) -> String {
+        let field = follow(&self.written, path).0;
+        let mut found = Vec::new();
+        for (steps, reference) in references(&self.written) {
+            let value = self.resolved.pointer(&pointer_to(&steps)).and_then(Value::as_str);
+            if let Some(value) = value.filter(|value| !value.is_empty())
+                && steps.starts_with(&field)
+            {
+                found.push((value, reference.to_string()));
+            }
+        }
+        // One value may contain another.
+        found.sort_by_key(|(value, _)| Reverse(value.len()));
+        // The node shortens a long message, which leaves parts of a value.
+        if let Some((_, reference)) = found.first().filter(|_| message.contains('…')) {
+            return format!("{reference} is not valid");
+        }
+        let mut shown = message.to_owned();
+        for (value, reference) in found {
+            shown = shown.replace(value, &reference);
+        }
+        shown
+    }
+}
+
+/// Returns the JSON Pointer (RFC 6901) of keys and indexes.
+fn pointer_to(steps: &[String]) -> String {
+    let escape = |step: &String| format!("/{}", step.replace('~', "~0").replace('/', "~1"));
+    steps.iter().map(escape).collect()
 }
 
 /// Returns the sections of resources that this program has.
@@ -164,6 +199,15 @@ pub enum Reference<'a> {
     Variable(&'a str),
     /// `{file: PATH}`
     File(&'a str),
+}
+
+impl fmt::Display for Reference<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Variable(name) => write!(f, "{{env: {name}}}"),
+            Self::File(path) => write!(f, "{{file: {path}}}"),
+        }
+    }
 }
 
 impl<'a> Reference<'a> {
