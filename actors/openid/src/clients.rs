@@ -191,6 +191,8 @@ impl Provider {
         servers: &RequestedServers,
         chosen: ChosenCredentials,
     ) -> Result<Secret, RequestError> {
+        // Decision: a user can delete their own account, and must not block a document that names it.
+        settings.access.remove_unknown(view)?;
         servers.resolve(view, settings)?;
         chosen.check(settings)?;
         self.check_with_addresses(settings, before, self.party(false), Source::Api.of_urls())

@@ -64,7 +64,7 @@ async fn a_configured_client_refers_to_resources_of_the_same_document() {
         ("clients.job.organizationId", json!("org_01jhmz5ajs9p9tbgc0n4d5x9xq")),
         ("clients.job.access.allow.groups", json!(["nobody"])),
         ("clients.job.access.allow.groupIds", json!([])),
-        ("clients.job.access.allow.userIds", json!(["usr_01jhmz5ajs9p9tbgc0n4d5x9xq"])),
+        ("clients.job.access.allow.userIds", json!(["nobody"])),
         ("clients.job.federation", json!([{ "issuer": "other", "subject": "job" }])),
         ("clients.job.resources", json!([{ "identifier": API, "scopes": ["write"] }])),
         ("resourceServers.api.identifier", json!("https://other.example")),
@@ -247,4 +247,25 @@ async fn disabling_a_configured_issuer_ends_its_tokens_for_ever() {
     }
     let new = job.post_as_workload(&token, &[CLIENT_CREDENTIALS]).await;
     assert!(server.is_active(new.member("access_token")).await);
+}
+
+#[tokio::test]
+async fn an_id_that_is_gone_refuses_no_document() {
+    let node = Node::start().await;
+    create_api(&node).await;
+    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let mapping = json!([{ "group": "dev", "groupId": "grp_01jhmz5ajs9p9tbgc0n4d5x9xq" }]);
+    let mut document = json!({
+        "clients": { "job": service() },
+        "settings": { "oauth": { "google": { "clientId": "id", "groupMapping": mapping } } },
+    });
+    document["clients"]["job"]["access"] = json!({ "allow": { "userIds": [alice.id, bob.id] } });
+    apply(&node, "", &document).await.expect_ok(200);
+    for (gone, rest) in [(&alice, json!([bob.id])), (&bob, json!([]))] {
+        node.manage(Method::DELETE, &format!("/users/{}", gone.id), Value::Null)
+            .await
+            .expect_http(200);
+        apply(&node, "", &document).await.expect_ok(200);
+        assert_eq!(get(&node, "/clients/job").await["access"]["allow"]["userIds"], rest);
+    }
 }

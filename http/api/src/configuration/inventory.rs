@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use janua_http::configuration::{Outline, Plan, Reference, Resource, SectionType};
 use janua_http::error::{Code, Detail, Error};
 use janua_state::identity::configuration::Mark;
-use janua_state::identity::groups::{Group, Scope};
+use janua_state::identity::groups::{Group, GroupId, Scope};
 use serde_json::{Map, Value};
 
 use super::schema;
@@ -151,6 +151,11 @@ impl Keys {
                     let Value::String(key) = key else { continue };
                     if let Some(id) = self.id_of(reference, key) {
                         *key = id;
+                    } else if reference.path.ends_with(reference.name)
+                        && key.parse::<GroupId>().is_ok()
+                    {
+                        // The group is gone, so its entry is dropped.
+                        return false;
                     } else if unknown.is_none() {
                         let rule = format!("\"{key}\" is not among the {}", reference.section);
                         unknown = Some(Detail::new(format!("{at}{}", reference.name), rule));
