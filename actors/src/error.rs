@@ -29,6 +29,8 @@ pub enum Problem {
     TooLong,
     /// The value breaks another rule.
     Invalid,
+    /// The value is valid in itself, but conflicts with stored records.
+    Conflict,
     /// The value breaks a rule of a protocol that has this name for the error.
     Protocol(&'static str),
 }
@@ -157,6 +159,12 @@ impl RequestError {
     /// Creates the error for one invalid field.
     pub fn field(field: &str, message: impl Into<String>) -> Self {
         Self::Rejected(Rejection::InvalidInput, vec![Detail::new(field, message)])
+    }
+
+    /// A field conflicts with stored records.
+    pub fn conflict(field: &str, message: impl Into<String>) -> Self {
+        let detail = Detail::new(field, message).of_kind(Problem::Conflict);
+        Self::Rejected(Rejection::InvalidInput, vec![detail])
     }
 
     /// A required field is absent.

@@ -62,6 +62,15 @@ pub enum Listener {
     Bootstrap,
 }
 
+/// The problems of `bootstrap.configuration` at the start of this node.
+#[derive(Debug, Default)]
+pub struct DocumentProblems {
+    /// Faults of the file itself. They keep the node unready.
+    pub faults: Vec<String>,
+    /// Conflicts with stored records.
+    pub warnings: Vec<String>,
+}
+
 /// The state that all requests share.
 pub struct App {
     pub settings: Settings,
@@ -77,6 +86,8 @@ pub struct App {
     pub sections: Vec<SectionType>,
     /// The JSON Schema of that document, from its first request on.
     pub configuration_schema: OnceLock<Document>,
+    /// Set when the node has applied or refused its own document.
+    pub document_problems: OnceLock<DocumentProblems>,
     pub(crate) grant_exports: Vec<ExportedList>,
     pub(crate) credential_exports: Vec<ExportedList>,
     pub(crate) checks: Checks,
@@ -136,6 +147,7 @@ impl App {
             account_pages,
             sections,
             configuration_schema: OnceLock::new(),
+            document_problems: OnceLock::new(),
             grant_exports,
             credential_exports,
             protocols,
@@ -296,6 +308,9 @@ impl App {
             None => reasons.push("the node is starting".into()),
             Some(runtime) => reasons.extend(runtime.gateway().and_then(Gateway::problem)),
         }
+        if let Some(problems) = self.document_problems.get() {
+            reasons.extend_from_slice(&problems.faults);
+        }
         if self.is_stopping() {
             reasons.push("the node is stopping".into());
         }
@@ -306,7 +321,8 @@ impl App {
     pub fn warnings(&self) -> Vec<String> {
         let of_cluster = self.membership.get().map(|membership| membership.warnings());
         let of_actors = self.runtime.get().map(Runtime::warnings);
-        of_cluster.into_iter().chain(of_actors).flatten().collect()
+        let of_document = self.document_problems.get().map(|problems| problems.warnings.clone());
+        of_cluster.into_iter().chain(of_actors).chain(of_document).flatten().collect()
     }
 
     /// Logs once that the header of a proxy has no effect.

@@ -48,7 +48,8 @@ impl Builder {
     }
 
     /// Sets `bootstrap.configuration`: the YAML file with a tenant's settings, clients and other resources.
-    /// [`start`](Self::start) applies it. A file that is refused or has an older revision is logged, and the node starts.
+    /// [`start`](Self::start) applies it. After a fault of the file, the node starts but is not ready: check
+    /// [`Node::unready`] before you serve requests.
     pub fn configuration(self, path: impl Into<PathBuf>) -> Self {
         self.set("bootstrap.configuration", path.into().display())
     }

@@ -173,9 +173,17 @@ impl Node {
         let Some(app) = self.app.upgrade() else { return };
         if let Some(file) = &self.document {
             app.open_to_nodes(self.runtime.clone());
-            bootstrap::start(file.clone(), self.mount.clone(), self.stop.clone()).await;
+            bootstrap::start(file.clone(), self.app.clone(), self.mount.clone(), self.stop.clone())
+                .await;
         }
         app.open(self.runtime.clone());
+    }
+
+    /// Returns the first fault of `bootstrap.configuration` that keeps the node unready.
+    #[doc(hidden)]
+    pub fn document_fault(&self) -> Option<String> {
+        let app = self.app.upgrade()?;
+        app.document_problems.get()?.faults.first().cloned()
     }
 
     /// Returns the actors.

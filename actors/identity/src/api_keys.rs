@@ -126,7 +126,7 @@ impl<'a> ApiKeys<'a> {
         given: Option<Secret>,
     ) -> Result<(Update, Option<Rotate>), RequestError> {
         if new.kind != before.kind {
-            return Err(RequestError::field("type", "cannot be changed"));
+            return Err(RequestError::conflict("type", "cannot be changed"));
         }
         let id = before.id;
         let update = Update {
@@ -164,7 +164,7 @@ impl<'a> ApiKeys<'a> {
         }
         let owner = self.tenant.node().key_route(secret.hash()).await?.or(tenant_number_of(secret));
         if owner.is_some_and(|owner| owner != self.tenant.number()) {
-            return Err(RequestError::field("key", "is not available; generate another one"));
+            return Err(RequestError::conflict("key", "is not available; generate another one"));
         }
         Ok(owner.is_none())
     }

@@ -75,7 +75,7 @@ impl Ldap<'_> {
             None if settings.has_same_receiver(&before.settings) => None,
             None => {
                 let rule = "is required with other urls, bindDn or caCertificate";
-                return Err(RequestError::field("bindPassword", rule));
+                return Err(RequestError::conflict("bindPassword", rule));
             }
         };
         if settings.urls != before.settings.urls {

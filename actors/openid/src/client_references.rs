@@ -30,7 +30,7 @@ pub struct RequestedServers {
 
 fn find(view: &View<'_>, identifier: &str, field: &str) -> Result<ResourceServer, RequestError> {
     let unknown =
-        || RequestError::field(field, "is unknown; create it with POST /resource-servers");
+        || RequestError::conflict(field, "is unknown; create it with POST /resource-servers");
     ResourceServer::find(view, identifier)?.ok_or_else(unknown)
 }
 
@@ -45,7 +45,7 @@ impl RequestedResource {
         let server = find(view, &self.identifier, &format!("{entry}.{name}"))?;
         if !self.scopes.iter().all(|name| server.has_scope(name)) {
             let rule = "must be scopes of the resource server";
-            return Err(RequestError::field(&format!("{entry}.scopes"), rule));
+            return Err(RequestError::conflict(&format!("{entry}.scopes"), rule));
         }
         let names = server.scopes.into_iter().map(|scope| scope.name);
         let scopes = names.filter(|name| self.scopes.contains(name)).collect();

@@ -109,7 +109,7 @@ fn check_self_registered(settings: &ClientSettings) -> Result<(), RequestError> 
 pub fn explain_organization(error: RequestError) -> RequestError {
     match error {
         RequestError::Rejected(Rejection::OrganizationNotFound, _) => {
-            RequestError::field("organizationId", "is not an organization of the tenant")
+            RequestError::conflict("organizationId", "is not an organization of the tenant")
         }
         error => error,
     }

@@ -65,7 +65,7 @@ impl Provider {
         let invalid = |rule: &str| RequestError::field("issuer", rule);
         let issuer = fields.issuer.clone().ok_or_else(|| invalid(REQUIRED))?;
         if before.is_some_and(|before| before.issuer != issuer) {
-            return Err(invalid(PERMANENT));
+            return Err(RequestError::conflict("issuer", PERMANENT));
         }
         let url = absolute_uri(&issuer).map_err(invalid)?;
         if !url.has_host() || url.query().is_some() {

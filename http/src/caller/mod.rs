@@ -52,6 +52,8 @@ pub struct Caller {
     pub api_key: Option<ApiKeyCaller>,
     /// The verified credential of the caller.
     pub credential: Credential,
+    /// True for a starting node that applies its configuration document.
+    pub is_bootstrap: bool,
 }
 
 /// A credential that the actors have verified.
@@ -71,7 +73,14 @@ pub enum Credential {
 impl Caller {
     fn without_credentials() -> Self {
         let credential = Credential::Anonymous;
-        Self { tenant: None, not_leader: None, named_tenant: false, api_key: None, credential }
+        Self {
+            tenant: None,
+            not_leader: None,
+            named_tenant: false,
+            api_key: None,
+            credential,
+            is_bootstrap: false,
+        }
     }
 
     /// Returns the tenant of the request.
@@ -342,7 +351,14 @@ async fn session(
     let tenant = session.tenant.clone();
     require_same_tenant(&tenant, [claims.tenant.as_ref()]).await?;
     let credential = Credential::Session(session);
-    Ok(Caller { tenant: Some(tenant), not_leader: None, named_tenant: true, api_key, credential })
+    Ok(Caller {
+        tenant: Some(tenant),
+        not_leader: None,
+        named_tenant: true,
+        api_key,
+        credential,
+        is_bootstrap: false,
+    })
 }
 
 /// Authenticates a request to a public endpoint. The access token is not verified, because the
@@ -366,7 +382,7 @@ async fn anonymous(app: &App, claims: &Claims<'_>, admitted: bool) -> Result<Cal
         require_same_tenant(tenant, [by_token.as_ref(), claims.tenant.as_ref()]).await?;
     }
     let credential = Credential::Anonymous;
-    Ok(Caller { tenant, not_leader, named_tenant, api_key, credential })
+    Ok(Caller { tenant, not_leader, named_tenant, api_key, credential, is_bootstrap: false })
 }
 
 async fn api_key(app: &App, claims: &Claims<'_>) -> Result<Option<ApiKeyCaller>, Error> {

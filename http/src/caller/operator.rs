@@ -51,6 +51,7 @@ pub(super) async fn for_tenant(
 pub(super) async fn for_node(app: &App, claims: &Claims<'_>) -> Result<Caller, Error> {
     let mut caller = Caller::without_credentials();
     caller.credential = Credential::Operator;
+    caller.is_bootstrap = true;
     if let Some(name) = &claims.tenant {
         caller.named_tenant = true;
         caller.tenant = Some(app.tenant(name).await?);

@@ -48,6 +48,11 @@ impl Fault {
         let (file, message) = (file.display().to_string(), message.to_string());
         Self { file, line: None, path: None, code: None, message }
     }
+
+    /// True if the file itself is wrong, and not only in conflict with stored state.
+    pub(crate) fn is_of_file(&self) -> bool {
+        matches!(self.code.as_deref(), None | Some("validation_error" | "payload_too_large"))
+    }
 }
 
 impl fmt::Display for Fault {

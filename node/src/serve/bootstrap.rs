@@ -2,9 +2,13 @@
 //!
 //! Decision: the node calls the endpoints that `janua apply` calls. Rules, events and forwarding to the leader are
 //! therefore the same.
+//!
+//! Decision: a fault of the file keeps the node unready, because its tenant may lack every rule. A conflict with stored
+//! state is only a warning. It can arise without a change of the file, and would then affect all nodes at their restart.
 
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
+use std::sync::Weak;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -13,7 +17,7 @@ use http::request::Builder;
 use http::{Request, StatusCode, Version};
 use http_body_util::{BodyExt, Full};
 use janua_base::ids::TenantId;
-use janua_http::app::Listener;
+use janua_http::app::{App, DocumentProblems, Listener};
 use janua_http::server::Mount;
 use serde_json::{Value, json};
 use tokio::runtime::Handle;
@@ -31,11 +35,15 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// Number of attempts for which another node may be creating the tenant.
 const MAX_CREATIONS: usize = 20;
 
-/// Applies a file and logs the result. Without a quorum, the attempts continue in the background until `stop`.
-pub(crate) async fn start(file: PathBuf, mount: Mount, stop: CancellationToken) {
+/// Applies a file and reports the result. Without a quorum, the attempts continue in the background until `stop`.
+pub(crate) async fn start(file: PathBuf, app: Weak<App>, mount: Mount, stop: CancellationToken) {
     let applying = stop.run_until_cancelled_owned(async move {
-        for fault in apply(&file, &mount).await.err().unwrap_or_default() {
-            tracing::error!("bootstrap.configuration is refused: {fault}");
+        let problems = match apply(&file, &mount).await {
+            Ok(warnings) => DocumentProblems { faults: Vec::new(), warnings },
+            Err(faults) => refuse(&faults),
+        };
+        if let Some(app) = app.upgrade() {
+            app.document_problems.set(problems).ok();
         }
     });
     if timeout(WAIT, Handle::current().spawn(applying)).await.is_err() {
@@ -43,20 +51,38 @@ pub(crate) async fn start(file: PathBuf, mount: Mount, stop: CancellationToken) 
     }
 }
 
-async fn apply(file: &Path, mount: &Mount) -> Result<(), Vec<Fault>> {
+/// Logs the faults of a refused file, and sorts them by their effect.
+fn refuse(faults: &[Fault]) -> DocumentProblems {
+    let mut problems = DocumentProblems::default();
+    for fault in faults {
+        let text = format!("bootstrap.configuration is refused: {fault}");
+        tracing::error!("{text}");
+        if fault.is_of_file() {
+            problems.faults.push(text);
+        } else {
+            problems.warnings.push(text);
+        }
+    }
+    problems
+}
+
+/// Returns the warnings about an accepted file.
+async fn apply(file: &Path, mount: &Mount) -> Result<Vec<String>, Vec<Fault>> {
     let document = Document::read(file)?;
+    // These faults must show without a quorum too.
+    document.check_form()?;
     let tenant = document.tenant.clone().unwrap_or_else(TenantId::default_tenant);
     create_if_missing(mount, &tenant, &document).await?;
     let request = || Request::put(PATH).header("x-tenant-id", tenant.as_str());
     match call(mount, request, Some(&document.resolved)).await {
-        Ok(plan) => log_plan(&tenant, &plan),
+        Ok(plan) => Ok(log_plan(&tenant, &plan)),
         Err(error) if error["code"] == "stale_revision" => {
             let reason = error["message"].as_str();
             tracing::warn!(%tenant, reason, "bootstrap.configuration is ignored: a newer revision is applied");
+            Ok(Vec::new())
         }
-        Err(error) => return Err(document.faults(&error)),
+        Err(error) => Err(document.faults(&error)),
     }
-    Ok(())
 }
 
 async fn create_if_missing(
@@ -79,16 +105,28 @@ async fn create_if_missing(
     Ok(())
 }
 
-fn log_plan(tenant: &TenantId, plan: &Value) {
+/// Logs an applied plan, and returns a warning for each pending deletion.
+fn log_plan(tenant: &TenantId, plan: &Value) -> Vec<String> {
     let listed = plan["changes"].as_array().into_iter().flatten();
     let (skipped, changes): (Vec<_>, Vec<_>) = listed.partition(|change| change["skipped"] == true);
     tracing::info!(%tenant, changes = changes.len(), "bootstrap.configuration is applied");
-    for path in skipped.iter().filter_map(|change| change["path"].as_str()) {
-        tracing::warn!(path, "this stays disabled or rotated; `janua apply --force` restores it");
+    let mut warnings = Vec::new();
+    for change in skipped {
+        let path = change["path"].as_str().unwrap_or_default();
+        if change["action"] == "delete" {
+            let warning = format!(
+                "bootstrap.configuration omits {path}; `janua apply --allow-delete` deletes it"
+            );
+            tracing::warn!("{warning}");
+            warnings.push(warning);
+        } else {
+            tracing::warn!(path, "this stays disabled or rotated; see `janua apply --force`");
+        }
     }
     for (path, _) in plan["secrets"].as_object().into_iter().flatten() {
         tracing::warn!(%path, "a generated secret is not shown; set one in the file, or rotate it");
     }
+    warnings
 }
 
 /// Sends a request until the node decides it. Returns `data` or `error` of the response.

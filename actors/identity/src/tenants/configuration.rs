@@ -298,7 +298,7 @@ fn confine_client_secrets(
         }
         if !issuer.is_empty() {
             let field = format!("settings.oauth.{name}.clientSecret");
-            return Err(RequestError::field(&field, "is required with another issuer"));
+            return Err(RequestError::conflict(&field, "is required with another issuer"));
         }
         if let Value::Object(fields) = provider {
             fields.remove("clientSecret");

@@ -55,13 +55,15 @@ impl Section for ApiKeySection {
         let (mut new, id) = (new_key(&fields)?, id.map(parse).transpose()?);
         if let Some(given) = &given {
             if plan.view().get::<ApiKey>(given.hash())?.is_some_and(|other| Some(other.id) != id) {
-                return Err(
-                    RequestError::field("key", "is not available; generate another one").into()
-                );
+                return Err(RequestError::conflict(
+                    "key",
+                    "is not available; generate another one",
+                )
+                .into());
             }
             if plan.view().contains::<RevokedSecret>(given.hash())? {
                 let rule = "was revoked or rotated; generate another one";
-                return Err(RequestError::field("key", rule).into());
+                return Err(RequestError::conflict("key", rule).into());
             }
             if keys.check_given(new.kind, given).await? {
                 plan.unrouted_keys.push(given.hash());

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use janua_http::configuration::{Outline, Plan, Reference, Resource, SectionType};
-use janua_http::error::{Code, Detail, Error};
+use janua_http::error::{Code, Detail, Error, Problem};
 use janua_state::identity::configuration::Mark;
 use janua_state::identity::groups::{Group, GroupId, Scope};
 use serde_json::{Map, Value};
@@ -158,7 +158,8 @@ impl Keys {
                         return false;
                     } else if unknown.is_none() {
                         let rule = format!("\"{key}\" is not among the {}", reference.section);
-                        unknown = Some(Detail::new(format!("{at}{}", reference.name), rule));
+                        let detail = Detail::new(format!("{at}{}", reference.name), rule);
+                        unknown = Some(detail.of_kind(Problem::Conflict));
                     }
                 }
                 object.insert(name.into(), value);
@@ -183,7 +184,8 @@ impl Keys {
                 let message = format!(
                     "The name \"{name}\" now belongs to another group. Use the new name of the earlier group, or apply with force"
                 );
-                return Err(Error::new(Code::ValidationError, message));
+                let detail = Detail::new("body", message.clone()).of_kind(Problem::Conflict);
+                return Err(Error::new(Code::ValidationError, message).with_details(vec![detail]));
             }
         }
         let named = |id: &str| Some((self.directory_groups.get(id)?.clone(), id.to_owned()));

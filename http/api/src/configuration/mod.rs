@@ -101,6 +101,9 @@ pub struct Options {
     /// The entity tags of which the plan must have one; `None` for any.
     #[serde(skip)]
     pub expected: Option<Vec<String>>,
+    /// True at the start of a node, which keeps the resources that the document omits.
+    #[serde(skip)]
+    pub is_bootstrap: bool,
 }
 
 /// The changes that a document causes.
@@ -152,7 +155,8 @@ impl Input for Request {
 
     fn decode(call: &Call, body: &[u8]) -> Result<Self, Error> {
         let Query(options) = Query::<Options>::decode(call, body)?;
-        let options = Options { expected: call.entity_tags(&IF_MATCH), ..options };
+        let (expected, is_bootstrap) = (call.entity_tags(&IF_MATCH), call.caller.is_bootstrap);
+        let options = Options { expected, is_bootstrap, ..options };
         Ok(Self(json::decode_fields(body)?, options))
     }
 

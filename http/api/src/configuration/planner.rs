@@ -12,7 +12,7 @@ use janua_actors::tenant::{LimitKey, TenantRef};
 use janua_base::secret::{Secret, SecretHash};
 use janua_http::app::App;
 use janua_http::configuration::{Outline, Plan, SectionType};
-use janua_http::error::{Code, Detail, Error};
+use janua_http::error::{Code, Detail, Error, Problem};
 use janua_http::{input, json};
 use janua_identity::api_keys::ApiKeys;
 use janua_state::composition::state_machine;
@@ -49,10 +49,31 @@ pub(super) async fn apply(
     for _ in 0..MAX_ATTEMPTS {
         match Box::pin(attempt(app, tenant, context, &document, options)).await {
             Err(error) if error.is(&Rejection::Stale) => {}
+            Err(error) if options.is_bootstrap => return Err(classify(tenant, error).await?),
             result => return result,
         }
     }
     Err(Rejection::Stale.into())
+}
+
+/// Gives a conflict with stored records another code than a fault of the document, for a starting node.
+///
+/// Decision: a tenant without an applied document still has its defaults. There, an unknown name is a fault too.
+async fn classify(tenant: &TenantRef, error: Error) -> Result<Error, Error> {
+    let is_conflict = error.code() == Code::PayloadTooLarge
+        || error.is(&Rejection::TooMany)
+        || error.is(&Rejection::TooManyGroups)
+        || error.is(&Rejection::KeyTaken)
+        || error.details().iter().any(|detail| detail.problem == Problem::Conflict);
+    if !is_conflict {
+        return Ok(error);
+    }
+    let records = tenant.shard().read().await?;
+    if !tenant.view(&records).contains::<DocumentCount>(())? {
+        return Ok(error);
+    }
+    let conflict = Error::new(Code::PreconditionFailed, error.in_one_line());
+    Ok(conflict.with_details(error.details().to_vec()))
 }
 
 /// Checks what depends on no tenant: the head of a document, and the names of its fields.
@@ -275,7 +296,8 @@ impl<'r> Planner<'r> {
                 "The plan has changed; review it again",
             ));
         }
-        let deleted = applied.changes.iter().filter(|change| change.action == Action::Delete);
+        let deleted =
+            applied.changes.iter().filter(|one| one.action == Action::Delete && !one.skipped);
         let deleted: Vec<_> =
             deleted.map(|one| Detail::new(&one.path, "would be deleted")).collect();
         if !deleted.is_empty() && !options.allow_delete {

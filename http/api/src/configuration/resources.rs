@@ -52,6 +52,13 @@ impl Planner<'_> {
             if mark.source != self.command.source || given.get(key).is_some() {
                 continue;
             }
+            if self.options.is_bootstrap && inventory.resources.contains_key(key) {
+                let path = format!("{}.{key}", outline.name);
+                let change =
+                    Change { action: Action::Delete, path, fields: Vec::new(), skipped: true };
+                self.report(change, &Value::Null, Vec::new());
+                continue;
+            }
             self.admit(&rules)?;
             self.authorize(&rules.delete)?;
             let mut step = DocumentStep::new(rules.delete.clone());

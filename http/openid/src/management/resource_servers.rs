@@ -4,7 +4,7 @@ use garde::Validate;
 use janua_http::call::Call;
 use janua_http::configuration::{Outline, Plan, Resource, Section};
 use janua_http::endpoint::{Endpoint, Limit, delete, get, patch, post};
-use janua_http::error::{Code, Detail, Error};
+use janua_http::error::{Code, Detail, Error, Problem};
 use janua_http::fields::{CustomClaim, FieldValue, RequiredName};
 use janua_http::input::{Empty, StrictJson};
 use janua_http::output::{Created, Data, Done};
@@ -218,7 +218,8 @@ fn new_server(body: CreateResourceServerRequest) -> Result<NewResourceServer, Er
 
 fn changed_identifier() -> Error {
     let rule = "cannot be changed; create another resource server";
-    Error::invalid(vec![Detail::new("identifier", rule)])
+    let detail = Detail::new("identifier", rule).of_kind(Problem::Conflict);
+    Error::invalid(vec![detail])
 }
 
 async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<ResourceServers>, Error> {

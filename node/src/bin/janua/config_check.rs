@@ -32,14 +32,15 @@ pub fn run(settings: &Settings, json: bool) -> Result<(), Failure> {
 
 /// Checks the syntax, references and field names of the tenant's file. Only a node can check its values.
 ///
-/// Decision: its faults are warnings. A refused file does not stop a node, and systemd runs this check before each start.
+/// Decision: its faults are warnings. systemd runs this check before each start, and an unready node still counts for the
+/// quorum. The check may also lack the variables of the service.
 fn check_document(config: &Config) -> Vec<String> {
     let Some(file) = &config.bootstrap.configuration else { return Vec::new() };
     let faults = Document::read(file).and_then(|document| document.check_form()).err();
     faults
         .iter()
         .flatten()
-        .map(|fault| format!("bootstrap.configuration will be refused: {fault}"))
+        .map(|fault| format!("bootstrap.configuration will keep the node unready: {fault}"))
         .collect()
 }
 

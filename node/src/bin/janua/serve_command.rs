@@ -77,6 +77,13 @@ async fn serve(
         () = node.admit_requests() => {}
         () = shutdown::requested(stop.clone()) => return Ok(node.shutdown().await?),
     }
+    // Nothing checks the readiness of a trial.
+    if trial.is_some()
+        && let Some(fault) = node.document_fault()
+    {
+        node.shutdown().await?;
+        return Err(failed(fault));
+    }
     let (public_url, console_url) = (&config.http.public_url, config.admin_url());
     output.print_addresses(
         node.http_address(),
