@@ -67,8 +67,8 @@ impl Validation<'_> {
         if !response.is(PROTOCOL, "Response") {
             return Err(Reason::Structure.failure("a SAML 2.0 Response", &response.data.name));
         }
-        check_nodes(&[response])?;
-        self.validate_content(response).map_err(|mut failure| {
+        let ids = check_nodes(response, &HashSet::new())?;
+        self.validate_content(response, &ids).map_err(|mut failure| {
             if self.request_id.is_none()
                 && matches!(failure.reason, Reason::Status | Reason::Decryption)
             {
@@ -81,12 +81,16 @@ impl Validation<'_> {
         })
     }
 
-    fn validate_content(&self, response: Element<'_>) -> Result<Assertion, Failure> {
+    fn validate_content(
+        &self,
+        response: Element<'_>,
+        ids: &HashSet<&str>,
+    ) -> Result<Assertion, Failure> {
         check_status(response)?;
         let assertion = only_assertion(response)?;
 
         if assertion.is(ASSERTION, "EncryptedAssertion") {
-            return self.validate_encrypted(response, assertion);
+            return self.validate_encrypted(response, assertion, ids);
         }
         if !signature::verify(response, &[response, assertion], &self.idp.certificates)? {
             return Err(Reason::Signature.failure("a signed Response or Assertion", "no Signature"));
@@ -94,10 +98,13 @@ impl Validation<'_> {
         self.read_verified(response, assertion)
     }
 
+    /// Invariant: between decryption and the first verified signature, nothing scans the envelope.
+    /// A sender could enlarge it until the duration reveals a valid AES-CBC padding.
     fn validate_encrypted(
         &self,
         response: Element<'_>,
         encrypted: Element<'_>,
+        envelope_ids: &HashSet<&str>,
     ) -> Result<Assertion, Failure> {
         let trusted = &self.idp.certificates;
         let is_response_signed = signature::verify(response, &[response], trusted)?;
@@ -111,7 +118,7 @@ impl Validation<'_> {
         let document = xml::parse(&text).map_err(|error| conceal(error.into()))?;
         let verify = || {
             let root = Element::root(&document)?;
-            check_nodes(&[response, root])?;
+            check_nodes(root, envelope_ids)?;
             let assertion = only_assertion(root)?;
             if !assertion.is(ASSERTION, "Assertion") {
                 return Err(Reason::Structure.failure("an Assertion", assertion.name()));
@@ -125,25 +132,26 @@ impl Validation<'_> {
     }
 }
 
-/// Rejects comments, processing instructions and repeated ids in the documents of `roots`.
-fn check_nodes(roots: &[Element<'_>]) -> Result<(), Failure> {
-    let mut ids = HashSet::new();
-    for root in roots {
-        let document = root.document;
-        for node in document.descendants(document.root()) {
-            if document.comment_text(node).is_some() || document.pi_parts(node).is_some() {
-                let expected = "no comment and no processing instruction";
-                return Err(Reason::Structure.failure(expected, document.node_to_xml(node)));
-            }
-        }
-        for attribute in root.tree().flat_map(|element| &element.data.attributes) {
-            let id = &*attribute.value;
-            if ID_ATTRIBUTES.contains(&&*attribute.name.local_name) && !ids.insert(id) {
-                return Err(Reason::Structure.failure("each ID once", format!("{id} twice")));
-            }
+/// Rejects comments, processing instructions, and ids that are repeated or `taken`, in the document
+/// of `root`. Returns its ids.
+fn check_nodes<'a>(root: Element<'a>, taken: &HashSet<&str>) -> Result<HashSet<&'a str>, Failure> {
+    let document = root.document;
+    for node in document.descendants(document.root()) {
+        if document.comment_text(node).is_some() || document.pi_parts(node).is_some() {
+            let expected = "no comment and no processing instruction";
+            return Err(Reason::Structure.failure(expected, document.node_to_xml(node)));
         }
     }
-    Ok(())
+    let mut ids = HashSet::new();
+    for attribute in root.tree().flat_map(|element| &element.data.attributes) {
+        let id = &*attribute.value;
+        if ID_ATTRIBUTES.contains(&&*attribute.name.local_name)
+            && (taken.contains(id) || !ids.insert(id))
+        {
+            return Err(Reason::Structure.failure("each ID once", format!("{id} twice")));
+        }
+    }
+    Ok(ids)
 }
 
 /// Core §3.2.2.
