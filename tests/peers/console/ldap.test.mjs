@@ -51,6 +51,7 @@ test('an administrator connects a directory, and its user signs in', async () =>
   await follow('LDAP');
   await visitor.button('Connect directory').click();
   await visitor.button('OpenLDAP').click();
+  await dialog.getByText('anybody can create a local account').waitFor();
   await check('create');
   await submit(dialog, {
     'Server URLs': directory.urls[0],

@@ -825,6 +825,7 @@ export default {
   'Register it at the identity provider.': 'Regístrala en el proveedor de identidad.',
   'Register the callback URL with the provider, and enter the credentials that it issues.': 'Registra la URL de retorno en el proveedor y escribe las credenciales que te dé.',
   'Registration': 'Registro',
+  'Registration stays as it is. While it is open, anybody can create a local account.': 'El registro no cambia. Mientras esté abierto, cualquiera puede crear una cuenta local.',
   'Reject breached passwords': 'Rechazar contraseñas filtradas',
   'Remember a device for': 'Recordar un dispositivo durante',
   'Remove': 'Quitar',

@@ -142,6 +142,7 @@ export const createConnection = action({
           label,
           submitLabel: t('Connect directory'),
           icon: 'server',
+          description: t('Registration stays as it is. While it is open, anybody can create a local account.'),
           initial: { name: label, enabled: true },
           fields: [
             ...serverFields(preset, true),
