@@ -210,6 +210,16 @@ tests:
         eval_time: 15m
         exp_samples: [{ labels: '{alertname="JanuaMailFailing"}', value: 1 }]
 
+  - name: LDAP runs fail
+    interval: 1m
+    input_series:
+      - { series: 'janua_ldap_runs_total{job="janua", instance="a", outcome="failed"}', values: 0+1x80 }
+      - { series: 'up{job="janua", instance="a"}', values: 1x80 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples: [{ labels: '{alertname="JanuaLdapRunsFailing"}', value: 1 }]
+
   - name: compactions fail
     interval: 1m
     input_series:

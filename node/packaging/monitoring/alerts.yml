@@ -162,6 +162,15 @@ groups:
           summary: The mail server accepts no mail
           description: GET /admin/mail has its reply.
 
+      # A single failure leaves the range before the alert fires.
+      - alert: JanuaLdapRunsFailing
+        expr: sum by (job) (increase(janua_ldap_runs_total{outcome="failed"}[1h])) > 0
+        for: 65m
+        labels: { severity: warning }
+        annotations:
+          summary: The synchronization of an LDAP directory fails repeatedly
+          description: The leader's log names the connection and the reason. People who have left may keep their access.
+
       - alert: JanuaCompactionFailing
         expr: janua_storage_compaction_failing == 1
         for: 30m

@@ -40,7 +40,7 @@ pub static CAPABILITY: Capability = Capability {
         RecordType::of::<runs::Run>(),
         RecordType::of::<runs::Absence>(),
     ],
-    events: &[CREATED, UPDATED, DELETED, runs::HELD, runs::CONFIRMED],
+    events: &[CREATED, UPDATED, DELETED, runs::FAILED, runs::HELD, runs::CONFIRMED],
     hooks: Hooks {
         erase_user: Some(entry::unlink),
         // The account of an entry never passes to the owner of its email address.

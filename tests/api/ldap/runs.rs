@@ -178,6 +178,20 @@ async fn a_hostile_directory_fails_its_run_and_nothing_else() {
 }
 
 #[tokio::test]
+async fn a_changed_service_password_is_reported() {
+    let (node, directory, id) = start().await;
+    directory.set(ldap::BIND_DN, "userPassword", &["rotated"]);
+    assert_eq!(summary(&ldap::synchronize(&node, &id).await), "failed 0 0 0");
+    for outcome in ["succeeded", "failed"] {
+        let series = format!("janua_ldap_runs_total{{outcome=\"{outcome}\"}}");
+        wait::until("the run is counted", async || {
+            node.metric(&series).await.filter(|count| *count > 0.0)
+        })
+        .await;
+    }
+}
+
+#[tokio::test]
 async fn a_run_continues_after_a_crash() {
     let (node, directory, id) = start().await;
     directory.fail(Fault::Hang);

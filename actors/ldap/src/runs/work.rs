@@ -11,7 +11,7 @@ use janua_base::codec;
 use janua_base::ids::UserId;
 use janua_base::transaction::Transaction;
 use janua_ldap_state::runs::{
-    ApplyChanges, Change, Findings, FinishRun, Plan, Run, RunRef, RunResult, Scan,
+    ApplyChanges, Change, Findings, FinishRun, Plan, Run, RunRef, RunResult, RunStatus, Scan,
 };
 use janua_ldap_state::{EntryProblem, LdapConnection};
 use janua_state::frame::authorization::Principal;
@@ -51,14 +51,32 @@ impl Work {
             Ok(result) => result,
             Err(RequestError::Rejected(Rejection::Stale, _)) => return,
             Err(error) => {
-                tracing::warn!(?error, connection = %self.run.connection, "an LDAP run has failed");
+                tracing::warn!(?error, connection = %self.run.connection, "an LDAP run was interrupted");
                 // If this node has lost the shard, its actor stops now, and the next leader continues the run.
                 sleep(RETRY_DELAY).await;
                 failure("Janua could not complete the run. The log of the node has the reason")
             }
         };
         // Only a run that has ended or started again is rejected.
-        let _ = self.propose(&FinishRun { run: self.run, result }).await;
+        if let Ok(run) = self.propose(&FinishRun { run: self.run, result }).await
+            && !run.is_dry
+        {
+            self.report(&run);
+        }
+    }
+
+    /// Counts a run that has ended, and logs its failure.
+    fn report(&self, run: &Run) {
+        let outcome = if let Some(error) = &run.error {
+            let (tenant, connection) = (self.tenant.id(), run.connection);
+            tracing::warn!(%tenant, %connection, %error, "an LDAP run has failed");
+            "failed"
+        } else if run.status == RunStatus::Held {
+            "held"
+        } else {
+            "succeeded"
+        };
+        metrics::counter!("janua_ldap_runs_total", "outcome" => outcome).increment(1);
     }
 
     async fn synchronize(&self) -> Result<RunResult, RequestError> {

@@ -88,6 +88,7 @@ export default {
   'An LDAP connection was created': 'Se creó una conexión LDAP',
   'An LDAP connection was changed': 'Se cambió una conexión LDAP',
   'An LDAP connection was deleted': 'Se eliminó una conexión LDAP',
+  'An LDAP run failed': 'Falló una ejecución LDAP',
   'An LDAP run was held': 'Se retuvo una ejecución LDAP',
   'An LDAP run was confirmed': 'Se confirmó una ejecución LDAP',
   'A link to impersonate {user} was created': 'Se creó un enlace para suplantar a {user}',

@@ -41,6 +41,7 @@ const COUNTERS: &[(&str, &str)] = &[
     ("janua_hook_calls_total", "Calls of hooks"),
     ("janua_http_connections_refused_total", "Connections of clients that were refused"),
     ("janua_http_requests_total", "Requests that were answered; unmatched are those to no route"),
+    ("janua_ldap_runs_total", "Synchronizations of LDAP connections that have ended"),
     ("janua_log_lines_dropped_total", "Repeated warnings and errors that were not logged"),
     ("janua_logins_total", "Logins in the shards that this node leads"),
     ("janua_messages_total", "Attempts to send a mail or a text message"),
@@ -73,6 +74,7 @@ const LABELLED: &[&str] = &[
     "janua_hook_calls_total",
     "janua_http_connections_refused_total",
     "janua_http_requests_total",
+    "janua_ldap_runs_total",
     "janua_logins_total",
     "janua_messages_total",
     "janua_webhook_deliveries_total",
@@ -202,6 +204,9 @@ fn register_labelled() {
     }
     for outcome in ["allow", "deny", "failure"] {
         counter!("janua_hook_calls_total", "outcome" => outcome).absolute(0);
+    }
+    for outcome in ["failed", "held", "succeeded"] {
+        counter!("janua_ldap_runs_total", "outcome" => outcome).absolute(0);
     }
     for outcome in ["failure", "success"] {
         counter!("janua_logins_total", "outcome" => outcome).absolute(0);

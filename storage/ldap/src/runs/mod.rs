@@ -28,12 +28,18 @@ use crate::{CONNECTION_ID, EntryProblem, LdapConnection};
 const MAX_PROBLEMS: usize = 100;
 
 const RUN_ID: DetailType =
-    DetailType::text("runId", "Id of the held run", "run_01jhmvcca0000000000000000r");
+    DetailType::text("runId", "Id of the run", "run_01jhmvcca0000000000000000r");
 const USERS: DetailType =
     DetailType::number("missingUsers", "Active accounts without an entry", 120);
 const MEMBERSHIPS: DetailType =
     DetailType::number("missingMemberships", "Memberships that the directory no longer has", 0);
+const ERROR: DetailType =
+    DetailType::text("error", "Reason of the failure", "The connection was disabled");
 
+/// A run has failed.
+pub const FAILED: EventType = EventType::new("ldap.run_failed", "LDAP synchronization failed")
+    .about(CONNECTION_ID.name)
+    .with(&[CONNECTION_ID, RUN_ID, ERROR]);
 /// A run was held.
 pub const HELD: EventType =
     EventType::new("ldap.run_held", "LDAP synchronization held, because too much is missing")
@@ -213,9 +219,9 @@ pub struct FinishRun {
 
 impl Command for FinishRun {
     const NAME: &'static str = "ldap.finish_run";
-    type Reply = ();
+    type Reply = Run;
 
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Run, ApplyError> {
         let RunResult { is_held, expected, findings, error, mails } = self.result;
         let (connection, run) = self.run.read(&context.view())?;
         let error = error.or(run.error);
@@ -228,6 +234,16 @@ impl Command for FinishRun {
         let run = Run { status, counts, findings, error, finished: Some(context.now), ..run };
         context.put::<Run>((run.connection, run.number), &run)?;
         let schedule = Schedule::of(&context.view(), run.connection)?;
+        if let Some(error) = run.error.as_deref().filter(|_| !run.is_dry) {
+            // The report of a failure needs no free space.
+            context.growth = Growth::Never;
+            context.record(
+                PendingEvent::new(FAILED, None)
+                    .with(CONNECTION_ID.name, run.connection.to_string().as_str())
+                    .with(RUN_ID.name, run.id.to_string().as_str())
+                    .with(ERROR.name, error),
+            );
+        }
         if status == RunStatus::Held && !run.is_dry {
             context.record(run.event(HELD));
             // Only the first of a series of held runs sends mail. A full outbox does not keep the run open.
@@ -237,6 +253,7 @@ impl Command for FinishRun {
                 }
             }
         }
-        Ok(schedule.finish(context, &connection, &run)?)
+        schedule.finish(context, &connection, &run)?;
+        Ok(run)
     }
 }

@@ -105,5 +105,6 @@ fn a_full_disk_stops_new_accounts_but_no_suspension() {
     world.is_space_low = true;
     let run = scheduled_run(world, 3);
     assert_eq!((run.status, run.counts.created), (RunStatus::Failed, 0));
+    assert_eq!(world.count_events("ldap.run_failed"), 1);
     assert_eq!(scheduled_run(world, 1).counts.suspended, 1);
 }

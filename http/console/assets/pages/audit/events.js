@@ -87,6 +87,7 @@ export const TENANT_EVENTS = {
   'ldap.connection_created': t('An LDAP connection was created'),
   'ldap.connection_updated': t('An LDAP connection was changed'),
   'ldap.connection_deleted': t('An LDAP connection was deleted'),
+  'ldap.run_failed': t('An LDAP run failed'),
   'ldap.run_held': t('An LDAP run was held'),
   'ldap.run_confirmed': t('An LDAP run was confirmed'),
   'webhook.created': t('A webhook was created'),
