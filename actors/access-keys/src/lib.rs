@@ -107,7 +107,7 @@ impl<'a> AccessKeys<'a> {
         let records = self.tenant.shard().read().await?;
         let (view, now) = (self.tenant.view(&records), self.tenant.node().clock.now());
         let Some(key) = AccessKey::live(&view, hash, now)? else { return Ok(None) };
-        Ok(key.verify(&view, address)?.map(|permissions| (key, permissions)))
+        Ok(key.verify(&view, address, now)?.map(|permissions| (key, permissions)))
     }
 
     /// Generates a secret. It ends with the CRC-32 of the text before it, for secret scanners and the SDKs.

@@ -55,8 +55,12 @@ impl TenantRef {
         let found = found.filter(|found| found.cookie() == Some(hash));
         let found = found.ok_or(Rejection::InvalidToken)?;
         let is_due = match visit.is_due(&view, &found, self.0.node.clock.now()) {
-            // The visitor must sign in again, with the connection or a second factor.
-            Err(ApplyError::Rejected(Rejection::SsoRequired | Rejection::MfaRequired)) => {
+            // The visitor must sign in again, with the connection, a second factor or the directory.
+            Err(ApplyError::Rejected(
+                Rejection::SsoRequired
+                | Rejection::MfaRequired
+                | Rejection::ReauthenticationRequired,
+            )) => {
                 return Err(Rejection::InvalidToken.into());
             }
             is_due => is_due?,

@@ -52,6 +52,7 @@ fn endpoints() -> Vec<Endpoint> {
                 Code::SessionRevoked,
                 Code::SessionExpired,
                 Code::AccountSuspended,
+                Code::ReauthenticationRequired,
                 Code::SsoRequired,
             ])
             .errors(RESTRICTED_SESSION),

@@ -58,7 +58,7 @@ pub(crate) struct LdapConnectionRequest {
     /// Seconds between runs.
     #[schema(example = 600)]
     sync_interval: Option<u32>,
-    /// Seconds after a run in which passkeys work without the directory.
+    /// Seconds after a run in which passkeys and renewals of sessions work without the directory.
     #[schema(example = 86400)]
     max_staleness: Option<u32>,
     /// True if the directory's users can sign in; true by default. Disabling ends their sessions.

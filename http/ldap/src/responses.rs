@@ -45,8 +45,8 @@ pub(crate) struct LdapConnection {
     /// Time between two synchronizations, in seconds; 600 by default.
     #[schema(example = 600)]
     sync_interval: u32,
-    /// Seconds after a complete synchronization in which passkeys work while the directory is down;
-    /// 86400 by default.
+    /// Seconds after a complete synchronization in which passkeys and renewals of sessions work while
+    /// the directory is down; 86400 by default.
     #[schema(example = 86400)]
     max_staleness: u32,
     /// True if the directory's users can sign in.

@@ -216,7 +216,7 @@ fn issue(
         // Each verification limits the key to the permissions of its user.
         Authority::User { .. } => {}
     }
-    key.check(&context.view(), |_| true)?;
+    key.check(&context.view(), context.now, |_| true)?;
     key.save(context)?;
     context.record_author::<AccessKey>(key.hash, Ending::listed("access_key", key.id))?;
     context.record(key.event(event));

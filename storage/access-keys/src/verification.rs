@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::permission::Permission;
 use janua_state::frame::view::View;
@@ -20,8 +21,9 @@ impl AccessKey {
         &self,
         view: &View<'_>,
         address: Option<IpAddr>,
+        now: Timestamp,
     ) -> Result<Option<Vec<Permission>>, StorageError> {
-        match self.check(view, |ranges| access::allows_address(ranges, address)) {
+        match self.check(view, now, |ranges| access::allows_address(ranges, address)) {
             Err(ApplyError::Storage(error)) => Err(error),
             checked => Ok(checked.ok()),
         }
@@ -31,10 +33,11 @@ impl AccessKey {
     pub(crate) fn check(
         &self,
         view: &View<'_>,
+        now: Timestamp,
         is_within: impl FnOnce(&[String]) -> bool,
     ) -> Result<Vec<Permission>, ApplyError> {
         if let Some(user) = self.authority.user() {
-            self.require_account(view, user)?;
+            self.require_account(view, user, now)?;
         }
         let Some(id) = self.authority.organization() else { return Ok(Vec::new()) };
         let organization = view.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?;
@@ -68,11 +71,21 @@ impl AccessKey {
     }
 
     /// Rejects a personal key if a session with its login could not continue.
-    fn require_account(&self, view: &View<'_>, id: UserId) -> Result<(), ApplyError> {
+    fn require_account(
+        &self,
+        view: &View<'_>,
+        id: UserId,
+        now: Timestamp,
+    ) -> Result<(), ApplyError> {
         let user = view.get::<User>(id)?.ok_or(Rejection::NotFound)?;
         let has_directory = user.ldap.as_ref().map(|entry| view.is_ldap_enabled(entry.connection));
         if user.status != Status::Active || has_directory.transpose()? == Some(false) {
             return Err(Rejection::AccountSuspended.into());
+        }
+        if let Some(entry) = &user.ldap
+            && view.is_ldap_stale(entry.connection, id, now)?
+        {
+            return Err(Rejection::ReauthenticationRequired.into());
         }
         let login = self.login_of(id);
         // A verification reports no restriction, so the application would open the whole account.

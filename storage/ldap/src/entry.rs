@@ -50,6 +50,8 @@ pub struct EntryAccount {
     pub(crate) login_during: Option<u64>,
     /// Time at which a run has last changed the existing account.
     pub(crate) synchronized: Timestamp,
+    /// Time at which a login has last read the entry, or else of the link.
+    pub(crate) confirmed: Timestamp,
 }
 
 impl Record for EntryAccount {
@@ -259,6 +261,7 @@ impl Entry {
             password_changed: self.password_changed,
             login_during: None,
             synchronized: Timestamp::default(),
+            confirmed: context.now,
         };
         context.put::<EntryAccount>((connection.id, &self.id), &link)?;
         Ok(Some(link))

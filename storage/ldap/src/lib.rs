@@ -46,6 +46,7 @@ pub static CAPABILITY: Capability = Capability {
         // The account of an entry never passes to the owner of its email address.
         revoke_access: Some(|_, _| Ok(())),
         is_ldap_enabled: Some(|view, id| Ok(LdapConnection::enabled(view, id)?.is_some())),
+        is_ldap_stale: Some(runs::is_stale),
         object_name: Some(|view, id| {
             let Ok(id) = id.parse() else { return Ok(None) };
             Ok(view.get::<LdapConnection>(id)?.map(|connection| connection.settings.name))

@@ -136,10 +136,9 @@ impl Command for AcceptEntry {
             return Err(ApplyError::FailedAttempt(Rejection::InvalidCredentials));
         };
         groups::assign(context, connection.id, user, &self.groups)?;
-        if let Some(run) = Schedule::of(&context.view(), connection.id)?.running()
-            && let Some(mut link) = context.get::<EntryAccount>(key)?
-        {
-            link.login_during = Some(run);
+        if let Some(mut link) = context.get::<EntryAccount>(key)? {
+            link.login_during = Schedule::of(&context.view(), connection.id)?.running();
+            link.confirmed = self.read;
             context.put::<EntryAccount>(key, &link)?;
         }
         AcceptedEntry::of(context, user)

@@ -31,7 +31,7 @@ pub struct Settings {
     pub trust_email: bool,
     /// Seconds between two runs.
     pub sync_interval: u32,
-    /// Seconds after a complete run in which passkeys work while the directory is down.
+    /// Seconds for which passkeys and renewals work without a confirmation by the directory.
     pub max_staleness: u32,
     pub enabled: bool,
 }

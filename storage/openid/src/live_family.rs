@@ -91,7 +91,7 @@ impl Authorization {
             restriction,
         };
         // The user may have come under a rule since the login, such as by a group of `login.mfaGroupIds`.
-        live.login().require_login_rules(view)?;
+        live.login().require_login_rules(view, now)?;
         // The client of an organization admits its users without reading a claim.
         if only.is_some() {
             live.accepted_member(view, now)?.ok_or(Denial::Ended)?;

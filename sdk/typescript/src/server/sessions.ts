@@ -31,7 +31,7 @@ interface Tokens {
 }
 
 /** Codes with which Janua rejects the refresh of a session that still exists. Only a new login can help. */
-const NEEDS_LOGIN = ['account_suspended', 'mfa_required', 'sso_required'];
+const NEEDS_LOGIN = ['account_suspended', 'mfa_required', 'reauthentication_required', 'sso_required'];
 
 /**
  * Requests to Janua about the sessions of visitors.

@@ -19,6 +19,7 @@ use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::size::Growth;
 use janua_state::frame::view::View;
 pub use plan::{Plan, Scan, ScannedUser};
+pub(crate) use schedule::is_stale;
 pub use schedule::{Schedule, last_complete};
 use serde::{Deserialize, Serialize};
 
@@ -224,6 +225,7 @@ impl Command for FinishRun {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Run, ApplyError> {
         let RunResult { is_held, expected, findings, error, mails } = self.result;
         let (connection, run) = self.run.read(&context.view())?;
+        let is_read = error.is_none();
         let error = error.or(run.error);
         let status = match error {
             Some(_) => RunStatus::Failed,
@@ -253,7 +255,7 @@ impl Command for FinishRun {
                 }
             }
         }
-        schedule.finish(context, &connection, &run)?;
+        schedule.finish(context, &connection, &run, is_read)?;
         Ok(run)
     }
 }

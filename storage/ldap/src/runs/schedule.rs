@@ -3,16 +3,17 @@
 use std::time::Duration;
 
 use janua_base::error::StorageError;
-use janua_base::ids::LdapConnectionId;
+use janua_base::ids::{LdapConnectionId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Command};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::record::{self, Bound, Record};
 use janua_state::frame::view::View;
+use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
 use super::{Absence, Counts, Findings, FinishRun, Run, RunId, RunRef, RunResult, RunStatus};
-use crate::{LdapConnection, groups};
+use crate::{EntryAccount, LdapConnection, groups};
 
 /// The number of runs that a connection keeps, besides the one of which its administrators were notified.
 const KEPT_RUNS: usize = 50;
@@ -31,6 +32,8 @@ pub struct Schedule {
     /// End of the last run, and of the last one that succeeded. Dry runs do not count.
     last: Option<Timestamp>,
     last_complete: Option<Timestamp>,
+    /// End of the last run that has read the whole directory, also if it was held or had no space.
+    last_read: Option<Timestamp>,
     /// Number of the first held run since one succeeded.
     pub(super) first_held: Option<u64>,
 }
@@ -72,6 +75,7 @@ impl Schedule {
             next: None,
             last: None,
             last_complete: None,
+            last_read: None,
             first_held: None,
         };
         Ok(view.get(connection)?.unwrap_or(new))
@@ -143,9 +147,13 @@ impl Schedule {
         context: &mut ApplyContext<'_, '_>,
         connection: &LdapConnection,
         run: &Run,
+        is_read: bool,
     ) -> Result<(), StorageError> {
         if !run.is_dry {
             self.last = run.finished;
+            if is_read {
+                self.last_read = run.finished;
+            }
             match run.status {
                 RunStatus::Succeeded => {
                     (self.last_complete, self.first_held) = (run.finished, None)
@@ -180,4 +188,31 @@ pub fn last_complete(
     connection: LdapConnectionId,
 ) -> Result<Option<Timestamp>, StorageError> {
     Ok(Schedule::of(view, connection)?.last_complete)
+}
+
+/// True if the last run has not confirmed an account, and no run or login has within `maxStaleness`.
+///
+/// Decision: an account is never stale while runs succeed, so `syncInterval` may exceed `maxStaleness`.
+pub(crate) fn is_stale(
+    view: &View<'_>,
+    id: LdapConnectionId,
+    user: UserId,
+    now: Timestamp,
+) -> Result<bool, StorageError> {
+    let Schedule { last, last_complete, last_read, .. } = Schedule::of(view, id)?;
+    if last == last_complete {
+        return Ok(false);
+    }
+    let is_listed = !view.first::<Absence>((id, user), 1)?.is_empty();
+    let by_run = if is_listed { last_complete } else { last_read };
+    if by_run == last {
+        return Ok(false);
+    }
+    let Some(connection) = view.get::<LdapConnection>(id)? else { return Ok(false) };
+    let Some(identity) = view.get::<User>(user)?.and_then(|user| user.ldap) else {
+        return Ok(false);
+    };
+    let by_login = view.get::<EntryAccount>((id, &identity.entry))?.map(|link| link.confirmed);
+    let confirmed = by_run.max(by_login).unwrap_or_default();
+    Ok(confirmed.after(Duration::from_secs(connection.settings.max_staleness.into())) <= now)
 }

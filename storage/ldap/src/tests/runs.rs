@@ -3,10 +3,10 @@
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::groups::{Group, GroupMember, GroupSource};
-use janua_state::identity::users::Status;
+use janua_state::identity::users::{Status, User};
 use janua_state::testing::{HOUR, World, user};
 
-use super::{accept, connect, entry, new_world};
+use super::{accept, connect, entry, log_in, new_world};
 use crate::groups::GroupEntry;
 use crate::runs::*;
 use crate::{AcceptEntry, Delete, Entry};
@@ -95,6 +95,40 @@ fn neither_a_run_nor_a_login_undoes_the_newer_result_of_the_other() {
     world.propose_as(Principal::System, slow).expect("the account");
     assert_eq!([world.user(2).status, world.user(3).status], [Status::Active, Status::Suspended]);
     assert_eq!(world.count::<GroupMember>(), 0);
+}
+
+#[test]
+fn max_staleness_bounds_the_renewals_of_accounts_that_no_run_confirms() {
+    let world = &mut new_world();
+    let to = connect(world, 1, false);
+    scheduled_run(world, 20);
+    for number in [1, 20] {
+        let account = world.get::<User>(user(number)).expect("an account");
+        log_in(world, &account, number).expect("a session");
+    }
+    let fail_after = |world: &mut World, hours: u32| {
+        world.pass(HOUR * hours);
+        world.remove_expired();
+        let run = plan(world, 0).0;
+        let result = RunResult { error: Some("rejected".into()), ..RunResult::default() };
+        world.propose_as(Principal::System, FinishRun { run, result }).expect("an end");
+    };
+    let stale = Some(Rejection::ReauthenticationRequired);
+    fail_after(world, 23);
+    world.refresh(1, 101).expect("a refresh during a short outage");
+    fail_after(world, 1);
+    assert_eq!(world.refresh(101, 102).err(), stale);
+    accept(world, &to, numbered(1)).expect("a login");
+    world.refresh(101, 102).expect("a refresh after the login");
+
+    world.pass(HOUR * 24);
+    assert_eq!(world.refresh(102, 103).err(), stale);
+    assert_eq!(scheduled_run(world, 5).status, RunStatus::Held);
+    world.refresh(102, 103).expect("a refresh of a user who is present");
+    assert_eq!(world.refresh(20, 120).err(), stale);
+    scheduled_run(world, 20);
+    world.pass(HOUR * 25);
+    world.refresh(20, 120).expect("a refresh after a successful run");
 }
 
 #[test]

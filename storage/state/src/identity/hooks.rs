@@ -66,6 +66,8 @@ pub struct Hooks {
     pub is_provisioned: Option<IsProvisioned>,
     /// Returns true if an LDAP connection exists and is enabled.
     pub is_ldap_enabled: Option<IsLdapEnabled>,
+    /// Returns true if an LDAP directory has not confirmed an account for longer than its connection allows.
+    pub is_ldap_stale: Option<IsLdapStale>,
     /// Assigns roles to groups after a change of a `roleMapping`. It runs for each chunk of the organization's groups.
     pub mapping_changed: Option<MappingChanged>,
     /// Runs in the entry that deletes an organization. The records of the organization follow in steps.
@@ -87,6 +89,7 @@ type AssignProvider = fn(&mut ApplyContext<'_, '_>, UserId, &str) -> Result<(), 
 type EndMembership = fn(&mut ApplyContext<'_, '_>, &Member) -> Result<(), ApplyError>;
 type IsProvisioned = fn(&View<'_>, OrganizationId, UserId) -> Result<bool, StorageError>;
 type IsLdapEnabled = fn(&View<'_>, LdapConnectionId) -> Result<bool, StorageError>;
+type IsLdapStale = fn(&View<'_>, LdapConnectionId, UserId, Timestamp) -> Result<bool, StorageError>;
 type MappingChanged =
     fn(&mut ApplyContext<'_, '_>, OrganizationId, &[Group]) -> Result<(), StorageError>;
 type EraseOrganization = fn(&mut ApplyContext<'_, '_>, OrganizationId) -> Result<(), StorageError>;
@@ -119,6 +122,7 @@ impl Hooks {
         list_credentials: None,
         is_provisioned: None,
         is_ldap_enabled: None,
+        is_ldap_stale: None,
         mapping_changed: None,
         erase_organization: None,
     };
@@ -284,6 +288,17 @@ impl View<'_> {
     /// True if an LDAP connection exists and is enabled.
     pub fn is_ldap_enabled(&self, id: LdapConnectionId) -> Result<bool, StorageError> {
         declared(|hooks| hooks.is_ldap_enabled).next().map_or(Ok(false), |hook| hook(self, id))
+    }
+
+    /// True if an LDAP directory has not confirmed an account for longer than `maxStaleness`.
+    pub fn is_ldap_stale(
+        &self,
+        id: LdapConnectionId,
+        user: UserId,
+        now: Timestamp,
+    ) -> Result<bool, StorageError> {
+        let hook = declared(|hooks| hooks.is_ldap_stale).next();
+        hook.map_or(Ok(false), |hook| hook(self, id, user, now))
     }
 
     pub(crate) fn is_provisioned(

@@ -118,7 +118,7 @@ const TIME_FIELDS = [
   { name: 'syncInterval', label: t('Time between runs'), type: 'seconds', isRequired: true, isHalf: true },
   {
     name: 'maxStaleness',
-    label: t('Passkeys work during an outage for'),
+    label: t('Passkeys and sessions work during an outage for'),
     type: 'seconds',
     isRequired: true,
     isHalf: true,

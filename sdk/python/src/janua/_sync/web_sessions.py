@@ -15,7 +15,7 @@ from ..errors import APIError, InvalidTokenError, JanuaError, is_session_end
 from ..models import DeviceSession, SessionTokens
 from .client import JanuaClient
 
-NEEDS_LOGIN = {"account_suspended", "mfa_required", "sso_required"}
+NEEDS_LOGIN = {"account_suspended", "mfa_required", "reauthentication_required", "sso_required"}
 """Codes with which Janua rejects the refresh of a session that still exists. Only a new login can help."""
 
 

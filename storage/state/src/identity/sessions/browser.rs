@@ -245,6 +245,7 @@ impl RecordVisit {
     ) -> Result<bool, ApplyError> {
         session.as_browser().ok_or(Rejection::InvalidToken)?;
         session.require_mfa_rule(view)?;
+        session.require_recent_entry(view, now)?;
         if !self.is_outdated(session, &Timeouts::of(view, session.user)?, now) {
             return Ok(false);
         }

@@ -4,7 +4,7 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
-use janua_base::ids::UserId;
+use janua_base::ids::{LdapConnectionId, UserId};
 use janua_base::refresh_token::PresentedToken;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
@@ -83,6 +83,7 @@ impl Command for Refresh {
             return revoke_reused(context, &session);
         }
         session.require_mfa_rule(&view)?;
+        session.require_recent_entry(&view, now)?;
         if session.rotation.as_ref().is_some_and(|rotation| self.has_key_of(rotation)) {
             return Err(Rejection::IdempotencyConflict.into());
         }
@@ -148,13 +149,29 @@ impl Session {
         if Timeouts::of(view, self.user)?.has_ended(self, now) {
             return Err(Rejection::SessionExpired.into());
         }
-        self.require_login_rules(view)
+        self.require_login_rules(view, now)
     }
 
-    /// Checks that the tenant, and the organization that manages the user, still accept the login.
-    pub fn require_login_rules(&self, view: &View<'_>) -> Result<(), ApplyError> {
+    /// Checks that the tenant, and the organization or directory that manages the user, still accept the login.
+    pub fn require_login_rules(&self, view: &View<'_>, now: Timestamp) -> Result<(), ApplyError> {
         access::accept_login(view, Authentication::from(self))?;
-        self.require_mfa_rule(view)
+        self.require_mfa_rule(view)?;
+        self.require_recent_entry(view, now)
+    }
+
+    /// Rejects the session of an account that its LDAP directory has not confirmed for too long.
+    pub(super) fn require_recent_entry(
+        &self,
+        view: &View<'_>,
+        now: Timestamp,
+    ) -> Result<(), ApplyError> {
+        if let Some((provider, _)) = &self.provider
+            && let Ok(connection) = provider.parse::<LdapConnectionId>()
+            && view.is_ldap_stale(connection, self.user, now)?
+        {
+            return Err(Rejection::ReauthenticationRequired.into());
+        }
+        Ok(())
     }
 }
 

@@ -28,6 +28,7 @@ impl Command for SelectOrganization {
         let mut session = context.session()?;
         // Otherwise a session from before the rule would obtain access tokens without a refresh.
         session.require_mfa_rule(&context.view())?;
+        session.require_recent_entry(&context.view(), context.now)?;
         if !session.is_impersonated() {
             organizations::reveal_membership(context, organization, session.user)?;
         }
