@@ -128,7 +128,7 @@ async fn a_large_removal_is_held_until_a_server_confirms_it() {
     (0..11).for_each(|number| directory.remove(&dn(number)));
     directory.add_user("new");
     let first = ldap::synchronize(&node, &id).await;
-    assert_eq!((summary(&first), &first["missingUsers"]), ("held 0 0 0".into(), &json!(11)));
+    assert_eq!((summary(&first), &first["missingUsers"]), ("held 1 0 0".into(), &json!(11)));
     wait::until("the mail has arrived", async || {
         let mails = node.mails_to(&administrator.email).await;
         mails.into_iter().find(|mail| mail.link.ends_with(first["id"].as_str().expect("an id")))
@@ -138,7 +138,7 @@ async fn a_large_removal_is_held_until_a_server_confirms_it() {
     assert_eq!(summary(&ldap::synchronize(&node, &id).await), "held 0 0 0");
     // The first run has not listed `u11`, and `u0` is back.
     directory.add_user("u0");
-    assert_eq!(confirm(&first).await, "succeeded 1 0 10");
+    assert_eq!(confirm(&first).await, "succeeded 0 0 10");
     assert_eq!(summary(&ldap::synchronize(&node, &id).await), "succeeded 0 0 1");
 
     directory.add_group("staff", &[dn(0)]);
@@ -299,6 +299,44 @@ async fn groups_that_hold_or_fail_a_run_prevent_no_suspension() {
     directory.set(&dn(2), "userAccountControl", &["514"]);
     assert_eq!(summary(&ldap::synchronize(&node, &id).await), "held 0 0 1");
     assert_eq!(groups(&node).await, json!({ "staff": 23 }));
+}
+
+#[tokio::test]
+async fn a_bad_group_or_a_held_run_delays_no_other_removal() {
+    let (node, directory, id) = start().await;
+    let run = async || summary(&ldap::synchronize(&node, &id).await);
+    directory.add_group("admins", &[dn(20), dn(21), dn(22), dn(23)]);
+    directory.add_group("all", &[group_dn("staff")]);
+    assert_eq!(run().await, "succeeded 0 0 0");
+
+    // Only `staff` has ranges, and `all` contains it.
+    directory.fail(Fault::RepeatedRange);
+    directory.add_group("admins", &[dn(20), dn(21), dn(22)]);
+    directory.set(&dn(24), "pwdLastSet", &["2"]);
+    assert_eq!(run().await, "failed 0 1 0");
+    assert_eq!(groups(&node).await, json!({ "admins": 3, "all": 25, "staff": 25 }));
+
+    directory.fail(Fault::None);
+    directory.add_group("staff", &[dn(24)]);
+    directory.add_group("admins", &[dn(20), dn(21)]);
+    assert_eq!(run().await, "held 0 0 0");
+    assert_eq!(groups(&node).await, json!({ "admins": 2, "all": 25, "staff": 25 }));
+
+    (0..11).for_each(|number| directory.remove(&dn(number)));
+    directory.add_group("admins", &[dn(20)]);
+    directory.set(&dn(24), "userAccountControl", &["514"]);
+    assert_eq!(run().await, "held 0 0 1");
+    assert_eq!(groups(&node).await, json!({ "admins": 1, "all": 25, "staff": 25 }));
+}
+
+#[tokio::test]
+async fn the_new_accounts_of_a_held_run_do_not_lift_its_hold() {
+    let (node, directory, id) = start().await;
+    (0..11).for_each(|number| directory.remove(&dn(number)));
+    (0..100).for_each(|number| directory.add_user(&format!("new{number}")));
+    for expected in ["held 100 0 0", "held 0 0 0"] {
+        assert_eq!(summary(&ldap::synchronize(&node, &id).await), expected);
+    }
 }
 
 #[tokio::test]

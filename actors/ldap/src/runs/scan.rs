@@ -1,7 +1,7 @@
 //! The scan of all users and groups, and the resolution of nested groups.
 //!
-//! Decision: a scan is complete before its first change, because a held run changes nothing. It is therefore in memory,
-//! within a fixed size.
+//! Decision: a scan is complete before its first change, because only a complete scan proves an absence. It is therefore
+//! in memory, within a fixed size.
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
@@ -13,7 +13,7 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::client::{Dn, LdapError, Limits, RawEntry, Search, TOO_LARGE, printable};
 use crate::mapping::{self, GROUP_NAME};
-use crate::reader::{MAX_NESTED_GROUPS, MEMBER, Reader, parse};
+use crate::reader::{MEMBER, Reader, parse};
 
 /// Invariant: users edit their own entries, so a large one must not prevent the suspension of others. It counts as missing.
 const LIMITS: Limits = Limits {
@@ -28,7 +28,7 @@ const LIMITS: Limits = Limits {
 /// Maximum duration of a scan.
 const MAX_SCAN: Duration = Duration::from_secs(10 * 60);
 
-/// Maximum size of a group's entry.
+/// Maximum size of a group's entry. A larger one counts as missing.
 const MAX_GROUP_BYTES: usize = 16 << 20;
 
 /// Maximum memory of a scan. It suffices for 100,000 users with 10 groups each.
@@ -51,6 +51,8 @@ pub(super) struct RawScan {
     group_names: Vec<Dn>,
     /// Each member, with the index of its group.
     members: Vec<(Dn, u32)>,
+    /// The indexes of the groups whose members were not read completely.
+    unread: Vec<u32>,
     /// The ids of the present search.
     ids: HashMap<Vec<u8>, Dn>,
     bytes: usize,
@@ -95,7 +97,6 @@ impl RawScan {
     async fn read_groups(&mut self, reader: Reader) -> Result<(), LdapError> {
         let Reader { mut client, settings, .. } = reader;
         client.limits.message_bytes = MAX_GROUP_BYTES;
-        client.limits.skips_large_entries = false;
         let Some(groups) = &settings.groups else { return Ok(()) };
         let (filter, attributes) =
             (parse(&groups.filter)?, [settings.attributes.id.as_str(), GROUP_NAME, MEMBER]);
@@ -121,8 +122,20 @@ impl RawScan {
                 found = Some(raw);
                 Ok(())
             });
-            searched.await?;
-            let raw = found.ok_or(LdapError::Protocol("a group has vanished during the scan"))?;
+            match searched.await {
+                Err(error @ LdapError::Rejected { .. }) => {
+                    self.skip_members(index, &error);
+                    continue;
+                }
+                result => result?,
+            }
+            let Some(raw) = found else {
+                self.skip_members(
+                    index,
+                    &LdapError::Protocol("a group has vanished during the scan"),
+                );
+                continue;
+            };
             incomplete.extend(self.add_members(&raw, index, start)?.map(|next| (dn, index, next)));
         }
         Ok(())
@@ -155,10 +168,22 @@ impl RawScan {
         group: u32,
         start: usize,
     ) -> Result<Option<usize>, LdapError> {
-        let (members, next) = raw.range(MEMBER, start)?;
+        let (members, next) = match raw.range(MEMBER, start) {
+            Ok(range) => range,
+            Err(error) => {
+                self.skip_members(group, &error);
+                return Ok(None);
+            }
+        };
         self.reserve(members.len() * MEMBERSHIP_BYTES)?;
         self.members.extend(members.iter().filter_map(|member| Some((Dn::parse(member)?, group))));
         Ok(next)
+    }
+
+    /// Records that the remaining members of a group are unknown.
+    fn skip_members(&mut self, group: u32, error: &LdapError) {
+        self.unread.push(group);
+        self.scan.member_error = Some(format!("{}: {error}", self.scan.groups[group as usize].0));
     }
 
     fn reserve(&mut self, bytes: usize) -> Result<(), LdapError> {
@@ -179,21 +204,25 @@ impl RawScan {
         self.members.sort_unstable();
         let ids: Vec<_> =
             self.scan.groups.iter().map(|(_, group)| group.group_id(connection)).collect();
+        // The unknown members of a group also belong to the groups that contain it.
+        while let Some(group) = self.unread.pop() {
+            if self.scan.incomplete_groups.insert(ids[group as usize]) {
+                let name = self.group_names[group as usize];
+                self.unread.extend(parents(&self.members, name));
+            }
+        }
         let mut steps = 0;
         for (user, name) in std::mem::take(&mut self.user_names).into_iter().enumerate() {
             let (mut open, mut seen, mut groups) = (vec![name], HashSet::new(), Vec::new());
             while let Some(name) = open.pop() {
-                let first = self.members.partition_point(|(member, _)| *member < name);
-                for (_, group) in
-                    self.members[first..].iter().take_while(|(member, _)| *member == name)
-                {
+                for group in parents(&self.members, name) {
                     steps += 1;
-                    if seen.insert(*group) {
-                        open.push(self.group_names[*group as usize]);
-                        groups.push(ids[*group as usize]);
+                    if seen.insert(group) {
+                        open.push(self.group_names[group as usize]);
+                        groups.push(ids[group as usize]);
                     }
                 }
-                if steps > MAX_STEPS || groups.len() > MAX_NESTED_GROUPS {
+                if steps > MAX_STEPS {
                     return Err(LdapError::Protocol(
                         "users have too many nested groups; narrow groups.filter",
                     ));
@@ -205,6 +234,12 @@ impl RawScan {
         }
         Ok(())
     }
+}
+
+/// The indexes of the groups that have a direct member. `members` is sorted.
+fn parents(members: &[(Dn, u32)], name: Dn) -> impl Iterator<Item = u32> {
+    let first = members.partition_point(|(member, _)| *member < name);
+    members[first..].iter().take_while(move |(member, _)| *member == name).map(|(_, group)| *group)
 }
 
 /// Estimates the memory of a user.

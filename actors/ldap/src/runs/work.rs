@@ -88,7 +88,7 @@ impl Work {
             Ok(scan) => scan,
             Err(reason) => return Ok(failure(&reason)),
         };
-        let error = scan.group_error.clone();
+        let error = scan.group_error.clone().or_else(|| scan.member_error.clone());
         let (records, planned) = (retry(|| tenant.shard().read()).await?, run.clone());
         let plan = off_runtime(move || Ok(Plan::new(&tenant.view(&records), &planned, scan)?));
         let Plan { is_held, findings, changes } = plan.await?;

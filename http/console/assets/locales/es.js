@@ -895,7 +895,7 @@ export default {
   'Run this command once. It prints the recovery key, which the server never stores.': 'Ejecuta este comando una vez. Muestra la clave de recuperación, que el servidor nunca guarda.',
   'Running': 'En curso',
   'Runs': 'Ejecuciones',
-  'Runs change nothing until you correct the base DNs and filters, or confirm the removals.': 'Las ejecuciones no cambian nada hasta que corrijas los DN base y los filtros, o confirmes las bajas.',
+  'Runs hold these removals until you correct the base DNs and filters, or confirm them.': 'Las ejecuciones retienen estas bajas hasta que corrijas los DN base y los filtros, o las confirmes.',
   'Runs in the browser, with PKCE.': 'Se ejecuta en el navegador, con PKCE.',
   'Runs on a server and keeps a secret.': 'Se ejecuta en un servidor y guarda un secreto.',
   'Save': 'Guardar',

@@ -41,6 +41,8 @@ pub enum Change {
         entry: Box<Entry>,
         groups: Vec<GroupId>,
         new_user: UserId,
+        /// True if the members of a group in `login.mfaGroupIds` are held or unknown. The rule stays for those who left.
+        keeps_mfa_rule: bool,
     },
     /// Suspends the account of the entry with this id, and removes it from its groups.
     MissingUser(Vec<u8>),
@@ -78,7 +80,7 @@ impl Change {
     ) -> Result<Vec<EntryProblem>, ApplyError> {
         let (id, counts) = (connection.id, &mut run.counts);
         match self {
-            Self::User { entry, groups, new_user } => {
+            Self::User { entry, groups, new_user, keeps_mfa_rule } => {
                 match context.get::<EntryAccount>((id, &entry.id))? {
                     Some(account) if account.login_during == Some(run.number) => {
                         return Ok(Vec::new());
@@ -93,7 +95,9 @@ impl Change {
                 counts.updated += u32::from(outcome.is_updated);
                 counts.suspended += u32::from(outcome.is_suspended);
                 if let Some(user) = outcome.user {
-                    groups::set_left_mfa_group(context, user, false)?;
+                    if !*keeps_mfa_rule {
+                        groups::set_left_mfa_group(context, user, false)?;
+                    }
                     outcome.problems.extend(groups::replace(context, id, user, groups)?);
                 }
                 return Ok(outcome.problems);

@@ -63,7 +63,7 @@ pub enum RunStatus {
     Running,
     Succeeded,
     Failed,
-    /// Too much is missing, and the run has changed nothing.
+    /// Too much is missing. The run has listed these absences, and applied everything else.
     Held,
 }
 
@@ -228,8 +228,9 @@ impl Command for FinishRun {
         let is_read = error.is_none();
         let error = error.or(run.error);
         let status = match error {
+            // An unreadable group must not prevent the confirmation.
+            _ if is_held => RunStatus::Held,
             Some(_) => RunStatus::Failed,
-            None if is_held => RunStatus::Held,
             None => RunStatus::Succeeded,
         };
         let counts = if run.is_dry { expected } else { run.counts };

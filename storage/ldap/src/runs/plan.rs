@@ -16,6 +16,9 @@ use crate::{Entry, EntryAccount};
 /// A run is held if more than this number and more than this percentage are missing.
 const MAX_MISSING: u32 = 10;
 
+/// Maximum number of groups in the change of one user. Janua stores fewer, and reports a problem.
+const MAX_GROUPS: usize = 2000;
+
 /// The content of a directory. Each id occurs once.
 #[derive(Default)]
 pub struct Scan {
@@ -24,6 +27,9 @@ pub struct Scan {
     pub groups: Vec<(String, GroupEntry)>,
     /// The reason why the groups are unknown, although the users are complete.
     pub group_error: Option<String>,
+    /// The groups that may have further members, and the reason for one of them.
+    pub incomplete_groups: BTreeSet<GroupId>,
+    pub member_error: Option<String>,
     /// The problems of the entries that were left out.
     pub findings: Findings,
 }
@@ -48,23 +54,41 @@ pub struct Plan {
 
 impl Plan {
     /// Compares a scan with the records.
+    ///
+    /// Invariant: a held absence or an unreadable group delays no other change.
     pub fn new(view: &View<'_>, run: &Run, scan: Scan) -> Result<Self, StorageError> {
-        let Scan { users, groups: scanned_groups, group_error, mut findings } = scan;
-        let connection = run.connection;
-        let listed = view.list::<Absence>(connection)?.into_iter();
-        let listed: BTreeMap<_, _> = listed.map(|one| (one.subject, one.since)).collect();
-        let may_remove = |subject: Subject| {
-            run.confirms.is_none_or(|held| listed.get(&subject).is_some_and(|since| *since <= held))
-        };
+        let Scan {
+            users,
+            groups: scanned_groups,
+            group_error,
+            incomplete_groups,
+            mut findings,
+            ..
+        } = scan;
+        let (connection, has_groups) = (run.connection, group_error.is_none());
+        let is_unknown = |group: &GroupId| !has_groups || incomplete_groups.contains(group);
+        let with_mfa = view.login_policy()?.mfa_groups();
         let (mut known, mut new) = (BTreeMap::new(), Vec::new());
-        for user in users {
-            match view.get::<EntryAccount>((connection, &user.entry.id))? {
+        for mut user in users {
+            let account = view.get::<EntryAccount>((connection, &user.entry.id))?;
+            if !has_groups {
+                user.groups.clear();
+            } else if user.groups.len() > MAX_GROUPS {
+                let id = account.as_ref().map_or(user.new_user, |account| account.user);
+                let present = groups::of_user(view, connection, id)?;
+                user.groups.sort_by_cached_key(|group| {
+                    !present.contains(group) && !with_mfa.contains(group)
+                });
+                user.groups.truncate(MAX_GROUPS);
+            }
+            match account {
                 Some(account) => drop(known.insert(account.user, user)),
                 None => new.push(user),
             }
         }
 
-        let (mut missing, mut suspensions) = (BTreeSet::new(), Vec::new());
+        let (mut missing, mut suspensions) = (BTreeSet::<Subject>::new(), Vec::new());
+        let mut losses = BTreeMap::<GroupId, u32>::new();
         let (mut accounts, mut memberships) = (0, 0);
         for account in view.list::<EntryAccount>(connection)? {
             let (id, is_newer) = (account.user, account.login_during == Some(run.number));
@@ -79,60 +103,97 @@ impl Plan {
             let Some(scanned) = known.get_mut(&id) else {
                 findings.missing_users += weight;
                 missing.insert((id, None));
-                let identity = user.ldap.filter(|_| may_remove((id, None)));
-                suspensions.extend(identity.map(|identity| Change::MissingUser(identity.entry)));
+                suspensions.extend(user.ldap.map(|identity| (id, identity.entry)));
                 continue;
             };
-            for group in present.into_iter().filter(|_| group_error.is_none()) {
-                if !scanned.groups.contains(&group) {
+            for group in present {
+                if scanned.groups.contains(&group) {
+                    continue;
+                }
+                if is_unknown(&group) {
+                    scanned.groups.push(group);
+                } else if !scanned.entry.is_disabled {
                     findings.missing_memberships += weight;
+                    *losses.entry(group).or_default() += weight;
                     missing.insert((id, Some(group)));
-                    scanned.groups.extend((!may_remove((id, Some(group)))).then_some(group));
                 }
             }
         }
-        let is_too_much =
-            |missing: u32, all: u32| missing > MAX_MISSING.max(all * MAX_MISSING / 100);
-        let lacks_users = run.confirms.is_none() && is_too_much(findings.missing_users, accounts);
-        let is_held = lacks_users
-            || (run.confirms.is_none() && is_too_much(findings.missing_memberships, memberships));
+
+        let listed = view.list::<Absence>(connection)?.into_iter();
+        let listed: BTreeMap<_, _> = listed.map(|one| (one.subject, one.since)).collect();
+        // A held run changes the totals. Its hold therefore lasts while nothing of its list has returned.
+        let is_unchanged = |of_groups: bool| {
+            let mut list =
+                listed.keys().filter(|(_, group)| group.is_some() == of_groups).peekable();
+            list.peek().is_some() && list.all(|subject| missing.contains(subject))
+        };
+        let exceeds_share = |count: u32, all: u32| count > MAX_MISSING.max(all * MAX_MISSING / 100);
+        let lacks = |count: u32, all: u32, of_groups: bool| {
+            run.confirms.is_none()
+                && (exceeds_share(count, all) || (count > MAX_MISSING && is_unchanged(of_groups)))
+        };
+        let lacks_users = lacks(findings.missing_users, accounts, false);
+        let lacks_memberships = lacks(findings.missing_memberships, memberships, true);
+        let is_held = lacks_users || lacks_memberships;
+        // Groups with large losses hold the other groups only if those have lost too much themselves.
+        losses.retain(|_, count| *count > MAX_MISSING);
+        let small_losses = findings.missing_memberships - losses.values().sum::<u32>();
+        let holds_all_groups = exceeds_share(small_losses, memberships);
+        let mut held = missing;
+        held.retain(|subject| match (run.confirms, subject.1) {
+            (Some(confirmed), _) => listed.get(subject).is_none_or(|since| *since > confirmed),
+            // A dry run counts the changes of its confirmation.
+            (None, _) if run.is_dry => false,
+            (None, None) => lacks_users,
+            (None, Some(group)) => {
+                lacks_memberships
+                    && (holds_all_groups
+                        || losses.contains_key(&group)
+                        || listed.contains_key(subject))
+            }
+        });
+        let mut held_groups = BTreeSet::new();
+        for &(id, group) in &held {
+            if let Some(group) = group
+                && let Some(user) = known.get_mut(&id)
+            {
+                user.groups.push(group);
+                held_groups.insert(group);
+            }
+        }
 
         let unnamed = |change| (String::new(), change);
         let mut changes = Vec::new();
-        // Invariant: the owner of a group cannot prevent a suspension by holding or failing the run.
-        if !lacks_users && (group_error.is_some() || (is_held && !run.is_dry)) {
-            let disabled = known.values().filter(|user| user.entry.is_disabled);
-            suspensions.extend(disabled.map(|user| Change::MissingUser(user.entry.id.clone())));
-            changes.extend(suspensions.drain(..).map(unnamed));
-        }
-        if group_error.is_some() {
-            return Ok(Self { is_held: false, findings, changes });
-        }
+        // The list starts first and ends last, so that a new leader finds it.
+        let unlisted = held.iter().filter(|subject| is_held && !listed.contains_key(subject));
+        changes.extend(unlisted.copied().map(Change::List).map(unnamed));
         let found: BTreeSet<_> =
             scanned_groups.iter().map(|(_, group)| group.group_id(connection)).collect();
         let stored = groups::of_connection(view, connection)?.into_iter().map(|group| group.id);
-        let with_mfa = view.login_policy()?.mfa_groups();
-        let (with_mfa, vanished): (Vec<_>, Vec<_>) =
-            stored.filter(|id| !found.contains(id)).partition(|id| with_mfa.contains(id));
-        // The rule of these groups applies to all users from now on, also if the run is held.
-        changes.extend(with_mfa.into_iter().map(Change::MissingGroup).map(unnamed));
-        if is_held && !run.is_dry {
-            let unlisted = missing.iter().filter(|subject| !listed.contains_key(subject));
-            changes.extend(unlisted.copied().map(Change::List).map(unnamed));
-        } else {
-            missing.retain(|subject| !may_remove(*subject));
-            changes.extend(suspensions.into_iter().map(unnamed));
+        let (vanished_with_mfa, mut vanished): (Vec<_>, Vec<_>) = stored
+            .filter(|id| has_groups && !found.contains(id))
+            .partition(|id| with_mfa.contains(id));
+        vanished.retain(|id| !held_groups.contains(id));
+        // The rule of these groups applies to all users from now on, also if their members are held.
+        changes.extend(vanished_with_mfa.into_iter().map(Change::MissingGroup).map(unnamed));
+        suspensions.retain(|(id, _)| !held.contains(&(*id, None)));
+        changes
+            .extend(suspensions.into_iter().map(|(_, entry)| unnamed(Change::MissingUser(entry))));
+        if has_groups {
             changes
                 .extend(scanned_groups.into_iter().map(|(dn, group)| (dn, Change::Group(group))));
-            // Existing accounts come first: they may release an email address.
-            for ScannedUser { dn, entry, groups, new_user } in known.into_values().chain(new) {
-                changes.push((dn, Change::User { entry, groups, new_user }));
-            }
-            changes.extend(vanished.into_iter().map(Change::MissingGroup).map(unnamed));
         }
-        // The list ends last, so that a new leader finds it.
-        let settled = listed.keys().filter(|subject| !missing.contains(subject));
-        changes.extend(settled.copied().map(Change::Unlist).map(unnamed));
+        let keeps_mfa_rule = with_mfa.iter().any(|id| is_unknown(id) || held_groups.contains(id));
+        // Existing accounts come first: they may release an email address.
+        for ScannedUser { dn, entry, groups, new_user } in known.into_values().chain(new) {
+            changes.push((dn, Change::User { entry, groups, new_user, keeps_mfa_rule }));
+        }
+        changes.extend(vanished.into_iter().map(Change::MissingGroup).map(unnamed));
+        let settled = listed.keys().copied().filter(|subject| {
+            !held.contains(subject) && subject.1.is_none_or(|group| !is_unknown(&group))
+        });
+        changes.extend(settled.map(Change::Unlist).map(unnamed));
         Ok(Self { is_held, findings, changes })
     }
 }

@@ -79,7 +79,7 @@ function heldNotice({ id, missingUsers, missingMemberships }, start) {
   return html`
     <${Notice} tone="warn" action=${actionButton(confirm, 'plain small')}>
       <p class="name">${t('{users} users and {memberships} memberships are missing in the directory.', numbers)}</p>
-      <p>${t('Runs change nothing until you correct the base DNs and filters, or confirm the removals.')}</p>
+      <p>${t('Runs hold these removals until you correct the base DNs and filters, or confirm them.')}</p>
     <//>`;
 }
 
