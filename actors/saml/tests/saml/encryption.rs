@@ -1,7 +1,5 @@
 //! The reason `decryption`.
 
-use std::time::{Duration, Instant};
-
 use aws_lc_rs::rsa::{
     OAEP_SHA1_MGF1SHA1, OAEP_SHA256_MGF1SHA256, OAEP_SHA384_MGF1SHA384, OAEP_SHA512_MGF1SHA512,
     OaepPrivateDecryptingKey, OaepPublicEncryptingKey, PrivateDecryptingKey,
@@ -197,7 +195,7 @@ fn the_cause_of_a_fault_is_shown_only_after_a_signature_has_verified() {
     rejected(&response(&encrypted(&foreign)), Audience, "https://sp.test/other");
 }
 
-/// Other load only lengthens a measurement, so the shortest ones approach the true durations.
+/// A second scan of the ids would allocate their set again. Unlike a duration, that is exact.
 #[test]
 #[ignore = "needs xmlsec1"]
 fn a_large_envelope_does_not_reveal_a_valid_padding_by_its_duration() {
@@ -209,15 +207,11 @@ fn a_large_envelope_does_not_reveal_a_valid_padding_by_its_duration() {
     let valid = encrypted("<a/>");
     // This byte of the initialization vector changes the length of the padding.
     let invalid = with_bytes(&valid, "xenc:CipherValue", |bytes| bytes[15] ^= 0x40);
-    let responses = [large(&valid), large(&invalid)];
-    let mut shortest = [Duration::MAX; 2];
-    let is_alike = (0..200).any(|round| {
-        for (xml, time) in responses.iter().zip(&mut shortest) {
-            let start = Instant::now();
-            rejected(xml, Decryption, "other encrypted content");
-            *time = start.elapsed().min(*time);
-        }
-        round >= 5 && shortest[0] < shortest[1].mul_f64(1.05)
+    let [valid, invalid] = [large(&valid), large(&invalid)].map(|xml| {
+        let reject = || drop(rejected(&xml, Decryption, "other encrypted content"));
+        // The first call also loads the keys.
+        reject();
+        allocation_counter::measure(reject).bytes_total
     });
-    assert!(is_alike, "a valid and an invalid padding take {shortest:?}");
+    assert!(valid.abs_diff(invalid) < 100_000, "{valid} and {invalid} bytes");
 }
