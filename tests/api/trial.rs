@@ -24,7 +24,7 @@ impl Trial {
         let mut process = Janua::command(arguments.iter().chain(more)).start(directory);
         let ready = process.wait_for_event("ready").await;
         let listening = process.wait_for_event("listening").await;
-        let api = Api::new(listening["publicUrl"].as_str().unwrap());
+        let api = Api::new(listening["publicUrl"].as_str().expect("a URL"));
         Self { _process: process, api, ready }
     }
 

@@ -47,7 +47,7 @@ fn nouns(directory: &str) -> BTreeSet<String> {
 
 /// Counts the lines before the module with the tests of a file.
 fn product_lines(path: &Path) -> usize {
-    let text = fs::read_to_string(path).unwrap();
+    let text = fs::read_to_string(path).expect("a file");
     text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default().lines().count()
 }
 

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use aws_lc_rs::rand::{self, SystemRandom};
+use aws_lc_rs::rand::SystemRandom;
 use aws_lc_rs::signature::{ECDSA_P256_SHA256_ASN1_SIGNING, EcdsaKeyPair, KeyPair};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -102,13 +102,12 @@ impl Authenticator {
         backup_flags: u8,
     ) -> Value {
         let key = EcdsaKeyPair::generate(&ECDSA_P256_SHA256_ASN1_SIGNING).expect("a key");
-        let mut passkey = Passkey {
-            id: vec![0; 16],
+        let passkey = Passkey {
+            id: sha256(key.public_key().as_ref())[..16].into(),
             key: Arc::new(key),
             user_handle: options["user"]["id"].clone(),
             signatures: 0,
         };
-        rand::fill(&mut passkey.id).expect("random bytes");
         let id = id.unwrap_or_else(|| passkey.id.clone());
         let ceremony = Forgery { kind: "webauthn.create", ..ceremony };
         let verification = verification_flag(&options["authenticatorSelection"]);

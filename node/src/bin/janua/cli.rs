@@ -253,7 +253,9 @@ impl Settings {
 /// Returns the failure for a subcommand that other servers have, with the name that it has here.
 pub fn suggest_command(given: &str) -> Option<Failure> {
     let meant = match given {
-        "start" | "start-dev" | "run" | "dev" => "`janua serve`, or `janua serve --dev` for a trial",
+        "start" | "start-dev" | "run" | "dev" => {
+            "`janua serve`, or `janua serve --dev` for a trial"
+        }
         "status" => "`janua cluster status`, or `janua health` for one node",
         "stop" => "Ctrl-C or SIGTERM to stop a node",
         "version" => "`janua --version`",
