@@ -37,6 +37,7 @@ const BATCH_BYTES: usize = 64 << 10;
 const MAIL_TTL: Duration = Duration::from_secs(7 * 24 * 3600);
 
 /// A run in progress.
+#[derive(Clone)]
 pub(super) struct Work {
     pub tenant: TenantRef,
     pub run: RunRef,
@@ -57,12 +58,19 @@ impl Work {
                 failure("Janua could not complete the run. The log of the node has the reason")
             }
         };
+        // The end of the run stops this actor, possibly before the reply arrives. So each attempt is a task.
+        let attempt = || tokio::spawn(self.clone().finish(result.clone()));
         // Only a run that has ended or started again is rejected.
-        if let Ok(run) = self.propose(&FinishRun { run: self.run, result }).await
-            && !run.is_dry
-        {
+        drop(retry(|| attempt().map(|ended| ended.unwrap_or(Ok(())))).await);
+    }
+
+    async fn finish(self, result: RunResult) -> Result<(), RequestError> {
+        let command = FinishRun { run: self.run, result };
+        let run = self.tenant.node().propose(self.tenant.number(), &command).await?;
+        if !run.is_dry {
             self.report(&run);
         }
+        Ok(())
     }
 
     /// Counts a run that has ended, and logs its failure.
