@@ -225,7 +225,7 @@ impl State {
 }
 
 fn offset(clock: Timestamp, uptime: i64) -> i64 {
-    i64::try_from(clock.unix_ms()).unwrap_or(i64::MAX).saturating_sub(uptime)
+    i64::try_from(clock.unreported_ms()).unwrap_or(i64::MAX).saturating_sub(uptime)
 }
 
 fn milliseconds(time: Duration) -> i64 {
