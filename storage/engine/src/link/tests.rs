@@ -7,6 +7,7 @@ use janua_base::codec;
 use janua_base::secret::Secret;
 use openraft::raft::AppendEntriesRequest;
 use openraft::{BasicNode, EntryPayload};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde::Serialize;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -332,6 +333,10 @@ async fn connections_end_to_members_older_than_the_agreed_version() {
 
 #[tokio::test]
 async fn idle_unauthenticated_connections_do_not_block_members() {
+    // Both ends of each connection are in this process, and many systems start with 1,024 descriptors.
+    let limit = getrlimit(Resource::Nofile);
+    let current = limit.current.map(|current| current.max(4_096));
+    setrlimit(Resource::Nofile, Rlimit { current, ..limit }).expect("4,096 descriptors");
     let (_one, address) = echo(1).await;
     let mut idle = Vec::new();
     for _ in 0..1_000 {

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use futures::{Stream, StreamExt};
 use janua_base::ids::ShardId;
 use openraft::alias::SnapshotOf;
-use openraft::storage::{EntryResponder, RaftStateMachine};
+use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use openraft::testing::log::{StoreBuilder, Suite};
 use openraft::{EntryPayload, OptionalSend, StorageError};
 use parking_lot::{Mutex, RwLock};
@@ -53,9 +53,23 @@ impl Filled {
     }
 }
 
+/// Snapshot builder that accepts a state behind the purged log. The suite creates that damage, and `Machine` refuses to.
+struct AnyState(Arc<Core>);
+
+impl RaftSnapshotBuilder<Types> for AnyState {
+    type SnapshotData = SnapshotFile;
+
+    async fn build_snapshot(&mut self) -> Result<SnapshotOf<Types, SnapshotFile>, io::Error> {
+        let (core, tree) = (&self.0, self.0.tree().expect("a tree"));
+        let taken = core.snapshots.take(core.shard, &tree, None, &core.closing, || true);
+        let (meta, snapshot) = taken.map_err(io::Error::other)?;
+        Ok(SnapshotOf::<Types, SnapshotFile> { meta, snapshot })
+    }
+}
+
 impl RaftStateMachine<Types> for Filled {
     type SnapshotData = SnapshotFile;
-    type SnapshotBuilder = Machine;
+    type SnapshotBuilder = AnyState;
 
     async fn applied_state(&mut self) -> Result<(Option<LogId>, Membership), io::Error> {
         self.machine.applied_state().await
@@ -71,8 +85,8 @@ impl RaftStateMachine<Types> for Filled {
         Ok(())
     }
 
-    async fn get_snapshot_builder(&mut self) -> Machine {
-        self.machine.get_snapshot_builder().await
+    async fn get_snapshot_builder(&mut self) -> AnyState {
+        AnyState(self.core.clone())
     }
 
     async fn install_snapshot(

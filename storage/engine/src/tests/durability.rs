@@ -126,7 +126,7 @@ async fn a_fault_in_applying_stops_its_shard_and_no_other() {
     let failed = shard(&shards).write(proposal(0)).await;
     assert!(failed.is_err(), "{failed:?}");
     let mut leadership = shard(&shards).leadership();
-    leadership.wait_for(|now| !now.leads).await.expect("an end");
+    leadership.wait_for(|now| now.stopped).await.expect("an end");
     assert!(shard(&shards).read().await.is_err());
     let reasons = shards.health().reasons;
     assert!(matches!(reasons.as_slice(), [reason] if reason.contains("a bug")), "{reasons:?}");
@@ -145,7 +145,7 @@ async fn an_entry_of_an_unknown_version_stops_its_shard() {
     shards.data_versions().record_agreed(unknown);
     assert!(shard(&shards).write(proposal(2)).await.is_err());
     let mut leadership = shard(&shards).leadership();
-    leadership.wait_for(|now| !now.leads).await.expect("an end");
+    leadership.wait_for(|now| now.stopped).await.expect("an end");
     let reasons = shards.health().reasons.concat();
     assert!(reasons.contains(&format!("a log entry has version {unknown}")), "{reasons}");
     shards.close().await;
