@@ -136,12 +136,17 @@ async fn refresh(server: &TestServer, data: &Value) -> TestResponse {
     server.post("/auth/refresh", json!({ "refreshToken": data["session"]["refreshToken"] })).await
 }
 
+/// Refreshes a session, and returns its tokens in the shape of a login.
+async fn refreshed(server: &TestServer, data: &Value) -> Value {
+    json!({ "session": refresh(server, data).await.json()["data"] })
+}
+
 #[tokio::test]
 async fn a_previous_refresh_token_ends_the_session_after_ten_seconds() {
     let machine = Machine::default();
     let server = machine.server().await;
     let first = server.register("alice@example.com").await;
-    let next = refresh(&server, &first).await.json()["data"].clone();
+    let next = refreshed(&server, &first).await;
     machine.pass(9_500);
     assert_eq!(refresh(&server, &first).await.status, 200);
     machine.pass(1_000);
@@ -157,7 +162,7 @@ async fn an_access_token_expires_before_its_refresh_token() {
     let first = server.register("alice@example.com").await;
     machine.pass(DAY / 24);
     server.get("/users/me", &token(&first)).await.expect_error(401, "session_expired");
-    let next = refresh(&server, &first).await.json()["data"].clone();
+    let next = refreshed(&server, &first).await;
     assert_eq!(server.get("/users/me", &token(&next)).await.status, 200);
 }
 
@@ -167,7 +172,7 @@ async fn a_session_expires() {
     let server = machine.server().await;
     let first = server.register("alice@example.com").await;
     machine.pass(7 * DAY - 1_000);
-    let last = refresh(&server, &first).await.json()["data"].clone();
+    let last = refreshed(&server, &first).await;
     machine.pass(1_000);
     assert_eq!(refresh(&server, &last).await.status, 401);
     assert_eq!(server.get("/users/me", &token(&last)).await.status, 401);
