@@ -104,6 +104,7 @@ if TYPE_CHECKING:
                 "ldap.connection_created",
                 "ldap.connection_updated",
                 "ldap.connection_deleted",
+                "ldap.run_failed",
                 "ldap.run_held",
                 "ldap.run_confirmed",
                 "client.created",

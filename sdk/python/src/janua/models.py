@@ -582,6 +582,7 @@ class Event(Model):
             "ldap.connection_created",
             "ldap.connection_updated",
             "ldap.connection_deleted",
+            "ldap.run_failed",
             "ldap.run_held",
             "ldap.run_confirmed",
             "client.created",
@@ -1971,6 +1972,8 @@ class TrustedIssuer(Model):
 
     created_at: AwareDatetime = Field(..., alias="createdAt")
     """Time at which the issuer was added."""
+    enabled: bool
+    """True if its workloads can authenticate."""
     id: str
     """Unique id of the trusted issuer. Workloads of clients name it as `issuerId`."""
     issuer: str
@@ -2656,8 +2659,8 @@ class LdapConnection(Model):
     """The source of the document that manages it."""
     max_staleness: int = Field(..., alias="maxStaleness")
     """
-    Seconds after a complete synchronization in which passkeys work while the directory is down;
-    86400 by default.
+    Seconds after a complete synchronization in which passkeys and renewals of sessions work while
+    the directory is down; 86400 by default.
     """
     name: str
     """Display name of the connection."""

@@ -604,6 +604,7 @@ class CreateWebhookRequest(TypedDict):
             "ldap.connection_created",
             "ldap.connection_updated",
             "ldap.connection_deleted",
+            "ldap.run_failed",
             "ldap.run_held",
             "ldap.run_confirmed",
             "client.created",
@@ -1424,6 +1425,8 @@ class TransferRequest(TypedDict):
 class TrustedIssuerRequest(TypedDict):
     """The fields of a trusted issuer. Without `jwks` and `jwksUri`, its discovery document names the keys."""
 
+    enabled: NotRequired[bool | None]
+    """False rejects its workloads, and ends their tokens; true by default."""
     issuer: NotRequired[str | None]
     """The `iss` of its tokens. A new issuer needs it, and it cannot be changed."""
     jwks: NotRequired[dict[str, Any] | None]
@@ -1789,6 +1792,7 @@ class UpdateWebhookRequest(TypedDict):
                 "ldap.connection_created",
                 "ldap.connection_updated",
                 "ldap.connection_deleted",
+                "ldap.run_failed",
                 "ldap.run_held",
                 "ldap.run_confirmed",
                 "client.created",
@@ -2784,7 +2788,7 @@ class LdapConnectionRequest(TypedDict):
     """True if the directory's users can sign in; true by default. Disabling ends their sessions."""
     groups: NotRequired[LdapSearchRequest | None]
     max_staleness: NotRequired[int | None]
-    """Seconds after a run in which passkeys work without the directory."""
+    """Seconds after a run in which passkeys and renewals of sessions work without the directory."""
     name: NotRequired[str | None]
     """Display name of the connection."""
     preset: NotRequired[str | None]
