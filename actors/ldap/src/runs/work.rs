@@ -18,6 +18,7 @@ use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{ApplyError, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::outbox::OutgoingMessage;
+use tokio::runtime::Handle;
 use tokio::time::sleep;
 
 use super::scan::RawScan;
@@ -59,7 +60,7 @@ impl Work {
             }
         };
         // The end of the run stops this actor, possibly before the reply arrives. So each attempt is a task.
-        let attempt = || tokio::spawn(self.clone().finish(result.clone()));
+        let attempt = || Handle::current().spawn(self.clone().finish(result.clone()));
         // Only a run that has ended or started again is rejected.
         drop(retry(|| attempt().map(|ended| ended.unwrap_or(Ok(())))).await);
     }
