@@ -34,6 +34,7 @@ use janua_base::codec;
 use janua_base::encryption::Key;
 use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use janua_engine::link::{Identity, IdentityError, Link, PROTOCOL, Refusal, Secrets};
 use janua_engine::{Members, Shards};
@@ -142,6 +143,19 @@ struct Inner {
     samples: Mutex<VecDeque<Sample>>,
 }
 
+/// Reads this node's replica of shard 0. A node that has just joined receives a snapshot, which may replace the replica
+/// during the read. So a failed read is repeated once.
+fn read_registry<T>(
+    shards: &Shards,
+    read: impl Fn(&dyn Records) -> Result<T, StorageError>,
+) -> Result<T, StorageError> {
+    let attempt = || {
+        let records = shards.shard(ShardId(0)).follow();
+        read(&records.map_err(|unavailable| StorageError::Io(unavailable.to_string()))?)
+    };
+    attempt().or_else(|_| attempt())
+}
+
 impl Membership {
     /// Starts the membership. The cluster's id must be in the records or in the directory.
     pub fn start(
@@ -151,12 +165,12 @@ impl Membership {
         stamp: TimeAndSeed,
     ) -> Result<Option<Self>, StartError> {
         let Some(link) = shards.link().cloned() else { return Ok(None) };
-        let records = shards.shard(ShardId(0)).follow();
-        let records = records.map_err(|unavailable| StorageError::Io(unavailable.to_string()))?;
         let data_versions = shards.data_versions();
-        data_versions.record_agreed(cluster::agreed(&records)?);
+        data_versions.record_agreed(read_registry(&shards, cluster::agreed)?);
         data_versions.check_node(data_versions.supported())?;
-        let recorded = View::new(&records, TenantNumber::CLUSTER).get::<Cluster>(())?;
+        let recorded = read_registry(&shards, |records| {
+            View::new(records, TenantNumber::CLUSTER).get::<Cluster>(())
+        })?;
         let known = options.identity.as_ref().map(|identity| identity.cluster);
         let cluster = known.or(recorded.map(|cluster| cluster.id));
         let cluster =
@@ -276,9 +290,7 @@ impl Inner {
     }
 
     fn all_nodes(&self) -> Result<Vec<Node>, StorageError> {
-        let records = self.shards.shard(ShardId(0)).follow();
-        let records = records.map_err(|unavailable| StorageError::Io(unavailable.to_string()))?;
-        cluster::nodes(&records)
+        read_registry(&self.shards, cluster::nodes)
     }
 
     fn me(&self) -> u64 {
