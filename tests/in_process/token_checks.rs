@@ -31,8 +31,8 @@ const KEY_EXPIRY: &str = "2025-01-15T10:40:00Z";
 const ALLOCATIONS: [(&str, u64, u64); 6] = [
     ("session", 18, 61),
     ("permission", 23, 103),
-    ("userinfo", 24, 195),
-    ("introspection", 25, 236),
+    ("userinfo", 24, 176),
+    ("introspection", 25, 216),
     ("forward authentication", 30, 152),
     ("access key", 17, 88),
 ];
