@@ -13,6 +13,7 @@ use janua_state::identity::api_keys::{ApiKey, ApiKeyKind, RecordUse};
 use parking_lot::Mutex;
 
 use crate::error::RequestError;
+use crate::recovery::require_not_lost;
 use crate::runtime::{LocalNode, Runtime};
 use crate::tenant::TenantRef;
 
@@ -94,7 +95,7 @@ impl Runtime {
         let found = View::new(&records, number).get::<ApiKey>(secret.hash())?;
         let now = self.node().clock.now();
         let found = found.filter(|key| key.expires.is_none_or(|expires| expires > now));
-        let Some(key) = found else { return Ok(None) };
+        let Some(key) = found else { return require_not_lost(&records, number).map(|()| None) };
         let Some(tenant) = self.tenant(number).await? else { return Ok(None) };
         self.node().key_uses.note(number, key.id, now);
         Ok(Some(ApiKeyCaller { tenant, key: key.into() }))

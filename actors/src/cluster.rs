@@ -3,7 +3,9 @@
 use janua_base::encryption::Key;
 use janua_base::ids::TenantNumber;
 use janua_base::secret::Secret;
-use janua_state::cluster::{Cluster, Drain, Maintenance, RecordMaintenance, SetPlacement};
+use janua_state::cluster::{
+    CancelDrain, Cluster, Drain, Maintenance, RecordMaintenance, SetPlacement,
+};
 use janua_state::frame::command::Command;
 
 use crate::context::Context;
@@ -37,8 +39,13 @@ impl Runtime {
     }
 
     /// Starts to move all replicas away from a node, which is then removed.
-    pub async fn drain_node(&self, context: &Context, node: u64) -> Result<(), RequestError> {
-        self.cluster(context, &Drain { node }).await
+    pub async fn drain_node(&self, context: &Context, drain: &Drain) -> Result<(), RequestError> {
+        self.cluster(context, drain).await
+    }
+
+    /// Ends the removal of a node.
+    pub async fn cancel_drain(&self, context: &Context, node: u64) -> Result<(), RequestError> {
+        self.cluster(context, &CancelDrain { node }).await
     }
 
     /// Changes the settings for the placement of shards.

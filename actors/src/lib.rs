@@ -35,6 +35,7 @@ pub mod phone;
 pub mod pkce;
 pub mod proposal;
 pub mod recent_traces;
+pub mod recovery;
 pub mod redirect;
 pub mod replica_reads;
 pub mod routing;

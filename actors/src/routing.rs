@@ -15,6 +15,7 @@ use janua_base::caches;
 use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantId, TenantNumber};
 use janua_base::secret::Secret;
+use janua_state::cluster::recovery::RegistryRebuild;
 use janua_state::frame::view::View;
 use janua_state::identity::api_keys::ApiKey;
 use quick_cache::sync::Cache;
@@ -227,19 +228,24 @@ impl Runtime {
 
     /// Looks up a value in the cluster's own records. A value in this node's replica is final; the
     /// leader of shard 0 confirms that there is none.
-    pub(crate) async fn find_in_cluster<T>(
+    pub async fn find_in_cluster<T>(
         &self,
         look: impl Fn(&View<'_>) -> Result<Option<T>, StorageError>,
     ) -> Result<Option<T>, RequestError> {
         let shard = self.node().shards.of(TenantNumber::CLUSTER);
-        if !shard.is_leader()
-            && let Ok(records) = shard.follow()
+        if let Ok(records) = shard.follow()
             && let Some(found) = look(&View::new(&records, TenantNumber::CLUSTER))?
         {
             return Ok(Some(found));
         }
         let records = shard.read().await?;
-        Ok(look(&View::new(&records, TenantNumber::CLUSTER))?)
+        let view = View::new(&records, TenantNumber::CLUSTER);
+        match look(&view)? {
+            None if view.contains::<RegistryRebuild>(())? => {
+                Err(RequestError::Recovering(shard.id()))
+            }
+            found => Ok(found),
+        }
     }
 }
 

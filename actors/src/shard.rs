@@ -2,6 +2,7 @@
 //! of a write is unknown, or the shard has failed.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -12,6 +13,7 @@ use janua_engine::backup::LocalPart;
 use janua_engine::backup::archive::Position;
 use janua_engine::{Cause, Leadership, Shard, Shards, Unavailable, View};
 use janua_state::frame::command::Proposal;
+use janua_state::identity::tenants::PendingReset;
 use janua_storage::replication;
 use tokio::sync::watch;
 
@@ -21,7 +23,14 @@ use crate::replica_reads::scope;
 
 /// Handle of a shard. Clones refer to the same shard.
 #[derive(Clone)]
-pub struct ShardHandle(Arc<Shard>, Arc<Capacity>);
+pub struct ShardHandle(Arc<Shard>, Arc<Shared>);
+
+/// State that the handles of a shard share.
+struct Shared {
+    capacity: Arc<Capacity>,
+    /// Last term in which the records had no unfinished reset.
+    checked_term: AtomicU64,
+}
 
 impl ShardHandle {
     /// The id of the shard.
@@ -71,8 +80,24 @@ impl ShardHandle {
     }
 
     fn read_at_once(&self) -> Option<View> {
-        scope::records_of(self.id())
-            .or_else(|| if self.0.has_lost_quorum() { None } else { self.0.read_with_lease() })
+        scope::records_of(self.id()).or_else(|| {
+            let records = if self.0.has_lost_quorum() { None } else { self.0.read_with_lease() };
+            records.filter(|records| self.require_no_reset(records).is_ok())
+        })
+    }
+
+    /// Fails while the tenants of the shard are being reset.
+    ///
+    /// Invariant: on a node that serves, a reset begins only with a new term. So one check covers a term.
+    pub(crate) fn require_no_reset(&self, records: &View) -> Result<(), RequestError> {
+        let term = records.term();
+        if term != self.1.checked_term.load(Ordering::Acquire) {
+            if PendingReset::load(records)?.is_some() {
+                return Err(RequestError::Recovering(self.id()));
+            }
+            self.1.checked_term.store(term, Ordering::Release);
+        }
+        Ok(())
     }
 
     fn read_with_quorum(&self) -> BoxFuture<'_, Result<View, RequestError>> {
@@ -80,7 +105,9 @@ impl ShardHandle {
             if self.0.has_lost_quorum() {
                 return Err(self.not_leader());
             }
-            self.0.read().await.map_err(|unavailable| self.read_error(&unavailable))
+            let records =
+                self.0.read().await.map_err(|unavailable| self.read_error(&unavailable))?;
+            self.require_no_reset(&records).map(|()| records)
         })
     }
 
@@ -101,7 +128,15 @@ impl ShardHandle {
 
     /// See [`Shard::read_index`].
     pub(crate) async fn read_index(&self, at_replica: u64) -> Result<u64, RequestError> {
-        self.0.read_index(at_replica).await.map_err(|unavailable| self.read_error(&unavailable))
+        // Checked first, so that the position includes the whole reset.
+        self.require_no_reset(&self.follow()?)?;
+        let position = self
+            .0
+            .read_index(at_replica)
+            .await
+            .map_err(|unavailable| self.read_error(&unavailable))?;
+        // The wait for the leadership may have included the start of a reset.
+        self.require_no_reset(&self.follow()?).map(|()| position)
     }
 
     /// See [`Shard::read_at`].
@@ -133,7 +168,7 @@ impl ShardHandle {
 
     /// The capacity for the work in flight.
     pub(crate) fn capacity(&self) -> &Arc<Capacity> {
-        &self.1
+        &self.1.capacity
     }
 
     /// Proposes a command that its tenant's actor has admitted. If the outcome is unknown, the error states that.
@@ -212,7 +247,11 @@ impl ShardHandles {
             let (all, own) = (Arc::downgrade(&shards), shard.clone());
             let commit_time =
                 move || all.upgrade().map_or(Duration::ZERO, |all| all.commit_time(&own));
-            ShardHandle(shard.clone(), Capacity::new(backlog, commit_time))
+            let capacity = Capacity::new(backlog, commit_time);
+            ShardHandle(
+                shard.clone(),
+                Arc::new(Shared { capacity, checked_term: AtomicU64::new(0) }),
+            )
         });
         Self { handles: handles.collect(), shards }
     }

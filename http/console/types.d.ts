@@ -138,6 +138,8 @@ declare global {
     body?: (values: Values) => BodyOf<O>;
     /** A second request. Its response becomes the result. */
     followUp?: (values: Values) => ApiRequest;
+    /** The action that the dialog offers instead after a rejection, such as a forced one. */
+    alternative?: (error: ApiError) => Action | undefined;
     /** Groups of actions. The dialog first offers them, and then shows the form of the chosen one. */
     variants?: { label: string; actions: Action[] }[];
     /** Message after a success. */

@@ -12,6 +12,7 @@ use janua_base::space::SpaceState;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 use janua_engine::{Change, Logic, Payload, ReadRecord, Shard, Timeline, Unavailable};
+use janua_state::cluster::recovery::SkippedNodes;
 use janua_state::cluster::{self, Node, ShardMap, ShardTime};
 use janua_state::composition::state_machine;
 use janua_state::frame::command::{Outcome, Proposal, Rejection};
@@ -45,7 +46,9 @@ impl Logic for StateMachine {
         let key = |node: &Node| record::key::<Node>(TenantNumber::CLUSTER, node.id);
         let has_map = !cluster::shard_map(records)?.shards.is_empty();
         let map = has_map.then(|| record::key::<ShardMap>(TenantNumber::CLUSTER, ()));
-        Ok(cluster::nodes(records)?.iter().map(key).chain(map).collect())
+        let skipped = record::key::<SkippedNodes>(TenantNumber::CLUSTER, ());
+        let skipped = records.get(&skipped)?.map(|_| skipped);
+        Ok(cluster::nodes(records)?.iter().map(key).chain(map).chain(skipped).collect())
     }
 }
 
@@ -87,7 +90,7 @@ pub async fn write(shard: &Shard, proposal: &mut Proposal) -> Result<Written, Un
     Ok(Written { outcome: decode(&applied.reply)?, apply_time: applied.apply_time, bytes })
 }
 
-fn encode(proposal: &Proposal) -> Result<Payload, Unavailable> {
+pub(crate) fn encode(proposal: &Proposal) -> Result<Payload, Unavailable> {
     let content = codec::encode(proposal).map_err(unavailable)?.into();
     Ok(Payload { proposed: proposal.proposed, data_version: proposal.command.since, content })
 }

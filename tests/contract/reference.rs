@@ -104,6 +104,7 @@ const SERVED: &[(&str, &str)] = &[
     ("GET", "/admin/cluster"),
     ("PATCH", "/admin/cluster"),
     ("DELETE", "/admin/cluster/nodes/{id}"),
+    ("DELETE", "/admin/cluster/nodes/{id}/removal"),
     ("POST", "/admin/cluster/rebalance"),
     ("POST", "/admin/cluster/time"),
     ("GET", "/admin/cluster/metrics"),

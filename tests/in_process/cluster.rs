@@ -72,6 +72,7 @@ impl Member {
             clock: node_clock,
             cluster: Some([1; 16]),
             peers: known.collect(),
+            removed: Default::default(),
             seeds: Vec::new(),
         };
         let options = janua_engine::Options {

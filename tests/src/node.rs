@@ -71,7 +71,7 @@ impl Node {
         Self::prepare().as_shipped().start().await
     }
 
-    async fn wait_until_ready(&self) {
+    async fn wait_until_listening(&self) {
         let mut process = self.process.lock().await;
         let listening = process.wait_for_event("listening").await;
         if let Some(founded) = process.output.event("founded") {
@@ -87,6 +87,11 @@ impl Node {
         }
         let base = format!("{}://{}", text(&listening["scheme"]), text(&listening["address"]));
         *self.api.base.write().expect("no holder panics") = base;
+    }
+
+    /// Waits until the node accepts requests.
+    pub async fn wait_until_ready(&self) {
+        self.wait_until_listening().await;
         wait::until("the node is ready", async || {
             let ready = self.api.try_get("/health/ready").await.ok()?;
             (ready.status == 200).then_some(())
@@ -173,6 +178,12 @@ impl Node {
         self.kill_9();
         *self.process() = self.setup.run_with(arguments, self.log.clone());
         self.wait_until_ready().await;
+    }
+
+    /// Restarts the node, and does not wait: it may need other nodes to become ready, or exit.
+    pub fn restart_unobserved(&self) {
+        self.kill_9();
+        *self.process() = self.setup.run_with(&[], self.log.clone());
     }
 
     /// Creates a request with the tenant's secret key.

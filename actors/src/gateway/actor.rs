@@ -133,6 +133,7 @@ impl State {
                     | Kind::Write
                     | Kind::Read
                     | Kind::Position
+                    | Kind::Tenants
                     | Kind::BackUp
                     | Kind::Outbox
                     | Kind::Watch

@@ -63,6 +63,8 @@ pub enum Kind {
     MailStatus = 20,
     /// Signs a token.
     Sign = 21,
+    /// Requests the list of tenants in a shard that the receiver leads.
+    Tenants = 22,
     /// A call type of a newer version. It is never sent.
     Unknown = 127,
 }
@@ -71,7 +73,7 @@ pub enum Kind {
 const ASIDES: u8 = 128;
 
 impl Kind {
-    const ALL: [Self; 22] = [
+    const ALL: [Self; 23] = [
         Self::Request,
         Self::Hash,
         Self::Write,
@@ -94,6 +96,7 @@ impl Kind {
         Self::ReadIndex,
         Self::MailStatus,
         Self::Sign,
+        Self::Tenants,
     ];
 }
 

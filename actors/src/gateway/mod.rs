@@ -51,7 +51,7 @@ pub use self::receiving_node::ReceivingNode;
 use crate::context::Operation;
 use crate::error::RequestError;
 use crate::runtime::LocalNode;
-use crate::{mail, session};
+use crate::{mail, recovery, session};
 
 /// Time for the last replies to be transmitted.
 const DRAIN_DELAY: Duration = Duration::from_millis(20);
@@ -350,6 +350,9 @@ impl Gateway {
                 Kind::Read => whole(remote::read(&self.0.local.upgrade()?, &part.bytes).await),
                 Kind::Position => {
                     whole(backup::position(&self.0.local.upgrade()?, &part.bytes).await)
+                }
+                Kind::Tenants => {
+                    whole(recovery::list_tenants(&*self.0.local.upgrade()?, &part.bytes).await)
                 }
                 Kind::Outbox => {
                     whole(mail::stored::answer(&self.0.local.upgrade()?, &part.bytes).await)

@@ -83,7 +83,17 @@ impl LocalNode {
         tenant: TenantNumber,
         key: R::Key<'_>,
     ) -> Result<Option<R>, RequestError> {
-        let (shard, key) = (self.shards.of(tenant), record::key::<R>(tenant, key));
+        self.get_in_shard(self.shards.of(tenant), tenant, key).await
+    }
+
+    /// Reads a record from the leader of this shard. Each shard has records of [`TenantNumber::CLUSTER`].
+    pub async fn get_in_shard<R: Record>(
+        &self,
+        shard: &ShardHandle,
+        tenant: TenantNumber,
+        key: R::Key<'_>,
+    ) -> Result<Option<R>, RequestError> {
+        let key = record::key::<R>(tenant, key);
         let here = || async { Ok(shard.read().await?.get(&key)?) };
         let question = codec::encode(&(shard.id(), &key))?;
         let there = |found: Bytes| match codec::decode(&found)? {

@@ -41,6 +41,7 @@ use crate::mail::{self, MailHealth, MailLimits};
 use crate::open_streams::OpenStreams;
 use crate::outbox::OutboxSenderMessage;
 use crate::recent_traces::RecentTraces;
+use crate::recovery::require_not_lost;
 use crate::replica_reads::ReadBatches;
 use crate::replica_reads::scope::{self, ScopedClock};
 use crate::routing::RemoteTenants;
@@ -331,7 +332,9 @@ impl Runtime {
 
     async fn load(&self, number: TenantNumber) -> Result<Option<TenantRef>, RequestError> {
         let records = self.0.node.shards.of(number).read().await?;
-        let Some(record) = View::new(&records, number).tenant()? else { return Ok(None) };
+        let Some(record) = View::new(&records, number).tenant()? else {
+            return require_not_lost(&records, number).map(|()| None);
+        };
         Ok(Some(TenantRef(TenantInner::new(record.id, number, self.0.node.clone()))))
     }
 

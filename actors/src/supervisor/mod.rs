@@ -22,6 +22,7 @@ use crate::context::Context;
 use crate::error::RequestError;
 use crate::extension::Extension;
 use crate::outbox::OutboxSender;
+use crate::recovery::RecoveryJobs;
 use crate::runtime::LocalNode;
 use crate::tenant::{Mailbox, TenantActor, TenantInner, TenantRef, erasure};
 
@@ -68,6 +69,7 @@ pub(crate) struct State {
     failures: HashMap<TenantNumber, (u32, Timestamp)>,
     rounds: u32,
     sweeper: Arc<tokio::sync::Mutex<Sweeper>>,
+    recovery: Arc<RecoveryJobs>,
     /// The running extensions, by their root actors.
     extensions: HashMap<ActorId, Arc<dyn Extension>>,
 }
@@ -132,6 +134,7 @@ impl Actor for Supervisor {
         node.shards.iter().for_each(|shard| fence::fence_after_terms(shard, myself.clone()));
         Ok(State {
             rounds: 0,
+            recovery: Arc::default(),
             sweeper: Arc::new(tokio::sync::Mutex::new(Sweeper::new(node.clone()))),
             node,
             extensions,
@@ -180,6 +183,7 @@ impl Actor for Supervisor {
                         sweeper.sweep().await;
                     }
                 });
+                ractor::concurrency::spawn(state.recovery.clone().run(state.node.clone()));
                 ractor::concurrency::spawn(backup::run_background_jobs(state.node.clone()));
                 if state.rounds.is_multiple_of(SLOW_ROUNDS) {
                     state.node.mailboxes.remove_unused();

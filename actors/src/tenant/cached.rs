@@ -11,6 +11,7 @@ use janua_state::identity::tenants::{SigningKey, Tenant};
 
 use super::TenantInner;
 use crate::error::RequestError;
+use crate::recovery::require_not_lost;
 use crate::runtime::LocalNode;
 use crate::settings::Settings;
 use crate::tokens::Keys;
@@ -56,7 +57,10 @@ impl CachedTenant {
 
     fn read(shared: &TenantInner, records: &ShardView) -> Result<Self, RequestError> {
         let view = shared.view(records);
-        let tenant = view.tenant()?.ok_or(Rejection::NotFound)?;
+        let Some(tenant) = view.tenant()? else {
+            require_not_lost(records, shared.number)?;
+            return Err(Rejection::NotFound.into());
+        };
         let settings = Arc::new(match shared.number {
             TenantNumber::CLUSTER => match shared.node.administrators() {
                 Ok(administrators) => administrators.tenant_settings(&shared.node.defaults),

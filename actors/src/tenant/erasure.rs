@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use janua_base::ids::TenantNumber;
+use janua_state::cluster::recovery::RegistryRebuild;
 use janua_state::cluster::tenant_registry::{IncompleteTenant, RemoveIncomplete};
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::Erase;
@@ -27,7 +28,12 @@ const ERASING: Duration = Duration::from_secs(60);
 /// Removes tenants whose creation or deletion is incomplete, one after the other.
 pub(crate) async fn remove_incomplete(node: &Arc<LocalNode>) -> Result<(), RequestError> {
     let records = node.shards.of(TenantNumber::CLUSTER).read().await?;
-    let unsettled = View::new(&records, TenantNumber::CLUSTER).list::<IncompleteTenant>(())?;
+    let view = View::new(&records, TenantNumber::CLUSTER);
+    // The registry may have lost the end of a creation.
+    if view.contains::<RegistryRebuild>(())? {
+        return Ok(());
+    }
+    let unsettled = view.list::<IncompleteTenant>(())?;
     let now = node.clock.now();
     let is_left = |one: &IncompleteTenant| {
         now.since(one.since) >= if one.leaving { ERASING } else { CREATION_TIMEOUT }

@@ -66,7 +66,7 @@ impl SignaturePool {
         SIGNATURE_TIME.mul_f64(self.pool.count_waiting() as f64)
     }
 
-    async fn run<T: Send + 'static>(
+    pub async fn run<T: Send + 'static>(
         &self,
         payer: Payer,
         work: impl FnOnce() -> Result<T, RequestError> + Send + 'static,

@@ -66,11 +66,35 @@ function CurrentPage({ tenant }) {
     const text = t('The tenant does not exist, or you have no role in it. Select another one above.');
     return html`<${DeadEnd} title=${t('Tenant not found')} text=${text} />`;
   }
+  if (tenant.error?.status === 503 && !tenant.data && page.role !== 'operator') {
+    return html`<${UnavailableTenant} title=${page.label} tenant=${tenant} />`;
+  }
   if (!tenant.data && page.role !== 'operator') {
     return html`<${Page} title=${page.label}><${Pending} query=${tenant} /><//>`;
   }
   const component = (id && page.detail) || page.component;
   return html`<${component} key=${`${name}/${id}`} tenant=${tenant.data} id=${id} tab=${tab} params=${params} />`;
+}
+
+/**
+ * The page of a tenant that answers 503. Only the list of tenants shows whether it is lost.
+ * @param {{ title: string, tenant: Query<Tenant> }} props
+ */
+function UnavailableTenant({ title, tenant }) {
+  const { tenant: tenantId, page } = useStore(route);
+  const matches = useQuery(request('GET /admin/tenants', { query: { search: tenantId, limit: 100 } }));
+  const isLost = matches.data?.tenants.some(({ id, status }) => id === tenantId && status === 'lost');
+  // The console does not begin in a lost tenant.
+  const needsOther = isLost && tenantId === homeTenant() && page === 'overview';
+  const all = useQuery(needsOther ? request('GET /admin/tenants', { query: { limit: 100 } }) : undefined);
+  const other = all.data?.tenants.find(({ status }) => status !== 'lost')?.id;
+  useLayoutEffect(() => {
+    if (other) navigate(tenantLink(other), { replace: true });
+  }, [other]);
+
+  if (!isLost) return html`<${Page} title=${title}><${Pending} query=${tenant} /><//>`;
+  const text = t('A recovery found no data of this tenant. Select another one above.');
+  return html`<${DeadEnd} title=${t('Tenant lost')} text=${text} />`;
 }
 
 /** @param {{ title: string, text: string }} props */

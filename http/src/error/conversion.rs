@@ -87,6 +87,13 @@ impl From<RequestError> for Error {
             RequestError::QuorumLost(_) => {
                 Self::unavailable("The cluster has lost its quorum; try again later", ONE_SECOND)
             }
+            RequestError::Recovering(_) => {
+                Self::unavailable("The cluster is being recovered; try again shortly", ONE_SECOND)
+            }
+            RequestError::TenantLost => Self::unavailable(
+                "The data of this tenant was lost; the operator has to restore or delete it",
+                ONE_MINUTE,
+            ),
             RequestError::Unavailable { reason } => {
                 tracing::warn!(reason = &*super::shorten(reason), "a request could not be served");
                 unavailable()

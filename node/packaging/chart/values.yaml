@@ -44,8 +44,13 @@ networkPolicy:
   # [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
   adminFrom: []
 
+# It needs the Prometheus Operator, and Prometheus in networkPolicy.adminFrom.
+podMonitor:
+  enabled: false
+  labels: {} # those that your Prometheus selects, such as {release: prometheus}
+
 persistence:
-  size: 10Gi
+  size: 10Gi # a change needs the steps of "Enlarge the volumes" in docs/kubernetes.md
   storageClass: "" # empty: the default class
 
 # The cache takes up to a quarter of the memory limit. A CPU limit would delay heartbeats.

@@ -63,6 +63,29 @@ tests:
         eval_time: 6m
         exp_samples: [{ labels: '{alertname="JanuaQuorumLost"}', value: 1 }]
 
+  - name: a recovery does not finish
+    interval: 1m
+    input_series:
+      - { series: 'janua_shards_recovering{job="janua", instance="a"}', values: 0x4 1x60 }
+      - { series: 'up{job="janua", instance="a"}', values: 1x70 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 19m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{ labels: '{alertname="JanuaRecoveryUnfinished"}', value: 1 }]
+
+  - name: a recovery has lost tenants
+    interval: 1m
+    input_series:
+      - { series: 'janua_tenants_lost{job="janua", instance="a"}', values: 0x4 1x60 }
+      - { series: 'up{job="janua", instance="a"}', values: 1x70 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{alertname="JanuaTenantsLost"}', value: 1 }]
+
   - name: a shard has no leader
     interval: 1m
     input_series:
@@ -127,6 +150,32 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 5m
         exp_samples: [{ labels: '{alertname="JanuaReplicasDiffer"}', value: 1 }]
+
+  - name: a replica stays in quarantine
+    interval: 1m
+    input_series:
+      - { series: 'janua_replicas_quarantined{job="janua", instance="a"}', values: 0x4 1x60 }
+      - { series: 'up{job="janua", instance="a"}', values: 1x70 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{ labels: '{alertname="JanuaReplicaQuarantined"}', value: 1 }]
+
+  - name: a replica is rebuilt
+    interval: 1m
+    input_series:
+      - { series: 'janua_replicas_rebuilt_total{job="janua", instance="a"}', values: 0x4 1x65 }
+      - { series: 'up{job="janua", instance="a"}', values: 1x70 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{alertname="JanuaReplicaRebuilt"}', value: 1 }]
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 66m
+        exp_samples: []
 
   - name: state is damaged
     interval: 1m
@@ -273,6 +322,10 @@ tests:
       - { series: 'janua_shard_leader{job="janua", instance="a", shard="0"}', values: 1x82 0 1x10 }
       - { series: 'janua_replicas_behind{job="janua", instance="a"}', values: 0x95 }
       - { series: 'janua_replicas_differing{job="janua", instance="a"}', values: 0x95 }
+      - { series: 'janua_replicas_quarantined{job="janua", instance="a"}', values: 0x95 }
+      - { series: 'janua_replicas_rebuilt_total{job="janua", instance="a"}', values: 0x95 }
+      - { series: 'janua_shards_recovering{job="janua", instance="a"}', values: 0x95 }
+      - { series: 'janua_tenants_lost{job="janua", instance="a"}', values: 0x95 }
       - { series: 'janua_raft_elections_total{job="janua", instance="a"}', values: 16x82 0 16x10 }
       - { series: 'janua_storage_poisoned_total{job="janua", instance="a"}', values: 0x95 }
       - { series: 'janua_storage_stopped_total{job="janua", instance="a"}', values: 0x95 }

@@ -48,7 +48,26 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has shards without a quorum"
-          description: Their tenants receive 503. `janua cluster status` prints the steps of a recovery.
+          description: >-
+            Their tenants receive 503. Restart the nodes that `janua cluster status` names.
+            If they are lost for good, run `janua cluster recover` on a remaining, running node.
+
+      - alert: JanuaRecoveryUnfinished
+        expr: max by (job) (janua_shards_recovering) > 0
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: Recovered shards still answer 503
+          description: Their sessions and keys have not ended yet. Run `janua cluster status`, and read the logs of the leaders.
+
+      - alert: JanuaTenantsLost
+        expr: sum by (job) (janua_tenants_lost) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} tenants have no data after a recovery"
+          description: >-
+            They receive 503. GET /admin/tenants lists them with the status lost.
+            DELETE /admin/tenants/ID frees the id and the slug of one.
 
       - alert: JanuaShardWithoutLeader
         expr: count by (job) (max by (job, shard) (janua_shard_leader) == 0)
@@ -85,15 +104,34 @@ groups:
         expr: increase(janua_storage_damage_total[1h]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has found damaged state"
-          description: The node rebuilds the state. Check its disk.
+          summary: "{{ $labels.instance }} has found damaged state or a damaged log file"
+          description: The node repairs the damage. Check its disk.
 
       - alert: JanuaReplicasDiffer
         expr: janua_replicas_differing > 0
         labels: { severity: critical }
         annotations:
           summary: Replicas of {{ $labels.instance }} differ from those of another node
-          description: "`janua cluster status` names the nodes. Replace the one that differs from the majority."
+          description: >-
+            `janua cluster status` names the nodes. The difference ends by itself if a majority of the replicas agrees
+            and all nodes run the same version. Otherwise, follow "Replicas that differ" in the recovery guide.
+
+      - alert: JanuaReplicaQuarantined
+        expr: janua_replicas_quarantined > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: Bad replicas on {{ $labels.instance }} are not being rebuilt
+          description: Their shards have no leader without them. Run `janua cluster status`, and start the missing nodes.
+
+      - alert: JanuaReplicaRebuilt
+        expr: increase(janua_replicas_rebuilt_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has discarded a bad replica, to rebuild it from the leader"
+          description: >-
+            Run `janua cluster status`, and check the memory and the disk of this machine.
+            For a bug report, copy snapshots/shard-N.report from the data directory before the next compaction.
 
       - alert: JanuaDiskFillingUp
         expr: janua_disk_room_bytes / janua_disk_usable_room_bytes < 0.5

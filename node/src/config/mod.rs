@@ -107,6 +107,7 @@ sections! {
         shards: Number<1, 1024>,
         replicas: Number<1, 5>,
         quorum_timeout: SpanOrZero,
+        read_leases: bool,
         max_data_version: Option<Number<1, { version::NEWEST as u64 }>>,
     }
     /// Admission of commands to the log.

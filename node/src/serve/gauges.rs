@@ -3,10 +3,13 @@
 use std::fs;
 
 use janua_base::caches;
+use janua_base::ids::TenantNumber;
 use janua_base::space::SpaceState;
 use janua_base::timestamp::Timestamp;
 use janua_engine::Shards;
 use janua_http::app::App;
+use janua_state::frame::view::View;
+use janua_state::identity::tenants::{LostTenant, PendingReset};
 use metrics::gauge;
 
 /// Sets all gauges that are not maintained elsewhere.
@@ -79,6 +82,19 @@ fn update_shards(shards: &Shards) {
     gauge!("janua_replicas_behind").set(behind.count() as f64);
     let differing = shards.iter().filter(|shard| !shard.differing_nodes().is_empty());
     gauge!("janua_replicas_differing").set(differing.count() as f64);
+    let quarantined = shards.iter().filter(|shard| shard.quarantine_reason().is_some());
+    gauge!("janua_replicas_quarantined").set(quarantined.count() as f64);
+    let (mut recovering, mut lost) = (0, 0);
+    for records in
+        shards.iter().filter(|shard| shard.is_leader()).filter_map(|shard| shard.follow().ok())
+    {
+        recovering += u32::from(PendingReset::load(&records).is_ok_and(|reset| reset.is_some()));
+        lost += View::new(&records, TenantNumber::CLUSTER)
+            .list::<LostTenant>(())
+            .map_or(0, |all| all.len());
+    }
+    gauge!("janua_shards_recovering").set(recovering);
+    gauge!("janua_tenants_lost").set(lost as f64);
     gauge!("janua_kept_bytes").set(shards.kept_bytes() as f64);
     for shard in shards.iter() {
         let id = shard.id().to_string();

@@ -1,5 +1,6 @@
 //! Identity of this node: the founder of a cluster, a returning member, or a joining node.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::net::TcpListener;
 use std::path::Path;
@@ -15,7 +16,7 @@ use janua_engine::link::{ProcessInfo, Secrets};
 use janua_services::clock::SharedClock;
 use janua_state::cluster::Join;
 use janua_storage::cluster_key;
-use janua_storage::membership::check_in::CheckIn;
+use janua_storage::membership::check_in::{CheckIn, CheckInError};
 use janua_storage::membership::join::{self, JoinError};
 use janua_storage::membership::lobby::{ExpectedNode, Lobby};
 use janua_storage::membership::node_identity::{NodeIdentity, hex};
@@ -123,7 +124,15 @@ impl ClusterPort {
                     .is_some_and(|identity| !identity.supersedes.is_empty())
                     || !data_dir::superseded(directory).is_empty(),
             };
-            data_versions.record_agreed(check_in.run(clock.now()).await.map_err(failed)?);
+            let agreed = check_in.run(clock.now()).await;
+            if let (Err(CheckInError::Removed(node)), Some(identity)) =
+                (&agreed, &mut node_identity)
+            {
+                // The node must not start later either, when it reaches only other removed ones.
+                identity.removed.insert(*node);
+                identity.write(directory).map_err(|error| unusable(directory, &error))?;
+            }
+            data_versions.record_agreed(agreed.map_err(failed)?);
             data_versions
                 .check_node(data_versions.supported())
                 .map_err(|problem| unable(problem.into()))?;
@@ -140,12 +149,12 @@ impl ClusterPort {
             node_identity = self.join(config, wrapping, &members, &lobby, replace, clock).await?;
         }
         let cluster = node_identity.as_ref().map(|identity| identity.cluster);
-        let peers =
-            node_identity.as_ref().map(|identity| identity.peers.clone()).unwrap_or_default();
+        let nodes = node_identity.clone().map(|identity| (identity.peers, identity.removed));
+        let (peers, removed) = nodes.unwrap_or_default();
         let Self { listener, clock, .. } = self;
         let seeds = config.cluster.join.clone();
         let cluster_listener =
-            ClusterListener { listener, process, secrets, clock, cluster, peers, seeds };
+            ClusterListener { listener, process, secrets, clock, cluster, peers, removed, seeds };
         Ok(Identity { node_identity, cluster_listener })
     }
 
@@ -218,7 +227,7 @@ impl ClusterPort {
             ticket: ticket(directory, clock)?,
             replace,
         };
-        let joined = join::join(members, lobby, message).await;
+        let joined = join::join(members, lobby, message, config.http.public_url.as_str()).await;
         let joined = joined.map_err(|error| match error {
             JoinError::TooOld(_) => Error::TooOld(error.to_string()),
             error => failed(error),
@@ -235,6 +244,7 @@ impl ClusterPort {
             address: None,
             supersedes: Vec::new(),
             peers: joined.peers,
+            removed: BTreeSet::new(),
         };
         node_identity.write(directory).map_err(|error| unusable(directory, &error))?;
         rejoin::finish(directory);

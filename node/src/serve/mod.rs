@@ -247,6 +247,7 @@ impl Storage {
             name: config.node.name.clone(),
             zone: config.node.zone.clone(),
             http_address: self.http_address.to_string(),
+            public_url: config.http.public_url.as_str().into(),
             data_dir: directory.clone(),
             identity: self.identity.clone(),
             founded: keys.is_some(),

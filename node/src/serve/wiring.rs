@@ -47,6 +47,7 @@ pub fn storage_options(config: &Config, node_identity: Option<&NodeIdentity>) ->
         shards: joined.map_or_else(|| saturate(config.cluster.shards), |identity| identity.shards),
         reserve_bytes: config.storage.reserve_bytes.0,
         purge_within: Some(config.storage.purge_within.0),
+        read_leases: config.cluster.read_leases,
         cache_bytes: config.storage.cache_bytes.0,
         snapshot_log_bytes: config.storage.snapshot_log_bytes.0,
         ..Storage::new(&config.node.data_dir)

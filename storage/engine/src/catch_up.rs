@@ -8,11 +8,14 @@
 //! entries differ in size. The replica measures it, so that it outlasts a change of the leader.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 use std::time::Duration;
 
+use openraft::async_runtime::watch::WatchReceiver;
 use tokio::time::Instant;
 
-use super::shard::{Phase, Shard};
+use super::lease;
+use super::shard::{Running, Shard};
 
 /// Lag within which a replica has caught up.
 const CAUGHT_UP: Duration = Duration::from_secs(1);
@@ -30,6 +33,8 @@ pub(super) struct CatchUp {
     pending: VecDeque<(Instant, u64)>,
     /// Arrival of the last report.
     reported: Option<Instant>,
+    /// Arrival of the first report after a time without a serving leader.
+    resumed: Option<Instant>,
     /// Arrival of the newest report that the replica has reached; `None` while it is behind.
     reached: Option<Instant>,
     /// The replica has caught up at least once since it was placed here.
@@ -41,6 +46,9 @@ pub(super) struct CatchUp {
 impl CatchUp {
     fn record(&mut self, position: u64) {
         let now = Instant::now();
+        if self.reported.is_some_and(|at| now - at > BEHIND) {
+            self.resumed = Some(now);
+        }
         self.reported = Some(now);
         self.pending.push_back((now, position));
     }
@@ -74,7 +82,10 @@ impl Shard {
 
     /// Checks whether this node leads the shard, and a quorum responds.
     pub fn serves(&self) -> bool {
-        self.is_leader() && self.problem().is_none()
+        let has_quorum = |running: Arc<Running>| {
+            lease::within(&running.metrics.borrow_watched(), self.lost_after())
+        };
+        self.is_leader() && self.running().is_some_and(has_quorum)
     }
 
     /// Returns the index of the next entry that this replica applies.
@@ -101,19 +112,23 @@ impl Shard {
         self.catch_up.lock().exchange_time = time;
     }
 
-    /// Checks whether a leader has served so recently that requests only wait for its successor.
-    pub(super) fn was_served_recently(&self) -> bool {
+    /// Checks whether this node reaches a leader that serves, or has served so recently that requests only wait for
+    /// its successor.
+    pub fn is_served(&self) -> bool {
         let limit = LEADER_CHANGE + self.exchange_time() * CHANGE_EXCHANGES;
         let reported = self.catch_up.lock().reported;
-        reported.is_some_and(|at| at.elapsed() <= limit) && *self.phase.lock() == Phase::Serving
+        reported.is_some_and(|at| at.elapsed() <= limit) || self.serves()
     }
 
     /// Reports a replica that has fallen behind.
     ///
     /// Decision: a replica that is still moving here is no problem. The removal of one node would
-    /// otherwise make all others unready.
+    /// otherwise make all others unready. So would a shard without a leader, or one that has just got a leader again.
     pub(super) fn lag_problem(&self) -> Option<String> {
-        let is_behind = !self.has_caught_up() && self.catch_up.lock().is_established;
+        let is_behind = !self.has_caught_up() && self.is_served() && {
+            let catch_up = self.catch_up.lock();
+            catch_up.is_established && catch_up.resumed.is_none_or(|at| at.elapsed() > CAUGHT_UP)
+        };
         is_behind.then(|| format!("the replica of shard {} is behind its leader", self.id()))
     }
 }

@@ -54,9 +54,10 @@ pub enum OpenError {
         /// Description of the problem.
         problem: String,
     },
-    /// The log is damaged, and no other replica can repair it.
+    /// The log cannot be read, or lacks a vote.
     #[error(
-        "log file {file} is damaged ({problem}): restore the data directory from a backup",
+        "log file {file} is damaged ({problem}): in a cluster, move the data directory aside and start the node \
+         with --replace; otherwise restore the data directory from a backup",
         file = file.display()
     )]
     LogDamaged {
@@ -64,7 +65,17 @@ pub enum OpenError {
         /// Description of the damage.
         problem: String,
     },
-    /// A required snapshot is damaged, and no other replica can repair it.
+    /// A log entry that is not applied yet is damaged.
+    #[error(
+        "log file {file} is damaged ({problem}): restore the data directory from a backup",
+        file = file.display()
+    )]
+    EntryDamaged {
+        file: PathBuf,
+        /// Description of the damage.
+        problem: String,
+    },
+    /// A required snapshot is damaged.
     #[error(
         "snapshot {file} is damaged ({problem}): restore the data directory from a backup",
         file = file.display()
@@ -82,6 +93,18 @@ pub enum OpenError {
         /// Error of openraft.
         problem: String,
     },
+}
+
+impl OpenError {
+    /// Describes the damage, if it concerns one replica that another node can send again.
+    pub(crate) fn replica_damage(&self) -> Option<String> {
+        match self {
+            Self::EntryDamaged { file, problem } | Self::SnapshotDamaged { file, problem } => {
+                Some(format!("{} is damaged ({problem})", file.display()))
+            }
+            _ => None,
+        }
+    }
 }
 
 /// Error: the shard cannot answer now. The outcome of a write is unknown (it may have been

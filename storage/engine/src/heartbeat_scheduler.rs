@@ -238,7 +238,7 @@ fn next_action(node: u64, shard: &Shard, running: &Running, link: Option<&Link>)
     if voters.len() == 1 {
         return NextAction::Elect { pre_vote: false, candidate_in };
     }
-    if link.is_some_and(|link| !link.may_lead()) {
+    if link.is_some_and(|link| !link.may_lead(shard)) {
         return NextAction::Wait(Instant::now() + MIN_PROMISE);
     }
     let at = election_time(node, shard, &metrics, &voters, link);

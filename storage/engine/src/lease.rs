@@ -43,7 +43,9 @@ impl Shard {
     /// Checks whether a read may be answered now. After a leadership transfer another leader may
     /// exist at any time.
     pub(crate) fn has_lease(&self, metrics: &RaftMetrics<Types>) -> bool {
-        !self.has_transferred_in(metrics.current_term) && self.lease.holds(metrics)
+        (self.uses_lease || is_lone_voter(metrics))
+            && !self.has_transferred_in(metrics.current_term)
+            && self.lease.holds(metrics)
     }
 }
 

@@ -14,6 +14,7 @@ mod data_directory;
 pub mod error;
 mod fatal_state;
 pub mod files;
+pub mod forced_election;
 mod health;
 mod heartbeat_scheduler;
 mod leader_liveness;
@@ -26,6 +27,7 @@ mod opening;
 mod payload;
 mod promise;
 mod proposals;
+mod quarantine;
 mod raft;
 mod read_index;
 pub mod recovery;
@@ -46,7 +48,7 @@ mod votes;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -102,6 +104,8 @@ pub struct Options {
     pub kept_entries: u64,
     /// Time within which deleted data leaves the files of a node with links. `None` schedules no compaction.
     pub purge_within: Option<Duration>,
+    /// A leader answers reads under its lease. Otherwise a quorum confirms each batch of reads.
+    pub read_leases: bool,
 }
 
 impl Options {
@@ -121,6 +125,7 @@ impl Options {
             log_purge_bytes: 128 * MIB,
             kept_entries: 1_000,
             purge_within: None,
+            read_leases: true,
         }
     }
 }
@@ -149,6 +154,8 @@ pub struct ClusterListener {
     pub cluster: Option<[u8; 16]>,
     /// Last known addresses of the other nodes.
     pub peers: BTreeMap<u64, String>,
+    /// Nodes that were removed from the cluster.
+    pub removed: BTreeSet<u64>,
     /// Addresses at which missing nodes are searched (`cluster.join`).
     pub seeds: Vec<String>,
 }

@@ -116,6 +116,12 @@ impl Shard {
         if is_member(&metrics) { sets.clone() } else { Vec::new() }
     }
 
+    /// Stores the commit position now. After a crash, the replica then has the same records without a leader.
+    pub async fn store_commit_position(&self) {
+        // A failed write stops the node.
+        drop(self.core.log.flush().await);
+    }
+
     /// Records that the quorum is lost, or that it has returned.
     pub fn set_quorum_lost(&self, is_lost: bool) {
         self.quorum_lost.send_if_modified(|before| std::mem::replace(before, is_lost) != is_lost);
@@ -214,33 +220,6 @@ impl Shard {
             let metrics = running.metrics.borrow_watched();
             metrics.membership_config.nodes().map(|(id, _)| *id).eq([metrics.id])
         })
-    }
-
-    /// Returns the reason why the group does not serve, according to this node.
-    pub(super) fn quorum_problem(&self) -> Option<String> {
-        let running = self.running()?;
-        let metrics = running.metrics.borrow_watched();
-        let shard = self.id();
-        if !is_member(&metrics) {
-            // Every node replicates the cluster's own records.
-            return (shard.0 == 0).then(|| "the node is not a member of the cluster yet".into());
-        }
-        let leads = metrics.state == ServerState::Leader;
-        if !leads && self.liveness.silent_for() > self.lost_after() && self.needs_no_replica() {
-            return None;
-        }
-        let Some(leader) = metrics.current_leader else {
-            return Some(format!("shard {shard} has no leader"));
-        };
-        let lost = match metrics.state {
-            ServerState::Leader => !lease::within(&metrics, self.lost_after()),
-            _ => self.liveness.silent_for() > self.lost_after(),
-        };
-        match (lost, leader == metrics.id) {
-            (false, _) => None,
-            (true, true) => Some(format!("shard {shard} has no quorum")),
-            (true, false) => Some(format!("shard {shard} has lost its leader, node {leader}")),
-        }
     }
 }
 

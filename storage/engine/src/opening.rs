@@ -180,6 +180,7 @@ impl Opening {
             store: self.store.clone(),
             disk: self.components.disk,
             dir: self.options.data_dir,
+            damaged_file: Mutex::default(),
         });
         let schedule = link.as_ref().zip(self.options.purge_within).map(|(link, within)| {
             let schedule = Schedule::open(compactor.clone(), within, link.clock().now());
@@ -229,8 +230,12 @@ pub async fn gather<T>(
     (done, problem)
 }
 
-/// Restores a shard without writing to its log.
-pub async fn prepare_shard(opening: Arc<Opening>, id: ShardId) -> Result<Prepared, OpenError> {
+/// Restores a shard without writing to its log. With other nodes, a damaged replica starts in quarantine.
+pub async fn prepare_shard(
+    opening: Arc<Opening>,
+    id: ShardId,
+    has_peers: bool,
+) -> Result<Prepared, OpenError> {
     let core = opening.core(id)?;
     let state_failed = |error: StorageError| OpenError::DataDirectory {
         path: opening.options.data_dir.join("state"),
@@ -260,13 +265,18 @@ pub async fn prepare_shard(opening: Arc<Opening>, id: ShardId) -> Result<Prepare
         transferred_in_term: AtomicU64::default(),
         quorum_lost: watch::Sender::new(false),
         placed_here: watch::Sender::new(true),
-        claimed_ms: AtomicU64::default(),
+        is_clock_confirmed: AtomicBool::default(),
+        uses_lease: opening.options.read_leases,
+        quarantine: RwLock::default(),
         catch_up: Mutex::default(),
         removals,
         data_versions: opening.data_versions.clone(),
     });
     let mut attempts = StartAttempts::default();
-    tree_loading::prepare(&shard.core, &mut attempts)?;
+    if let Err(error) = tree_loading::prepare(&shard.core, &mut attempts) {
+        let Some(damage) = error.replica_damage().filter(|_| has_peers) else { return Err(error) };
+        shard.quarantine_stopped(damage);
+    }
     Ok(Prepared { shard, waiting, removal_requests, attempts })
 }
 
@@ -275,7 +285,9 @@ pub async fn start_shard(prepared: Prepared, start: Start) -> Result<(), OpenErr
     let Prepared { shard, waiting, removal_requests, attempts } = prepared;
     let forgotten = shard.core.log.finish_removal().await;
     forgotten.map_err(|error| tree_loading::failed(&shard.core, &error))?;
-    start.raft(&shard, attempts).await?;
+    if shard.quarantine_reason().is_none() {
+        start.raft(&shard, attempts).await?;
+    }
     let runtime = tokio::runtime::Handle::current();
     runtime.spawn(supervise::supervise(shard.clone(), start, removal_requests));
     runtime.spawn(supervise::confirm_reads(shard, waiting));

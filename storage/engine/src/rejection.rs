@@ -40,16 +40,12 @@ pub async fn watch_disk(log: Arc<Log>, link: Option<Arc<Link>>) {
     }
 }
 
-/// Stops storage when the process must not continue. A removed node remains, and reports its
-/// removal.
+/// Stops storage when other nodes have rejected the process for good.
 pub async fn stop_when_rejected(
     mut rejection: watch::Receiver<Option<Refusal>>,
     fatal_state: Arc<FatalState>,
 ) {
-    let must_stop = |known: &Option<Refusal>| {
-        known.as_ref().is_some_and(|refusal| !matches!(refusal, Refusal::Removed(_)))
-    };
-    let reason = match rejection.wait_for(must_stop).await {
+    let reason = match rejection.wait_for(Option::is_some).await {
         Ok(known) => known.as_ref().map(ToString::to_string),
         // The link has ended.
         Err(_) => None,

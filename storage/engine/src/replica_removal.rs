@@ -17,11 +17,11 @@ use openraft::async_runtime::watch::WatchReceiver;
 use tokio::sync::oneshot;
 
 use super::error::Unavailable;
-use super::lease;
 use super::raft::Membership;
 use super::raft::machine::Core;
-use super::shard::{Leadership, Phase, Running, Shard};
-use super::supervise::{self, Start, publish};
+use super::shard::{Phase, Shard};
+use super::supervise::{self, Start};
+use super::{blocking, lease, tree_loading};
 
 /// Time without a leader, although an election was possible, after which a replica may have been removed.
 const SILENT: Duration = Duration::from_secs(3);
@@ -57,7 +57,7 @@ impl Shard {
     }
 
     /// Stops the replica, and deletes its data if `confirmed` then returns `true`. Returns when the
-    /// shard runs again.
+    /// shard runs again, or stays in quarantine.
     pub async fn remove_replica(&self, confirmed: BoxFuture<'static, bool>) {
         let (done, over) = oneshot::channel();
         // One removal at a time is enough.
@@ -67,40 +67,29 @@ impl Shard {
     }
 }
 
-/// Performs a removal request; the shard runs again afterwards, with or without its data.
-pub(super) async fn perform(
-    shard: &Arc<Shard>,
-    start: &Start,
-    running: &Running,
-    removal: ReplicaRemoval,
-) {
-    *shard.phase.lock() = Phase::RemovingReplica;
-    publish(shard, &Leadership::default());
-    shard.running.write().take();
-    // The instance ends, even if its shutdown fails.
-    drop(running.raft.shutdown().await);
-    running.end();
+/// Performs a removal request. The shard runs again afterwards, with or without its data, unless that stays in
+/// quarantine.
+pub(super) async fn perform(shard: &Arc<Shard>, start: &Start, removal: ReplicaRemoval) {
+    supervise::stop_instance(shard, Phase::WithoutReplica).await;
     let is_closing = || shard.core.closing.load(Ordering::SeqCst);
     let is_removed = !is_closing() && removal.confirmed.await;
-    if is_closing() {
+    let is_bad = shard.quarantine_reason().is_some();
+    if is_closing() || is_bad && !is_removed {
         return;
     }
     let restarted = async {
         if is_removed {
-            let emptied = empty(&shard.core).await;
-            emptied.map_err(|error| error.to_string())?;
-            tracing::info!(
-                shard = shard.id().0,
-                "removed a replica that no longer belongs to its group"
-            );
+            let emptied = empty(&shard.core, is_bad).await;
+            shard.quarantine.write().take();
+            emptied.map_err(|error| tree_loading::failed(&shard.core, &error))?;
+            tracing::info!(shard = shard.id().0, is_bad, "removed a replica");
         }
         // An emptied shard has no members, and must not create a second group.
         let start = Start { founds: false, ..start.clone() };
         supervise::restart(shard, &start).await
     };
     if let Err(reason) = restarted.await {
-        tracing::error!(shard = shard.id().0, reason, "a shard could not be started again");
-        *shard.phase.lock() = Phase::Stopped(reason);
+        supervise::give_up(shard, start, &reason);
     }
     // The caller may have disconnected.
     removal.done.send(()).ok();
@@ -108,9 +97,19 @@ pub(super) async fn perform(
 
 /// Deletes records, log and snapshot. The records go first, which cancels work of the stopped
 /// instance that is still running, such as a snapshot.
-async fn empty(core: &Core) -> io::Result<()> {
+///
+/// A bad replica leaves a snapshot for a report, if one can be written.
+async fn empty(core: &Arc<Core>, is_bad: bool) -> io::Result<()> {
+    if is_bad {
+        metrics::counter!("janua_replicas_rebuilt_total").increment(1);
+        let own = core.clone();
+        drop(blocking::run(move || own.take_snapshot(&*own.tree()?)).await);
+    }
     core.exchange(core.fresh_tree().map_err(io::Error::other)?);
     core.log.forget().await?;
+    if is_bad {
+        core.snapshots.keep_for_report(core.shard);
+    }
     core.snapshots.forget(core.shard)?;
     core.log.finish_removal().await
 }

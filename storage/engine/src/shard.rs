@@ -1,7 +1,7 @@
 //! Shard: one Raft group with its log and tree, and the interface for reads and writes.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use janua_base::error::StorageError;
@@ -96,7 +96,8 @@ pub(super) enum Phase {
     Starting,
     Serving,
     Rebuilding(String),
-    RemovingReplica,
+    /// The replica is stopped, and is being removed or in quarantine.
+    WithoutReplica,
     Stopped(String),
 }
 
@@ -124,9 +125,12 @@ pub struct Shard {
     pub(super) placed_here: watch::Sender<bool>,
     /// True while this node has reached no majority of the voters for longer than an election.
     pub(super) quorum_lost: watch::Sender<bool>,
-    /// Time of the last claim of another node to lead the shard, in milliseconds of `liveness`; 0
-    /// if never.
-    pub(super) claimed_ms: AtomicU64,
+    /// True once the voters have confirmed the clock of this node.
+    pub(super) is_clock_confirmed: AtomicBool,
+    /// See `Options::read_leases`.
+    pub(super) uses_lease: bool,
+    /// Reason why the replica is in quarantine, if it is.
+    pub(super) quarantine: RwLock<Option<String>>,
     pub(super) catch_up: Mutex<CatchUp>,
     /// Sender for requests to remove the replica.
     pub(super) removals: mpsc::Sender<ReplicaRemoval>,
@@ -207,6 +211,7 @@ impl Shard {
     /// node without a replica has none.
     pub fn follow(&self) -> Result<View, Unavailable> {
         self.check_fatal_state()?;
+        self.check_quarantine()?;
         view(self.core.tree().map_err(|_| self.unavailable())?)
     }
 
@@ -233,22 +238,6 @@ impl Shard {
         let current =
             known.leads || self.is_member() && self.liveness.silent_for() <= self.lost_after();
         known.leader.filter(|_| current).map(|leader| (known.term, leader))
-    }
-
-    /// Records that another node claims to lead the shard in this term.
-    pub(super) fn record_claim(&self, term: u64) {
-        if term >= self.leadership.borrow().term {
-            let now = u64::try_from(self.liveness.now().as_millis()).unwrap_or(u64::MAX);
-            self.claimed_ms.store(now.max(1), Ordering::Relaxed);
-        }
-    }
-
-    /// Checks whether another node has recently claimed to lead the shard.
-    fn is_led_elsewhere(&self) -> bool {
-        let claimed = self.claimed_ms.load(Ordering::Relaxed);
-        claimed > 0
-            && self.liveness.now().saturating_sub(Duration::from_millis(claimed))
-                <= self.lost_after()
     }
 
     /// Sets whether the cluster's records place a replica on this node.
@@ -278,12 +267,6 @@ impl Shard {
         !self.is_leader() && !*self.placed_here.borrow()
     }
 
-    /// Checks whether this node needs no replica. Either the shard is placed on other nodes, or
-    /// another leader sends nothing here because this node was removed.
-    pub(super) fn needs_no_replica(&self) -> bool {
-        !*self.placed_here.borrow() || self.is_led_elsewhere()
-    }
-
     /// Returns the connected nodes whose replicas differ from this one at the same log position.
     pub fn differing_nodes(&self) -> Vec<u64> {
         let Ok(tree) = self.core.tree() else { return Vec::new() };
@@ -302,20 +285,24 @@ impl Shard {
         self.core.observers.write().push(observer);
     }
 
+    /// Returns the size of the replica's records in bytes.
+    pub fn record_bytes(&self) -> u64 {
+        self.core.tree().map_or(0, |tree| tree.bytes())
+    }
+
     /// Requests a snapshot and returns at once.
     pub fn snapshot(&self) {
         self.snapshot_wanted.notify_one();
     }
 
-    /// Returns the reason why the shard does not serve, if any.
+    /// Returns the reason why the replica does not run, if that is a problem of the node.
     pub(super) fn problem(&self) -> Option<String> {
         let shard = self.id();
         match &*self.phase.lock() {
             Phase::Starting => Some(format!("shard {shard} is starting")),
             Phase::Rebuilding(reason) => Some(format!("shard {shard} is being rebuilt: {reason}")),
             Phase::Stopped(reason) => Some(reason.clone()),
-            Phase::RemovingReplica => None,
-            Phase::Serving => self.quorum_problem(),
+            Phase::WithoutReplica | Phase::Serving => None,
         }
     }
 
@@ -334,7 +321,7 @@ impl Shard {
     }
 
     fn unavailable(&self) -> Unavailable {
-        if *self.phase.lock() == Phase::RemovingReplica {
+        if *self.phase.lock() == Phase::WithoutReplica {
             return Unavailable::not_leader(None);
         }
         let fatal_state = self.core.fatal_state.reason().map(str::to_owned);
@@ -372,6 +359,11 @@ fn view(tree: Arc<Tree>) -> Result<View, Unavailable> {
 pub struct View(Arc<Tree>);
 
 impl View {
+    /// Returns the term of the last applied entry.
+    pub fn term(&self) -> u64 {
+        self.0.term()
+    }
+
     /// Returns the index of the next entry to apply. The records are unchanged while it stays the same.
     pub fn next_index(&self) -> u64 {
         self.0.next_index()

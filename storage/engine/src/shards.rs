@@ -78,6 +78,7 @@ impl Shards {
         let dir = options.data_dir.clone();
         let failed = move |problem: String| OpenError::DataDirectory { path: dir.clone(), problem };
         let cluster = components.cluster.take();
+        let has_peers = cluster.as_ref().is_some_and(|cluster| !cluster.peers.is_empty());
         let opening = blocking::run(move || Opening::begin(options, components)).await;
         let opening = opening.map_err(|error| failed(error.to_string()))??;
         let threads = Threads::start().map_err(|error| failed(error.to_string()))?;
@@ -90,7 +91,7 @@ impl Shards {
         let opening = Arc::new(opening);
         let ids = (0..opening.options.shards).map(ShardId);
         let prepared: Vec<_> =
-            ids.map(|id| runtime.spawn(prepare_shard(opening.clone(), id))).collect();
+            ids.map(|id| runtime.spawn(prepare_shard(opening.clone(), id, has_peers))).collect();
         let (prepared, mut problem) = gather(prepared, &failed).await;
         let shards: Vec<_> = prepared.iter().map(|prepared| prepared.shard.clone()).collect();
         problem = problem
@@ -150,7 +151,10 @@ impl Shards {
         self.space().allow_waiting(true);
         let watch = space::monitor(self.store.space().clone(), self.shards.clone());
         self.watches.lock().push(AbortOnDropHandle::new(runtime.spawn(watch)));
+        let watch = scrub::watch_log(self.compactor.clone());
+        self.watches.lock().push(AbortOnDropHandle::new(runtime.spawn(watch)));
         let (Some(link), Some(cluster)) = (&self.link, cluster) else { return Ok(()) };
+        cluster.removed.iter().for_each(|node| link.forget(*node));
         let watch = rejection::stop_when_rejected(link.rejection(), self.fatal_state.clone());
         self.watches.lock().push(AbortOnDropHandle::new(runtime.spawn(watch)));
         link.search_at(cluster.seeds);
@@ -180,7 +184,8 @@ impl Shards {
         }
     }
 
-    /// Returns the reason for which other nodes have rejected this process for good.
+    /// Returns the reason for which other nodes have rejected this process for good. A removed node is excepted: its
+    /// storage stops, but the process remains and reports the removal.
     pub fn rejection(&self) -> Option<Refusal> {
         let rejection = self.link.as_ref()?.rejection();
         let refusal = rejection.borrow().clone();
@@ -224,23 +229,37 @@ impl Shards {
         self.shards.iter()
     }
 
-    /// Returns the reasons why storage does not serve. A change of a leader is none: requests wait for it.
+    /// Returns the reasons why this node should receive no requests.
+    ///
+    /// Decision: a shard without a quorum is none, since no other node could serve it either.
     pub fn health(&self) -> Health {
         let stopped = self.scheduler.lock().as_ref().is_some_and(AbortOnDropHandle::is_finished);
         let stopped = stopped.then(|| "the heartbeats have stopped: start the node again".into());
         let disk = self.log.progress().stalled_for().map(|time| {
             format!("the disk has not finished a write for {} seconds", time.as_secs())
         });
-        let problems = self.shards.iter().filter_map(|shard| {
-            let problem = shard.problem().or_else(|| self.link.as_ref()?.leader_problem(shard));
-            problem.filter(|_| !shard.was_served_recently()).or_else(|| shard.lag_problem())
-        });
-        let reasons = stopped.into_iter().chain(disk).chain(problems).collect();
+        let own = self.iter().filter_map(|shard| shard.problem().or_else(|| shard.lag_problem()));
+        let reasons = stopped.into_iter().chain(disk).chain(own).chain(self.routing_problem());
+        let reasons = reasons.collect();
         // Checked last: the failure may have caused the other reasons a moment ago.
         if let Some(reason) = self.fatal_state.reason() {
             return Health { reasons: vec![format!("storage has stopped: {reason}")] };
         }
         Health { reasons }
+    }
+
+    /// Returns the reason why this node cannot pass requests to the leaders, although other nodes may.
+    fn routing_problem(&self) -> Option<String> {
+        if !self.shard(ShardId(0)).is_member() {
+            return Some("the node has no replica of the cluster's own records yet".into());
+        }
+        if !self.iter().any(|shard| shard.is_served()) {
+            return Some(
+                "the node reaches no leader with a quorum: run `janua cluster status`".into(),
+            );
+        }
+        let leader = self.link.as_ref()?.unreached_leader()?;
+        Some(format!("node {leader} leads shards, and only other nodes reach it"))
     }
 
     /// Returns the bytes on disk of the log and of the state.
@@ -282,7 +301,7 @@ impl Shards {
             let settled = |now: &Leadership| {
                 now.leads || now.stopped || now.leader.is_some_and(|leader| leader != self.node)
             };
-            if self.founds || shard.is_member() {
+            if self.founds && shard.running().is_some() || shard.is_member() {
                 tokio::select! {
                     biased;
                     // The sender lives as long as the shard, so waiting cannot fail.

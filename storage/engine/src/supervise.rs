@@ -45,9 +45,14 @@ impl Start {
     /// Starts the Raft instance of a restored shard. Retries with an empty tree, then in a new
     /// database. A shard without members gets this node as its only one, if `founds` is set.
     pub async fn raft(&self, shard: &Shard, mut attempts: StartAttempts) -> Result<(), OpenError> {
+        let mut is_log_repaired = false;
         loop {
             match self.attempt(shard).await {
                 Ok(()) => return Ok(()),
+                Err(StartFailure::Final(_)) if !is_log_repaired && shard.core.log.take_damage() => {
+                    tree_loading::replace_applied_entries(&shard.core).await?;
+                    is_log_repaired = true;
+                }
                 Err(StartFailure::Final(error)) => return Err(error),
                 Err(StartFailure::State(error)) => attempts.renew(&shard.core, &error)?,
             }
@@ -129,13 +134,23 @@ pub async fn supervise(
     mut removal_requests: mpsc::Receiver<ReplicaRemoval>,
 ) {
     let stopped = Leadership { stopped: true, ..Leadership::default() };
-    while let Some(running) = shard.running() {
+    loop {
+        let Some(running) = shard.running() else {
+            let Some(removal) = wait_in_quarantine(&shard, &mut removal_requests).await else {
+                break;
+            };
+            replica_removal::perform(&shard, &start, removal).await;
+            continue;
+        };
         match follow(&shard, &running, &mut removal_requests).await {
             EndReason::Stop => break,
-            EndReason::Removal(removal_requests) => {
-                replica_removal::perform(&shard, &start, &running, removal_requests).await
+            EndReason::Removal(removal) => replica_removal::perform(&shard, &start, removal).await,
+            EndReason::Damaged(damage) => rebuild(&shard, &start, damage).await,
+            EndReason::Fatal(reason)
+                if shard.core.fatal_state.reason().is_none() && shard.core.log.has_damage() =>
+            {
+                rebuild(&shard, &start, reason).await;
             }
-            EndReason::Damaged(damage) => rebuild(&shard, &start, &running, damage).await,
             EndReason::Fatal(reason) => {
                 let reason = shard.core.stopped.lock().clone().unwrap_or(reason);
                 *shard.phase.lock() = Phase::Stopped(reason);
@@ -149,6 +164,19 @@ pub async fn supervise(
         }
     }
     publish(&shard, &stopped);
+}
+
+/// Waits for the removal of a replica in quarantine. Returns `None` for any other replica, and when the shard closes.
+async fn wait_in_quarantine(
+    shard: &Shard,
+    removal_requests: &mut mpsc::Receiver<ReplicaRemoval>,
+) -> Option<ReplicaRemoval> {
+    shard.quarantine_reason()?;
+    tokio::select! {
+        biased;
+        () = shard.stop.notified() => None,
+        removal = removal_requests.recv() => removal,
+    }
 }
 
 enum EndReason {
@@ -221,36 +249,60 @@ async fn follow(
     }
 }
 
-/// Drops the tree, restores it from snapshot and log, and restarts Raft.
-async fn rebuild(shard: &Arc<Shard>, start: &Start, running: &Running, damage: String) {
+/// Drops the tree, restores it from snapshot and log, and restarts Raft. If these are damaged too, another node has
+/// to send the replica.
+async fn rebuild(shard: &Arc<Shard>, start: &Start, damage: String) {
     tracing::warn!(shard = shard.id().0, %damage, "a shard is being rebuilt");
     metrics::counter!("janua_storage_rebuilds_total").increment(1);
-    *shard.phase.lock() = Phase::Rebuilding(damage);
+    stop_instance(shard, Phase::Rebuilding(damage)).await;
+    let core = &shard.core;
+    if core.closing.load(Ordering::SeqCst) {
+        return;
+    }
+    if core.log.take_damage() {
+        // The restart finds the damage again if this fails.
+        drop(tree_loading::replace_applied_entries(core).await);
+    }
+    if let Err(error) = restart(shard, start).await {
+        give_up(shard, start, &error);
+    }
+}
+
+/// Records that a shard cannot start again.
+pub(super) fn give_up(shard: &Shard, start: &Start, error: &OpenError) {
+    match error
+        .replica_damage()
+        .filter(|_| start.link.as_ref().is_some_and(|link| link.has_peers()))
+    {
+        Some(damage) => shard.quarantine_stopped(damage),
+        None => {
+            tracing::error!(shard = shard.id().0, reason = %error, "a shard could not be rebuilt");
+            *shard.phase.lock() = Phase::Stopped(error.to_string());
+        }
+    }
+}
+
+/// Stops the Raft instance, if one is running.
+pub(super) async fn stop_instance(shard: &Shard, phase: Phase) {
+    *shard.phase.lock() = phase;
     publish(shard, &Leadership::default());
-    shard.running.write().take();
+    let Some(running) = shard.running.write().take() else { return };
     // The instance ends, even if its shutdown fails; a panic in it is reported separately.
     drop(running.raft.shutdown().await);
     running.end();
-    if shard.core.closing.load(Ordering::SeqCst) {
-        return;
-    }
-    if let Err(reason) = restart(shard, start).await {
-        tracing::error!(shard = shard.id().0, reason, "a shard could not be rebuilt");
-        *shard.phase.lock() = Phase::Stopped(reason);
-    }
 }
 
 /// Restarts the Raft instance with an empty tree.
 ///
 /// Invariant: a Raft instance acknowledges all entries that the log has when it starts. Entries of
 /// the previous instance are readable, but may not be durable yet, so the log is synced first.
-pub(super) async fn restart(shard: &Shard, start: &Start) -> Result<(), String> {
+pub(super) async fn restart(shard: &Shard, start: &Start) -> Result<(), OpenError> {
     let core = &shard.core;
-    core.log.flush().await.map_err(|error| error.to_string())?;
-    core.exchange(core.fresh_tree().map_err(|error| error.to_string())?);
+    core.log.flush().await.map_err(|error| tree_loading::failed(core, &error))?;
+    core.exchange(core.fresh_tree().map_err(|error| tree_loading::failed(core, &error))?);
     let mut attempts = StartAttempts::default();
-    tree_loading::prepare(core, &mut attempts).map_err(|error| error.to_string())?;
-    start.raft(shard, attempts).await.map_err(|error| error.to_string())
+    tree_loading::prepare(core, &mut attempts)?;
+    start.raft(shard, attempts).await
 }
 
 fn end_reason(metrics: &RaftMetrics<Types>) -> String {
@@ -265,7 +317,7 @@ fn leadership(server_state: &RaftServerMetrics<Types>, metrics: &RaftMetrics<Typ
     Leadership { term, leader, leads, stopped: false }
 }
 
-pub(super) fn publish(shard: &Shard, now: &Leadership) {
+fn publish(shard: &Shard, now: &Leadership) {
     shard.leadership.send_if_modified(|before| {
         let changed = before != now;
         before.clone_from(now);
@@ -278,8 +330,7 @@ pub(super) fn publish(shard: &Shard, now: &Leadership) {
 pub async fn confirm_reads(shard: Arc<Shard>, mut waiting: mpsc::Receiver<Confirmation>) {
     let mut round = Vec::new();
     while waiting.recv_many(&mut round, WAITING_READS).await > 0 {
-        let late = || Err(Unavailable::new("no quorum has confirmed the leader in time"));
-        let confirmed = shard.timeout(READ_DEADLINE, confirm(&shard)).await.unwrap_or_else(late);
+        let confirmed = confirm_in_time(&shard, true).await;
         for read in round.drain(..) {
             // The caller may have disconnected.
             drop(read.send(confirmed.clone()));
@@ -287,11 +338,21 @@ pub async fn confirm_reads(shard: Arc<Shard>, mut waiting: mpsc::Receiver<Confir
     }
 }
 
+/// Confirms the leadership by new requests, even if this node has a lease.
+pub(super) async fn confirm_with_quorum(shard: &Shard) -> Result<(), Unavailable> {
+    confirm_in_time(shard, false).await
+}
+
+async fn confirm_in_time(shard: &Shard, accepts_lease: bool) -> Result<(), Unavailable> {
+    let late = || Err(Unavailable::new("no quorum has confirmed the leader in time"));
+    shard.timeout(READ_DEADLINE, confirm(shard, accepts_lease)).await.unwrap_or_else(late)
+}
+
 /// Waits for the answers of a quorum to requests that are sent after this call (ReadIndex).
 ///
 /// Decision: openraft's confirmation is checked against the lease's acknowledgements. It matches
 /// answers by their last entry, and so also counts later requests without entries as answered.
-async fn confirm(shard: &Shard) -> Result<(), Unavailable> {
+async fn confirm(shard: &Shard, accepts_lease: bool) -> Result<(), Unavailable> {
     let (running, arrived) = (shard.require_running()?, TokioInstant::now());
     let option = LinearizerOption::new(Some(Duration::ZERO), true);
     if let Err(error) = running.raft.ensure_linearizable(option).await {
@@ -304,7 +365,8 @@ async fn confirm(shard: &Shard) -> Result<(), Unavailable> {
     loop {
         {
             let metrics = changes.borrow_and_update();
-            if shard.has_lease(&metrics) || shard.lease.confirms(&metrics, arrived) {
+            if accepts_lease && shard.has_lease(&metrics) || shard.lease.confirms(&metrics, arrived)
+            {
                 return Ok(());
             }
             if metrics.state != ServerState::Leader {

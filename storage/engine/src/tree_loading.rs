@@ -4,9 +4,12 @@
 
 use std::fmt::Display;
 use std::ops::ControlFlow;
+use std::sync::Arc;
 
 use janua_base::error::StorageError;
+use openraft::storage::RaftLogStorage;
 
+use super::blocking;
 use super::error::OpenError;
 use super::raft::LogId;
 use super::raft::machine::Core;
@@ -136,6 +139,18 @@ pub fn discard(core: &Core, error: &StorageError) -> Result<(), StorageError> {
     Ok(core.snapshots.remove(core.shard)?)
 }
 
+/// Replaces the applied entries of a stopped replica by a snapshot, because some of them are damaged.
+pub async fn replace_applied_entries(core: &Arc<Core>) -> Result<(), OpenError> {
+    tracing::error!(shard = core.shard.0, "log entries are damaged, and a snapshot replaces them");
+    metrics::counter!("janua_storage_damage_total").increment(1);
+    let own = core.clone();
+    let taken = blocking::run(move || own.take_snapshot(&*own.tree()?)).await;
+    let taken = taken.map_err(|error| failed(core, &error))?;
+    let (meta, _) = taken.map_err(|error| failed(core, &error))?;
+    let Some(last) = meta.last_log_id else { return Ok(()) };
+    core.log.clone().purge(last).await.map_err(|error| failed(core, &error))
+}
+
 fn check_log(core: &Core) -> Result<(), StartFailure> {
     let damaged = |problem: String| {
         StartFailure::Final(OpenError::LogDamaged { file: core.log.damaged_file(), problem })
@@ -169,7 +184,10 @@ fn check_log(core: &Core) -> Result<(), StartFailure> {
     }
     let mut next = applied.map_or(0, |id| id.index + 1);
     while last.is_some_and(|last| next <= last.index) {
-        core.log.entries(next, next + CHUNK).map_err(|error| damaged(error.to_string()))?;
+        core.log.entries(next, next + CHUNK).map_err(|error| {
+            let (file, problem) = (core.log.damaged_file(), error.to_string());
+            StartFailure::Final(OpenError::EntryDamaged { file, problem })
+        })?;
         next += CHUNK;
     }
     Ok(())

@@ -20,7 +20,7 @@ use super::shard::{Running, Shard};
 /// 400 ms, before any ping has measured that.
 const LEADER_SILENCE: Duration = Duration::from_millis(550);
 /// Raft id that no node has.
-const NO_NODE: u64 = 0;
+pub(crate) const NO_NODE: u64 = 0;
 
 impl Shard {
     /// Answers a pre-vote, which changes no state.

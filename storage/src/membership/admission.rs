@@ -5,12 +5,13 @@ use std::sync::Arc;
 
 use janua_engine::link::wire::Hello;
 use janua_engine::link::{Admission, Channel, Refusal};
+use janua_state::cluster::recovery::is_removed;
 use janua_state::cluster::{Join, Node, NodeState};
 use janua_state::frame::command::Rejection;
 
 use super::control::{ControlResponse, Joined};
 use super::node_identity::hex;
-use super::{Inner, ProposalError};
+use super::{Inner, ProposalError, read_registry};
 
 impl Inner {
     /// Returns the function that accepts or rejects other nodes.
@@ -35,11 +36,10 @@ impl Inner {
                 return Err(Refusal::OtherCluster);
             }
         }
-        let nodes = self.all_nodes().unwrap_or_default();
-        let known = nodes.iter().find(|node| node.id == hello.from);
-        if known.is_some_and(|node| node.state == NodeState::Removed) {
+        if read_registry(&self.shards, |records| is_removed(records, hello.from)).unwrap_or(false) {
             return Err(Refusal::Removed(hello.from));
         }
+        let nodes = self.all_nodes().unwrap_or_default();
         let is_namesake = |node: &&Node| {
             node.id != hello.from && node.name == hello.name && node.state != NodeState::Removed
         };
@@ -69,7 +69,14 @@ impl Inner {
     ///
     /// Invariant: no node joins before the record of the cluster's first node exists. Otherwise the
     /// first node would be rejected permanently, and all its replicas moved away.
-    pub(super) async fn admit_node(&self, join: Join) -> ControlResponse {
+    pub(super) async fn admit_node(&self, join: Join, public_url: &str) -> ControlResponse {
+        if public_url != self.options.public_url {
+            return ControlResponse::Rejected(format!(
+                "its http.public_url is {public_url}, and that of {} is {own}: start it with --public-url {own}",
+                self.options.name,
+                own = self.options.public_url
+            ));
+        }
         if self.all_nodes().unwrap_or_default().is_empty() {
             return ControlResponse::Unavailable("the cluster is being founded".into());
         }

@@ -90,6 +90,9 @@ impl CheckIn<'_> {
     /// not have it in its own directory.
     pub async fn run(&self, now: Timestamp) -> Result<u16, CheckInError> {
         let node = self.identity.map_or(0, |identity| identity.node);
+        if self.identity.is_some_and(|identity| identity.removed.contains(&node)) {
+            return Err(CheckInError::Removed(node));
+        }
         let identity = Identity::new(self.secrets, node, now)?;
         let start = Instant::now();
         loop {

@@ -1,14 +1,16 @@
 //! Requests between nodes about the cluster, on the control channel.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use janua_base::encryption::Key;
 use janua_base::ids::ShardId;
 use janua_engine::Members;
+use janua_engine::forced_election::{ReplicaState, Step};
 use janua_state::cluster::Join;
 use janua_state::frame::command::{EncodedCommand, Outcome};
 use serde::{Deserialize, Serialize};
 
+use super::recovery::{NodeSurvey, RecoveryReport};
 use super::reset::Reset;
 use super::status::{NodeReport, Sample};
 
@@ -16,7 +18,11 @@ use super::status::{NodeReport, Sample};
 #[derive(Debug, Serialize, Deserialize)]
 pub enum ControlRequest {
     /// Joins a node to the cluster.
-    Join(Box<Join>),
+    Join {
+        node: Box<Join>,
+        /// The node's `http.public_url`.
+        public_url: String,
+    },
     /// Proposes a command to shard 0.
     Propose(EncodedCommand),
     /// Requests the shards that the node leads.
@@ -36,6 +42,17 @@ pub enum ControlRequest {
     Status,
     /// Requests the node's samples of the last hour.
     Samples,
+    /// Allows the sending node to delete its bad replica of this shard, which the receiver leads.
+    AllowRebuild(ShardId),
+    /// Reports the shards without a quorum. With the names of the lost nodes, it also performs the next steps of their
+    /// recovery. A client without a node id sends it.
+    Recover(Option<Vec<String>>),
+    /// Requests the state of the node's replicas, for a recovery.
+    Survey,
+    /// Ends all connections with these nodes for good.
+    Ban(BTreeSet<u64>),
+    /// Performs a step of a forced election.
+    ForceElection(ShardId, Step),
 }
 
 /// Response on the control channel. Append-only.
@@ -61,6 +78,12 @@ pub enum ControlResponse {
     Status(Box<NodeReport>),
     /// The node's samples, oldest first.
     Samples(Vec<Sample>),
+    /// State of the cluster before the steps of a recovery.
+    Recovery(RecoveryReport),
+    /// State of the node's replicas.
+    Survey(NodeSurvey),
+    /// State of a replica after a step of a forced election.
+    Replica(Box<ReplicaState>),
 }
 
 /// Data that a joining node receives.
@@ -96,9 +119,13 @@ impl Joined {
     }
 }
 
-/// Shards that a node leads.
+/// Shards that a node leads, and the room of its disk.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Report {
     /// Each shard with the members of its group.
     pub leads: Vec<(ShardId, Members)>,
+    /// Size of the records of these shards in bytes.
+    pub led_bytes: u64,
+    /// Size of the records that the disk can hold; 0 if it has only its reserve left.
+    pub capacity_bytes: u64,
 }

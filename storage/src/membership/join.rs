@@ -82,9 +82,10 @@ pub async fn join(
     members: &[String],
     lobby: &Lobby<'_>,
     message: Join,
+    public_url: &str,
 ) -> Result<Option<Joined>, JoinError> {
     tokio::select! {
-        joined = send_to_members(members, lobby, message) => joined,
+        joined = send_to_members(members, lobby, message, public_url) => joined,
         error = lobby.attend() => Err(JoinError::Port(error)),
     }
 }
@@ -93,10 +94,11 @@ async fn send_to_members(
     members: &[String],
     lobby: &Lobby<'_>,
     message: Join,
+    public_url: &str,
 ) -> Result<Option<Joined>, JoinError> {
     let (address, supported) = (message.cluster_address.clone(), message.version.data);
     let hello = Hello { data: NEWEST, address, run: lobby.run, ..Hello::default() };
-    let message = ControlRequest::Join(Box::new(message));
+    let message = ControlRequest::Join { node: Box::new(message), public_url: public_url.into() };
     let (mut backoff, mut logged, mut alone_since) = (BACKOFF.0, None, None);
     loop {
         let identity = Identity::new(lobby.secrets, 0, (lobby.now)())?;

@@ -2,9 +2,8 @@
 //! directory.
 
 use std::collections::BTreeSet;
-use std::fmt;
-use std::io;
 use std::time::Duration;
+use std::{fmt, io};
 
 use futures::future::join_all;
 use janua_base::timestamp::Timestamp;
@@ -133,6 +132,7 @@ mod tests {
         let nowhere = gone.local_addr().expect("an address").to_string();
         drop(gone);
         let node_identity = NodeIdentity {
+            removed: Default::default(),
             node: 1,
             cluster: [1; 16],
             shards: 1,

@@ -5,6 +5,8 @@ mod admission;
 pub mod check_in;
 pub mod control;
 mod disks;
+mod drain;
+mod exclusions;
 pub mod join;
 mod leader_choice;
 pub mod liveness;
@@ -14,7 +16,9 @@ pub mod node_identity;
 pub mod placement;
 mod planner;
 mod propose;
+mod rebuild;
 mod reconcile;
+pub mod recovery;
 pub mod reset;
 mod run;
 mod set_time;
@@ -24,8 +28,10 @@ mod tests;
 mod version_agreement;
 mod zones;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::io;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -35,8 +41,9 @@ use janua_base::encryption::Key;
 use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::records::Records;
+use janua_base::space::SpaceState;
 use janua_base::timestamp::Timestamp;
-use janua_engine::link::{Identity, IdentityError, Link, PROTOCOL, Refusal, Secrets};
+use janua_engine::link::{Identity, IdentityError, Link, PROTOCOL, Secrets};
 use janua_engine::{Members, Shards};
 use janua_state::cluster::{self, Announce, Cluster, Node, NodeState, ShardMap, Version};
 use janua_state::frame::view::View;
@@ -69,6 +76,8 @@ pub struct NodeOptions {
     pub zone: Option<String>,
     /// Address for clients.
     pub http_address: String,
+    /// The setting `http.public_url`, which a new node must have too.
+    pub public_url: String,
     /// Data directory.
     pub data_dir: PathBuf,
     /// Identity from the data directory at the start.
@@ -79,7 +88,7 @@ pub struct NodeOptions {
     pub supersedes: Vec<[u8; 16]>,
     /// Number of replicas of each shard, until it is recorded.
     pub replicas: usize,
-    /// Minimum time between the request to remove a connected node and its removal. Load balancers notice
+    /// Minimum time between the move of a connected node's last replica and its removal. Load balancers notice
     /// meanwhile that the node is not ready.
     pub removal_delay: Duration,
     /// Time without a reachable majority after which requests no longer wait for an election.
@@ -126,7 +135,8 @@ struct Inner {
     known: watch::Sender<Known>,
     /// Counter of requests to transfer leadership to the preferred nodes at once.
     rebalances: watch::Sender<u64>,
-    removed: Mutex<bool>,
+    /// This node is draining, and its replicas have moved.
+    is_drained: AtomicBool,
     /// Planned nodes of all shards.
     shard_map: watch::Sender<ShardMap>,
     /// Signals possible changes of the cluster-wide settings.
@@ -165,15 +175,20 @@ impl Membership {
     ) -> Result<Option<Self>, StartError> {
         let Some(link) = shards.link().cloned() else { return Ok(None) };
         let data_versions = shards.data_versions();
-        data_versions.record_agreed(read_registry(&shards, cluster::agreed)?);
+        // The node waits for a bad replica of shard 0 like a new one.
+        let has_records = !shards.shard(ShardId(0)).is_outdated();
+        if has_records {
+            data_versions.record_agreed(read_registry(&shards, cluster::agreed)?);
+        }
         data_versions.check_node(data_versions.supported())?;
-        let recorded = read_registry(&shards, |records| {
-            View::new(records, TenantNumber::CLUSTER).get::<Cluster>(())
-        })?;
-        let known = options.identity.as_ref().map(|identity| identity.cluster);
-        let cluster = known.or(recorded.map(|cluster| cluster.id));
-        let cluster =
-            cluster.ok_or_else(|| StorageError::Damaged("a cluster without an id".into()))?;
+        let cluster = match &options.identity {
+            Some(identity) => identity.cluster,
+            None => read_registry(&shards, |records| {
+                let recorded = View::new(records, TenantNumber::CLUSTER).get::<Cluster>(())?;
+                let missing = || StorageError::Damaged("a cluster without an id".into());
+                Ok(recorded.ok_or_else(missing)?.id)
+            })?,
+        };
         let mut identity = options.identity.clone().unwrap_or(NodeIdentity {
             node: shards.node_id(),
             cluster,
@@ -184,6 +199,7 @@ impl Membership {
             address: None,
             supersedes: options.supersedes.clone(),
             peers: BTreeMap::new(),
+            removed: BTreeSet::new(),
         });
         identity.incarnation += 1;
         identity.address = Some(link.address().to_owned());
@@ -202,17 +218,19 @@ impl Membership {
             disks_changed: watch::Sender::default(),
             known: watch::Sender::default(),
             rebalances: watch::Sender::default(),
-            removed: Mutex::default(),
+            is_drained: AtomicBool::default(),
             observations: Mutex::default(),
             describe: OnceLock::new(),
             samples: Mutex::default(),
             shards,
         });
         run::watch(&inner);
-        inner.known.send_replace(Some(Arc::new(inner.all_nodes()?)));
+        if has_records {
+            inner.known.send_replace(Some(Arc::new(inner.all_nodes()?)));
+            inner.apply_settings();
+        }
         link.answer_control(Inner::control(&inner));
         link.admit_by(Inner::admission(&inner));
-        inner.apply_settings();
         inner.shards.belong_to(cluster).map_err(StorageError::from)?;
         let keeping = Handle::current().spawn(run::run(inner.clone()));
         Ok(Some(Self { inner, _keeping: AbortOnDropHandle::new(keeping) }))
@@ -255,16 +273,10 @@ impl Membership {
 
     /// Returns the reason why this node should get no requests, apart from problems of its shards.
     pub fn problem(&self) -> Option<String> {
-        let is_rejected =
-            matches!(&*self.inner.link.rejection().borrow(), Some(Refusal::Removed(_)));
-        if is_rejected || *self.inner.removed.lock() {
+        if self.inner.identity.lock().removed.contains(&self.inner.me()) {
             return Some("the node has been removed from the cluster".into());
         }
-        let is_draining = |nodes: &Vec<Node>| {
-            let own = nodes.iter().find(|node| node.id == self.inner.me());
-            own.is_some_and(|node| node.state == NodeState::Draining)
-        };
-        if self.inner.known.borrow().as_deref().is_some_and(is_draining) {
+        if self.inner.is_drained.load(Ordering::Relaxed) {
             return Some("the node is leaving the cluster".into());
         }
         let problem = || "the node's clock differs from the clocks of a quorum: correct it".into();
@@ -296,6 +308,24 @@ impl Inner {
         self.shards.node_id()
     }
 
+    /// Ends the connections with nodes that have left the cluster, and stores that for the next start.
+    fn ban(&self, nodes: &BTreeSet<u64>) -> io::Result<()> {
+        nodes.iter().filter(|node| **node != self.me()).for_each(|node| self.link.forget(*node));
+        let mut identity = self.identity.lock();
+        if nodes.is_subset(&identity.removed) {
+            return Ok(());
+        }
+        let mut changed = identity.clone();
+        changed.removed.extend(nodes);
+        changed.peers.retain(|node, _| !nodes.contains(node));
+        changed.write(&self.options.data_dir)?;
+        *identity = changed;
+        if nodes.contains(&self.me()) {
+            tracing::error!("this node has been removed from the cluster: stop it");
+        }
+        Ok(())
+    }
+
     /// Returns the current record of this node.
     fn announcement(&self) -> Announce {
         Announce {
@@ -318,7 +348,14 @@ impl Inner {
 
     fn report(&self) -> Report {
         let leads = self.shards.iter().filter_map(|shard| Some((shard.id(), shard.members()?)));
-        Report { leads: leads.collect() }
+        let led = self.shards.iter().filter(|shard| shard.is_leader());
+        let capacity = self.shards.room().map_or(u64::MAX, |room| room.record_capacity);
+        let has_room = self.shards.space().state() == SpaceState::Normal;
+        Report {
+            leads: leads.collect(),
+            led_bytes: led.map(|shard| shard.record_bytes()).sum(),
+            capacity_bytes: if has_room { capacity } else { 0 },
+        }
     }
 
     /// Returns the shards that each node leads, for the nodes that respond.

@@ -19,6 +19,9 @@ use super::{Inner, Membership};
 const INTERVAL: Duration = Duration::from_millis(500);
 /// Time after a lost connection to a leader within which an election counts as its result.
 const FAILOVER: Duration = Duration::from_secs(5);
+/// Time without a serving leader after which a shard has no quorum, although its voters seem to be reachable. Their
+/// replicas may be in quarantine, or the planned voters may not vote yet.
+const LEADERLESS: Duration = Duration::from_secs(15);
 /// Number of elections that are kept.
 pub(super) const MAX_ELECTIONS: usize = 50;
 
@@ -29,7 +32,7 @@ pub struct LocalView {
     pub node: u64,
     /// The nodes, without removed ones.
     pub nodes: Vec<Reachability>,
-    /// Shards of which no majority of voters is reachable.
+    /// Shards of which no majority of voters is reachable, or that have had no leader for long.
     pub without_quorum: Vec<ShardId>,
 }
 
@@ -73,6 +76,10 @@ pub enum ElectionCause {
 #[derive(Default)]
 pub(super) struct Observations {
     last_seen: BTreeMap<u64, Timestamp>,
+    /// Start of the present absence of each node.
+    unreachable_since: BTreeMap<u64, Instant>,
+    /// Start of the present time without a serving leader, for each shard.
+    leaderless_since: BTreeMap<ShardId, Instant>,
     /// Last known term and leader of each shard.
     leaders: BTreeMap<ShardId, (u64, u64)>,
     /// Start of the present loss of each quorum.
@@ -122,7 +129,22 @@ pub(super) fn tolerated_failures(
     voters.iter().map(spare).min().unwrap_or(Some(0))
 }
 
+/// Returns the time for which a condition has held, if it holds.
+fn duration<K: Ord>(starts: &mut BTreeMap<K, Instant>, key: K, holds: bool) -> Option<Duration> {
+    if holds {
+        return Some(starts.entry(key).or_insert_with(Instant::now).elapsed());
+    }
+    starts.remove(&key);
+    None
+}
+
 impl Inner {
+    /// Returns the time for which this node has not reached another one, if it does not now.
+    pub(super) fn unreachable_for(&self, node: u64) -> Option<Duration> {
+        let is_up = self.link.is_up(node);
+        duration(&mut self.observations.lock().unreachable_since, node, !is_up)
+    }
+
     /// Updates the observations, and returns the present view.
     pub(super) fn observe(&self) -> LocalView {
         let known = self.known.borrow().clone().unwrap_or_default();
@@ -132,20 +154,19 @@ impl Inner {
         for shard in self.shards.iter() {
             self.observe_leader(shard, &mut observations, now);
             let voters = self.voters(shard, &known);
-            if tolerated_failures(&voters, |node| self.link.is_up(node)).is_some() {
-                observations.lost_since.remove(&shard.id());
-                shard.set_quorum_lost(false);
-            } else {
-                let since = observations.lost_since.entry(shard.id()).or_insert_with(Instant::now);
-                shard.set_quorum_lost(since.elapsed() >= self.options.quorum_timeout);
-                view.without_quorum.push(shard.id());
-            }
+            let leaderless =
+                duration(&mut observations.leaderless_since, shard.id(), !shard.is_served());
+            let has_majority = tolerated_failures(&voters, |node| self.link.is_up(node)).is_some();
+            let has_quorum = has_majority && leaderless < Some(LEADERLESS);
+            let lost = duration(&mut observations.lost_since, shard.id(), !has_quorum);
+            shard.set_quorum_lost(lost >= Some(self.options.quorum_timeout));
+            view.without_quorum.extend((!has_quorum).then(|| shard.id()));
         }
         view
     }
 
     /// Reports the replicas that a starting node waits for: all that are placed on it, also those that it
-    /// has yet to receive. After they have caught up once, the engine reports those that fall behind.
+    /// has yet to receive, unless their shards have no quorum. After they have caught up once, the engine reports those that fall behind.
     pub(super) fn start_problem(&self) -> Option<String> {
         if self.observations.lock().has_started {
             return None;
@@ -155,9 +176,11 @@ impl Inner {
         let is_placed = |shard: &Shard| {
             Placement::new(&self.shard_map.borrow(), &nodes, shard.id()).holds(self.me())
         };
-        let behind = self.shards.iter().filter(|shard| !shard.has_caught_up());
+        let behind =
+            self.shards.iter().filter(|shard| !shard.has_caught_up() && !shard.has_lost_quorum());
         let count = behind.filter(|shard| !has_placement || is_placed(shard)).count();
-        self.observations.lock().has_started |= count == 0;
+        let has_started = count == 0 && self.shards.iter().any(|shard| shard.is_served());
+        self.observations.lock().has_started |= has_started;
         (count > 0).then(|| format!("the node is catching up: {count} of its replicas are behind"))
     }
 
@@ -166,6 +189,7 @@ impl Inner {
         let (now, mut observations) = (self.link.clock().now(), self.observations.lock());
         let observe = |node: &Node| {
             let is_reachable = self.link.is_up(node.id);
+            duration(&mut observations.unreachable_since, node.id, !is_reachable);
             if is_reachable {
                 observations.last_seen.insert(node.id, now);
             }

@@ -2,7 +2,7 @@
 //! without this file is empty, older than clusters, or of a node that has not yet created its
 //! cluster.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -33,6 +33,8 @@ pub struct NodeIdentity {
     pub supersedes: Vec<[u8; 16]>,
     /// Last known addresses of the other nodes.
     pub peers: BTreeMap<u64, String>,
+    /// Nodes that have left the cluster for good, which may include this one.
+    pub removed: BTreeSet<u64>,
 }
 
 /// Error: the file cannot be used.
@@ -81,6 +83,9 @@ impl NodeIdentity {
         for (id, address) in &self.peers {
             let _ = writeln!(text, "peer {id} {address}");
         }
+        for id in &self.removed {
+            let _ = writeln!(text, "removed {id}");
+        }
         text
     }
 
@@ -105,6 +110,10 @@ impl NodeIdentity {
                 .filter_map(|line| unhex(line.strip_prefix("supersedes ")?))
                 .collect(),
             peers: peers.collect(),
+            removed: text
+                .lines()
+                .filter_map(|line| line.strip_prefix("removed ")?.parse().ok())
+                .collect(),
         })
     }
 }
@@ -127,6 +136,7 @@ mod tests {
         let directory = tempfile::tempdir().expect("a directory");
         assert_eq!(NodeIdentity::read(directory.path()).expect("an empty directory"), None);
         let identity = NodeIdentity {
+            removed: [4].into(),
             node: 3,
             cluster: [7; 16],
             shards: 16,

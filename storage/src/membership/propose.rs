@@ -8,8 +8,8 @@ use janua_base::codec;
 use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::space::SpaceState;
-use janua_engine::Unavailable;
 use janua_engine::link::Control;
+use janua_engine::{Shard, Unavailable};
 use janua_state::frame::authorization::Principal;
 use janua_state::frame::capability;
 use janua_state::frame::command::{Command, EncodedCommand, Outcome, Proposal, Rejection};
@@ -166,7 +166,8 @@ impl Inner {
 
     async fn answer(&self, from: u64, message: ControlRequest) -> ControlResponse {
         match message {
-            ControlRequest::Join(join) => self.admit_node(*join).await,
+            ControlRequest::Join { node, public_url } => self.admit_node(*node, &public_url).await,
+            ControlRequest::Recover(lost) => self.recover(lost).await,
             ControlRequest::ResetOperator(reset) => self.reset_operator(from, reset).await,
             _ if from == 0 => ControlResponse::Rejected("it is not a member".into()),
             ControlRequest::Propose(command) => match self.propose_exclusively(command).await {
@@ -180,14 +181,31 @@ impl Inner {
             ControlRequest::CheckClock | ControlRequest::SetTime => {
                 self.answer_time(&message).await
             }
-            ControlRequest::HasRemoved(shard) => match self.shards.iter().nth(usize::from(shard.0))
-            {
-                None => ControlResponse::Rejected("there is no such shard".into()),
-                Some(shard) => match shard.has_removed(from).await {
-                    Ok(gone) => ControlResponse::Removed(gone),
-                    Err(unavailable) => ControlResponse::Unavailable(unavailable.to_string()),
-                },
-            },
+            ControlRequest::HasRemoved(shard) => {
+                let is_removed = async { self.shard(shard)?.has_removed(from).await };
+                respond(is_removed.await, ControlResponse::Removed)
+            }
+            ControlRequest::AllowRebuild(shard) => {
+                let allowed = async { self.shard(shard)?.allow_rebuild(from).await };
+                respond(allowed.await, |()| ControlResponse::Done)
+            }
+            ControlRequest::Survey | ControlRequest::Ban(_) | ControlRequest::ForceElection(..) => {
+                self.answer_recovery(message).await
+            }
         }
     }
+
+    /// Returns a shard whose id another node has sent.
+    pub(super) fn shard(&self, id: ShardId) -> Result<&Arc<Shard>, Unavailable> {
+        let shard = self.shards.iter().nth(usize::from(id.0));
+        shard.ok_or_else(|| Unavailable::new("there is no such shard"))
+    }
+}
+
+/// Converts the result of a request into its response.
+pub(super) fn respond<T>(
+    result: Result<T, Unavailable>,
+    response: impl FnOnce(T) -> ControlResponse,
+) -> ControlResponse {
+    result.map_or_else(|unavailable| ControlResponse::Unavailable(unavailable.reason), response)
 }

@@ -109,7 +109,7 @@ impl Inner {
                 has_responded: &|node| shard.has_recent_response(node),
                 can_lead: &|node| shard.has_recent_response(node) && !failed(node),
                 has_caught_up: &|node| self.link.has_caught_up(node, shard),
-                must_not_lead: !self.link.may_lead(),
+                must_not_lead: !self.link.may_lead(shard),
             };
             place.leader =
                 led.choice.update(&self.link, shard, members, &place, &view, rebalance_requested);

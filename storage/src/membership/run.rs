@@ -3,27 +3,25 @@
 //! shard reconciles its group with its placement, where this node leads it. No task waits for
 //! another.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use janua_base::ids::{ShardId, TenantNumber};
-use janua_state::cluster::{Node, NodeState, Remove};
+use janua_engine::link::Refusal;
+use janua_state::cluster::{Node, NodeState};
 use janua_state::frame::effect::Effect;
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{sleep, timeout};
 
 use super::reconcile::reconcile;
 use super::version_agreement::agree;
-use super::{Inner, disks, monitor, set_time};
+use super::{Inner, disks, drain, monitor, rebuild, set_time};
 use crate::replication;
 
 /// Time until the next check, while something is in progress and otherwise.
 pub(super) const SOON: Duration = Duration::from_millis(100);
 pub(super) const NOW_AND_THEN: Duration = Duration::from_secs(30);
-/// Interval at which draining nodes are checked.
-const DRAIN_CHECK: Duration = Duration::from_millis(500);
-
 /// Age at which the node's certificate is renewed, and the interval at which it is checked.
 const RENEW: Duration = Duration::from_secs(24 * 3600);
 const RENEW_CHECK: Duration = Duration::from_secs(5);
@@ -43,7 +41,9 @@ async fn run_tasks(inner: &Arc<Inner>) {
     let mut tasks = JoinSet::new();
     tasks.spawn(follow_nodes(inner.clone()));
     tasks.spawn(publish_record(inner.clone()));
-    tasks.spawn(remove_drained_nodes(inner.clone()));
+    tasks.spawn(drain::run(inner.clone()));
+    tasks.spawn(rebuild::run(inner.clone()));
+    tasks.spawn(store_own_removal(inner.clone()));
     tasks.spawn(agree(inner.clone()));
     tasks.spawn(monitor::run(inner.clone()));
     tasks.spawn(disks::run(inner.clone()));
@@ -75,22 +75,34 @@ pub(super) fn watch(inner: &Arc<Inner>) {
 async fn follow_nodes(inner: Arc<Inner>) {
     // The records may be older than an address that a node has reported since the start.
     let mut known_addresses = inner.identity.lock().peers.clone();
+    let (shard, mut position) = (inner.shards.shard(ShardId(0)), 0);
     loop {
+        // A replica that is being rebuilt passes through all earlier states.
+        let is_current = !shard.is_outdated() && shard.applied_position() >= position;
+        position = position.max(shard.applied_position());
         let wait = match inner.all_nodes() {
-            Ok(nodes) => {
+            Ok(nodes) if is_current => {
                 inner.apply_settings();
                 inner.disks_changed.send_replace(());
                 inner.apply_nodes(&nodes, &mut known_addresses);
+                // The other shards need these records also while shard 0 has no quorum.
+                shard.store_commit_position().await;
                 NOW_AND_THEN
             }
-            Err(error) => {
-                tracing::debug!(%error, "the nodes' records cannot be read now");
-                SOON
-            }
+            _ => SOON,
         };
         // A signal and a timeout have the same effect.
         drop(timeout(wait, inner.records_changed.notified()).await);
     }
+}
+
+/// Stores that another node has reported the removal of this one. It then never serves again.
+async fn store_own_removal(inner: Arc<Inner>) {
+    let is_removal = |refusal: &Option<Refusal>| matches!(refusal, Some(Refusal::Removed(_)));
+    if inner.link.rejection().wait_for(is_removal).await.is_ok() {
+        inner.record_removals(&[inner.me()].into());
+    }
+    std::future::pending().await
 }
 
 /// Renews the node's certificate long before it expires, and after a jump of the system clock: other
@@ -131,55 +143,22 @@ async fn publish_record(inner: Arc<Inner>) {
     }
 }
 
-/// Removes draining nodes that no group needs, on the leader of shard 0.
-async fn remove_drained_nodes(inner: Arc<Inner>) {
-    let (mut nodes, shard) = (inner.known.subscribe(), inner.shards.shard(ShardId(0)).clone());
-    let (mut leadership, mut draining) = (shard.leadership(), BTreeMap::new());
-    loop {
-        let known = nodes.borrow_and_update().clone().unwrap_or_default();
-        for node in known.iter().filter(|node| node.state == NodeState::Draining) {
-            draining.entry(node.id).or_insert_with(Instant::now);
-        }
-        let leads = leadership.borrow_and_update().leads;
-        let some_drain = known.iter().any(|node| node.state == NodeState::Draining);
-        if leads && some_drain {
-            inner.remove_drained(&known, &draining).await;
-        }
-        let wait = if leads && some_drain { DRAIN_CHECK } else { NOW_AND_THEN };
-        tokio::select! {
-            _ = nodes.changed() => {}
-            changed = leadership.changed() => if changed.is_err() { return },
-            () = sleep(wait) => {}
-        }
-    }
-}
-
 impl Inner {
     /// Updates connections, addresses and subscribers from the nodes' records. An address in a
     /// node's hello is newer than the one in its earlier record.
     fn apply_nodes(&self, nodes: &[Node], known_addresses: &mut BTreeMap<u64, String>) {
-        for node in nodes.iter().filter(|node| node.id != self.me()) {
-            if node.state == NodeState::Removed {
-                self.link.forget(node.id);
-                continue;
-            }
+        let removed = nodes.iter().filter(|node| node.state == NodeState::Removed);
+        self.record_removals(&removed.map(|node| node.id).collect());
+        let others =
+            || nodes.iter().filter(|node| node.id != self.me() && !self.link.is_removed(node.id));
+        for node in others() {
             if known_addresses.get(&node.id) != Some(&node.cluster_address) {
                 known_addresses.insert(node.id, node.cluster_address.clone());
                 self.link.learn(node.id, &node.cluster_address);
             }
             self.link.peer(node.id);
         }
-        let me = nodes.iter().find(|node| node.id == self.me());
-        let removed = me.is_some_and(|node| node.state == NodeState::Removed);
-        if removed && !std::mem::replace(&mut *self.removed.lock(), true) {
-            tracing::error!("this node has been removed from the cluster: stop it");
-        }
-        let present = nodes.iter().filter(|node| node.state != NodeState::Removed);
-        let peers: BTreeMap<u64, String> = present
-            .filter(|node| node.id != self.me())
-            .map(|node| (node.id, node.cluster_address.clone()))
-            .collect();
-        self.store_peers(peers);
+        self.store_peers(others().map(|node| (node.id, node.cluster_address.clone())).collect());
         self.known.send_if_modified(|known| {
             let changed = known.as_deref().map(Vec::as_slice) != Some(nodes);
             if changed {
@@ -187,6 +166,12 @@ impl Inner {
             }
             changed
         });
+    }
+
+    fn record_removals(&self, nodes: &BTreeSet<u64>) {
+        if let Err(error) = self.ban(nodes) {
+            tracing::warn!(%error, "the removal of nodes was not stored");
+        }
     }
 
     fn store_peers(&self, peers: BTreeMap<u64, String>) {
@@ -213,32 +198,5 @@ impl Inner {
             tracing::debug!(%error, "the record of this node was not changed");
         }
         false
-    }
-
-    /// Removes draining nodes that no group needs. A node that may still receive requests remains for
-    /// the delay, since a removed node cannot forward them.
-    async fn remove_drained(&self, nodes: &[Node], draining: &BTreeMap<u64, Instant>) {
-        let present: Vec<_> =
-            nodes.iter().filter(|node| node.state != NodeState::Removed).cloned().collect();
-        let reports = self.reports(&present).await;
-        for node in nodes.iter().filter(|node| node.state == NodeState::Draining) {
-            let is_new = |since: &Instant| since.elapsed() < self.options.removal_delay;
-            if self.link.is_up(node.id) && draining.get(&node.id).is_some_and(is_new) {
-                continue;
-            }
-            let free = self.shards.iter().all(|shard| {
-                let Some((_, members)) = super::leader_of(&reports, shard.id()) else {
-                    return false;
-                };
-                let follows = shard.id().0 != 0 && members.learners.contains(&node.id);
-                members.changing.is_none() && !members.voters.contains(&node.id) && !follows
-            });
-            if free {
-                tracing::info!(node = node.id, name = node.name, "a node has left the cluster");
-                if let Err(error) = self.propose(&Remove { node: node.id }).await {
-                    tracing::debug!(%error, "the removal of a node will be retried");
-                }
-            }
-        }
     }
 }

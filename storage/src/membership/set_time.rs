@@ -59,7 +59,7 @@ impl Inner {
             None if clock.is_confirmed() => None,
             None => Some(format!(
                 "the clocks of a quorum have not reached {now}, the time of this node: it leads only \
-                 shards without other voters"
+                 shards whose other voters confirm it"
             )),
         };
         let ahead = |shard: ShardId, time: Timestamp| {

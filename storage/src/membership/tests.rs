@@ -94,6 +94,7 @@ fn identity(node: u64, peers: BTreeMap<u64, String>) -> NodeIdentity {
         address: None,
         supersedes: Vec::new(),
         peers,
+        removed: Default::default(),
     }
 }
 
@@ -134,6 +135,7 @@ impl Member {
             clock: NodeClock::new(Arc::new(now)),
             cluster: Some(CLUSTER),
             peers: identity.peers.clone(),
+            removed: Default::default(),
             seeds: Vec::new(),
         };
         let options = Options {
@@ -150,6 +152,7 @@ impl Member {
             name: format!("node-{}", identity.node),
             zone: None,
             http_address: String::new(),
+            public_url: String::new(),
             data_dir: directory.path().into(),
             founded: identity.founded,
             supersedes: Vec::new(),
@@ -189,7 +192,7 @@ impl Member {
         };
         let (port, secrets) = (&port, &secrets());
         let lobby = Lobby { port, secrets, run: 0, now: &now, rank: &|| None };
-        let joined = join(std::slice::from_ref(&self.address), &lobby, message).await;
+        let joined = join(std::slice::from_ref(&self.address), &lobby, message, "").await;
         joined.map(|joined| joined.expect("a cluster"))
     }
 

@@ -11,18 +11,21 @@ use janua_base::ids::ShardId;
 use janua_base::version::{OLDEST, TooOld};
 use janua_engine::Unavailable;
 use janua_state::cluster::{
-    self, AgreeOnVersion, Node, NodeState, PlacementSettings, SetPlacement, SetShardMap, ShardMap,
-    Topology,
+    self, AgreeOnVersion, Exclusions, Node, NodeState, PlacementSettings, SetPlacement,
+    SetShardMap, ShardMap, Topology,
 };
 use janua_state::frame::command::{EncodedCommand, Outcome};
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
+use super::exclusions::members_without_room;
 use super::run::{NOW_AND_THEN, SOON};
 use super::{Inner, planner};
 
 /// Pause after a failed proposal.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
+/// Interval at which unreachable members, and those without room, are checked again.
+const MEMBER_CHECK: Duration = Duration::from_secs(1);
 
 /// Cluster-wide settings in the records.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -36,7 +39,7 @@ pub struct ClusterSettings {
 /// Runs until it is aborted.
 pub async fn agree(inner: Arc<Inner>) {
     let (mut nodes, shard) = (inner.known.subscribe(), inner.shards.shard(ShardId(0)).clone());
-    let mut leadership = shard.leadership();
+    let (mut leadership, mut connections) = (shard.leadership(), inner.link.leader_changes());
     loop {
         let known = nodes.borrow_and_update().clone().unwrap_or_default();
         let leads = leadership.borrow_and_update().leads;
@@ -45,6 +48,7 @@ pub async fn agree(inner: Arc<Inner>) {
             // The sender lives as long as this task.
             _ = nodes.changed() => {}
             () = inner.settings_changed.notified() => {}
+            _ = connections.changed(), if leads => {}
             changed = leadership.changed() => if changed.is_err() { return },
             () = sleep(wait) => {}
         }
@@ -73,13 +77,14 @@ impl Inner {
         } else if topology.settings.replicas.is_none() {
             let replicas = u8::try_from(self.options.replicas).ok();
             EncodedCommand::new(&SetPlacement { replicas, is_initial: true, ..Default::default() })
-        } else if topology != settings.shard_map.topology && !topology.members.is_empty() {
-            let (previous, shards) = (settings.shard_map, self.shards.iter().count());
-            let planned = spawn_blocking(move || planner::plan(&previous, topology, shards));
-            let Ok(map) = planned.await else { return RETRY_DELAY };
-            EncodedCommand::new(&SetShardMap(map))
         } else {
-            return NOW_AND_THEN;
+            let is_complete = settings.shard_map.exclusions.without_room.is_empty()
+                && topology.members.keys().all(|node| self.link.is_up(*node));
+            match self.next_map(settings.shard_map, topology, nodes).await {
+                Some(map) => EncodedCommand::new(&SetShardMap(map)),
+                None if is_complete => return NOW_AND_THEN,
+                None => return MEMBER_CHECK,
+            }
         };
         let Ok(command) = command else { return NOW_AND_THEN };
         self.shards.data_versions().record_agreed(settings.version);
@@ -99,6 +104,27 @@ impl Inner {
                 RETRY_DELAY
             }
         }
+    }
+
+    /// Plans another map, if the topology or the exclusions have changed.
+    async fn next_map(
+        &self,
+        previous: ShardMap,
+        topology: Topology,
+        nodes: &[Node],
+    ) -> Option<ShardMap> {
+        let absent = self.absent_members(&previous, &topology);
+        let is_known = topology == previous.topology && absent == previous.exclusions.absent;
+        if topology.members.is_empty() || is_known && previous.exclusions.without_room.is_empty() {
+            return None;
+        }
+        let without_room = members_without_room(&previous, &topology, &self.reports(nodes).await);
+        if is_known && without_room == previous.exclusions.without_room {
+            return None;
+        }
+        let (exclusions, shards) =
+            (Exclusions { absent, without_room }, self.shards.iter().count());
+        spawn_blocking(move || planner::plan(&previous, topology, exclusions, shards)).await.ok()
     }
 
     /// Returns the newest version that every node supports. It considers the records and the last

@@ -370,9 +370,11 @@ test('tenants, cluster, backup and mail', async () => {
 
   await open('cluster');
   await act('Rebalance');
-  await act('Set replicas', { Replicas: { option: '1' }, 'Read replicas': '2' });
-  const { replicas, readReplicas } = await node.api('GET /admin/cluster');
-  assert.deepEqual([replicas, readReplicas], [1, 2]);
+  await act('Set replicas', { Replicas: { option: '1' }, 'Read replicas': '2', 'Repair after': '20' });
+  const { replicas, readReplicas, repairAfter } = await node.api('GET /admin/cluster');
+  assert.deepEqual([replicas, readReplicas, repairAfter], [1, 2, 1200]);
+  await act('Set replicas', { 'Repair after': '' });
+  assert.equal((await node.api('GET /admin/cluster')).repairAfter, null);
   await visitor.button('Add node').click();
   await visitor.see(`cluster.join=${node.settings['cluster.listen']}`);
   await page.keyboard.press('Escape');

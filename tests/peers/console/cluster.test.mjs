@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 
 import { launch, Visitor } from './browser.mjs';
-import { Node } from './server.mjs';
+import { Node, until } from './server.mjs';
 
 const WITHIN_5_SECONDS = { timeout: 5000 };
 const BANNER = 'The cluster has no quorum. Unreachable: node-2 and node-3.';
@@ -34,6 +34,7 @@ test('the console shows one lost node, names two, and recovers without a reload'
   const guide = new URL(await page.getByRole('link', { name: 'Recovery guide' }).getAttribute('href'), page.url());
   assert.equal(guide.hash, '#recovery-from-a-lost-quorum');
   assert.match(await (await fetch(guide)).text(), /<h2 id="recovery-from-a-lost-quorum">/);
+  await visitor.see('janua cluster recover');
   await visitor.see('The data below was loaded');
   assert.equal(await visitor.button('Rebalance').isDisabled(), true);
   await visitor.check('unavailable', /status of 503/);
@@ -51,4 +52,27 @@ test('the console shows one lost node, names two, and recovers without a reload'
   await visitor.see('Healthy: tolerates 1 failure', { timeout: 60_000 });
   assert.equal(await page.getByText(BANNER).count(), 0);
   assert.equal(await visitor.button('Rebalance').isDisabled(), false);
+});
+
+test('the removal of one of two nodes needs a second confirmation', async (context) => {
+  const first = await Node.start();
+  const joining = { 'cluster.join': first.settings['cluster.listen'], 'http.public_url': first.url };
+  await Node.start({ ...joining, 'node.name': 'node-2' });
+  const states = async () => (await first.api('GET /admin/cluster')).nodes.map(({ state }) => state).join();
+  await until('both nodes are members', async () => (await states()) === 'member,member');
+  const browser = await launch();
+  context.after(() => browser.close());
+  const visitor = await Visitor.signIn(browser, first);
+  const { dialog } = visitor;
+  await visitor.open('default/cluster');
+
+  await visitor.button('Remove', visitor.row('node-2')).click();
+  await visitor.button('Remove', dialog).click();
+  await visitor.see('Fewer than two other working nodes would remain.');
+  await visitor.check('forced removal', /status of 400/);
+  assert.equal(await states(), 'member,member');
+
+  await visitor.fill(dialog, { 'to confirm': 'node-2' });
+  await visitor.button('Remove anyway', dialog).click();
+  await until('the node has left', async () => (await states()) === 'member');
 });

@@ -8,13 +8,15 @@ use futures::future::try_join_all;
 use janua_actors::error::RequestError;
 use janua_actors::settings::Settings;
 use janua_base::error::StorageError;
-use janua_base::ids::{TenantId, TenantNumber};
+use janua_base::ids::{ShardId, TenantId, TenantNumber};
 use janua_base::search::searchable;
+use janua_base::timestamp::Timestamp;
 use janua_state::cluster::tenant_registry::TenantRegistryEntry;
+use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::view::View;
 use janua_state::identity::statistics::Totals;
-use janua_state::identity::tenants::Tenant;
+use janua_state::identity::tenants::{LostTenant, Tenant};
 use janua_state::space::TenantStorage;
 
 use super::{TenantInfo, Tenants};
@@ -29,6 +31,22 @@ pub struct TenantFilter {
     pub search: Option<String>,
     /// The tenants that the caller may see; `None` for all.
     pub only: Option<Vec<(TenantId, TenantNumber)>>,
+}
+
+/// A tenant in the list.
+pub enum ListedTenant {
+    Active(Box<TenantInfo>),
+    Lost(LostTenantInfo),
+}
+
+/// A tenant of which only the registry's entry remains.
+pub struct LostTenantInfo {
+    pub entry: TenantRegistryEntry,
+    /// Time of the recovery that has not found its records.
+    pub since: Timestamp,
+    pub shard: ShardId,
+    /// The settings of the deployment.
+    pub settings: Box<Settings>,
 }
 
 impl TenantFilter {
@@ -67,7 +85,7 @@ impl Tenants<'_> {
         self,
         filter: TenantFilter,
         request: &PageRequest,
-    ) -> Result<Page<TenantInfo>, RequestError> {
+    ) -> Result<Page<ListedTenant>, RequestError> {
         let node = self.runtime.node();
         let records = node.shards.of(TenantNumber::CLUSTER).read().await?;
         let page = filter.page(&View::new(&records, TenantNumber::CLUSTER), request)?;
@@ -77,7 +95,11 @@ impl Tenants<'_> {
         for entries in page.items.chunks(READ_AT_ONCE) {
             let reads: Vec<_> =
                 entries.iter().map(|entry| self.read_tenant(entry.number)).collect();
-            for (tenant, totals, storage) in try_join_all(reads).await?.into_iter().flatten() {
+            for (entry, found) in entries.iter().zip(try_join_all(reads).await?) {
+                let Some((tenant, totals, storage)) = found else {
+                    items.extend(self.lost_entry(entry.clone()).await?.map(ListedTenant::Lost));
+                    continue;
+                };
                 let settings = match merged.get(&tenant.settings) {
                     Some(known) => known.clone(),
                     None => Arc::new(node.defaults.with(&tenant.settings)?),
@@ -85,10 +107,39 @@ impl Tenants<'_> {
                 merged.insert(tenant.settings.clone(), settings.clone());
                 let shard = node.shards.shard_of(tenant.number);
                 let (users, managed_by) = (totals.users, Default::default());
-                items.push(TenantInfo { tenant, settings, users, storage, shard, managed_by });
+                let info = TenantInfo { tenant, settings, users, storage, shard, managed_by };
+                items.push(ListedTenant::Active(Box::new(info)));
             }
         }
         Ok(Page { items, total: page.total, next: page.next })
+    }
+
+    /// Returns the lost tenant with this id or slug.
+    pub async fn lost(self, name: &TenantId) -> Result<LostTenantInfo, RequestError> {
+        let entry = self.runtime.find_in_cluster(|registry| {
+            let (number, all) =
+                (registry.tenant_number_by_name(name)?, registry.list::<TenantRegistryEntry>(())?);
+            Ok(all.into_iter().find(|entry| Some(entry.number) == number))
+        });
+        let entry = entry.await?.ok_or(Rejection::NotFound)?;
+        Ok(self.lost_entry(entry).await?.ok_or(Rejection::NotFound)?)
+    }
+
+    async fn lost_entry(
+        self,
+        entry: TenantRegistryEntry,
+    ) -> Result<Option<LostTenantInfo>, RequestError> {
+        let node = self.runtime.node();
+        let shard = node.shards.of(entry.number);
+        let mark =
+            node.get_in_shard::<LostTenant>(shard, TenantNumber::CLUSTER, entry.number).await?;
+        let settings = Box::new(node.defaults.clone());
+        Ok(mark.map(|mark| LostTenantInfo {
+            entry,
+            since: mark.since,
+            shard: shard.id(),
+            settings,
+        }))
     }
 
     /// Reads a tenant from the leader of its shard; `None` if it was deleted in the meantime.

@@ -15,7 +15,7 @@ use janua_base::url_source::UrlSource;
 use serde_json::Value;
 
 pub use self::configuration::{TenantChanges, TenantConfiguration, TenantInfo};
-pub use self::list::TenantFilter;
+pub use self::list::{ListedTenant, LostTenantInfo, TenantFilter};
 pub use self::reset::ResetReport;
 pub use self::tenant_registry::{CreatedTenant, NewTenant};
 pub use self::texts::{LanguageTexts, TenantTexts};

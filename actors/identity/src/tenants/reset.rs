@@ -1,26 +1,18 @@
-//! Reset of a cluster after a restore, and of the operator token.
-//!
-//! Invariant: the state of a restored cluster is older than the state that it replaces. Sessions,
-//! one-time tokens and signing keys may have ended since, so none remains valid. Every session
-//! ends, every one-time token is revoked, and no earlier key signs or verifies.
+//! Reset of a stopped cluster after a restore or a recovery, and of the operator token.
 
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_actors::tenant::TenantRef;
+use janua_actors::recovery;
 use janua_actors::tenant::erasure::erase;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
+use janua_state::cluster::recovery::BeginReset;
 use janua_state::cluster::tenant_registry::{IncompleteTenant, RemoveIncomplete, Unpublish};
 use janua_state::cluster::{PauseDeliveries, ResetClusterId, ResetOperator};
-use janua_state::frame::command::Rejection;
 use janua_state::frame::view::View;
-use janua_state::identity::sessions::{EndAll, EndReason};
-use janua_state::identity::tenants::{Cause, ResetTenantKeys};
+use janua_state::identity::tenants::{Cause, LostTenant};
 
 use super::Tenants;
-
-/// Maximum number of sessions that one command ends.
-const AT_ONCE: u32 = 500;
 
 /// Report of a cluster reset.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -45,19 +37,21 @@ impl Tenants<'_> {
         }
         let cluster = self.runtime.node().clock.random();
         self.runtime.cluster(&Context::system(), &ResetClusterId { id: cluster }).await?;
-        let removed = self.remove_incomplete_tenants().await?;
-        let records = self.runtime.node().shards.of(TenantNumber::CLUSTER).read().await?;
-        let known = View::new(&records, TenantNumber::CLUSTER).tenant_registry()?;
-        let mut report = ResetReport { cluster, removed, ..ResetReport::default() };
-        for (_, number) in known {
-            let tenant = self.runtime.tenant(number).await?.ok_or(Rejection::NotFound)?;
-            report.ended += end_all_access(&tenant).await?;
-            restart(&tenant, cause).await?;
-            report.tenants += 1;
+        let (node, mut report) =
+            (self.runtime.node(), ResetReport { cluster, ..ResetReport::default() });
+        let (first, count) =
+            (node.shards.of(TenantNumber::CLUSTER), node.shards.iter().len() as u16);
+        for shard in node.shards.iter() {
+            let begin = BeginReset::new(cause, &first.follow()?, shard.id(), count)?;
+            node.propose_to_shard(shard, &begin).await?;
+            report.ended += recovery::reset_tenants(node, shard).await?;
         }
-        let console = self.runtime.cluster_tenant().await?;
-        report.ended += end_all_access(&console).await?;
-        restart(&console, cause).await?;
+        recovery::rebuild_registry(node).await?;
+        if cause == Cause::Restored {
+            report.removed = self.remove_incomplete_tenants().await?;
+        }
+        report.tenants =
+            View::new(&first.read().await?, TenantNumber::CLUSTER).tenant_count()? as usize;
         Ok(report)
     }
 
@@ -99,7 +93,8 @@ impl Tenants<'_> {
 
     async fn is_in_its_shard(self, number: TenantNumber) -> Result<bool, RequestError> {
         let records = self.runtime.node().shards.of(number).read().await?;
-        Ok(View::new(&records, number).tenant()?.is_some())
+        let is_lost = View::new(&records, TenantNumber::CLUSTER).contains::<LostTenant>(number)?;
+        Ok(is_lost || View::new(&records, number).tenant()?.is_some())
     }
 
     async fn unpublish(self, id: &TenantId) -> Result<(), RequestError> {
@@ -120,22 +115,4 @@ impl Tenants<'_> {
         }
         Ok(numbers)
     }
-}
-
-/// Ends every session and revokes every one-time token. Returns their number.
-async fn end_all_access(tenant: &TenantRef) -> Result<u64, RequestError> {
-    let mut ended = 0;
-    loop {
-        let all = EndAll { reason: EndReason::Restored, max: AT_ONCE };
-        match tenant.propose(&Context::system(), all).await? {
-            0 => return Ok(ended),
-            some => ended += u64::from(some),
-        }
-    }
-}
-
-async fn restart(tenant: &TenantRef, cause: Cause) -> Result<(), RequestError> {
-    let cached = tenant.cached().await?;
-    let key = tenant.new_signing_key(&cached).await?;
-    tenant.propose(&Context::system(), ResetTenantKeys { key, cause }).await
 }

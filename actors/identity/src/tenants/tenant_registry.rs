@@ -17,7 +17,7 @@ use janua_actors::tokens;
 use janua_base::encryption::Key;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
-use janua_state::cluster::tenant_registry::{Publish, Reserve, Unpublish};
+use janua_state::cluster::tenant_registry::{Publish, Reserve, TenantRegistryEntry, Unpublish};
 use janua_state::frame::command::{EncodedCommand, Rejection};
 use janua_state::frame::view::View;
 use janua_state::identity::api_keys::ApiKeyKind;
@@ -25,7 +25,7 @@ use janua_state::identity::tenants::{Create, Tenant};
 use serde_json::Value;
 use zeroize::Zeroizing;
 
-use super::{Tenants, merge_settings};
+use super::{LostTenantInfo, Tenants, merge_settings};
 
 /// Tenant to create.
 #[derive(Debug, Clone)]
@@ -218,8 +218,25 @@ impl Tenants<'_> {
     /// continues in the background.
     pub async fn delete(self, context: &Context, tenant: &TenantRef) -> Result<(), RequestError> {
         let Tenant { id, slug, .. } = tenant.record().await?;
-        self.runtime.cluster(&context.for_step(), &Unpublish { id, slug }).await?;
-        let number = tenant.number();
+        self.unpublish_and_erase(context, Unpublish { id, slug }).await
+    }
+
+    /// Deletes a lost tenant, which frees its id and slug.
+    pub async fn delete_lost(
+        self,
+        context: &Context,
+        tenant: LostTenantInfo,
+    ) -> Result<(), RequestError> {
+        let TenantRegistryEntry { id, slug, .. } = tenant.entry;
+        self.unpublish_and_erase(context, Unpublish { id, slug }).await
+    }
+
+    async fn unpublish_and_erase(
+        self,
+        context: &Context,
+        unpublish: Unpublish,
+    ) -> Result<(), RequestError> {
+        let number = self.runtime.cluster(&context.for_step(), &unpublish).await?;
         self.runtime.forget_tenant(number);
         let is_erased = erase_part(self.runtime.node(), number).await?;
         self.runtime.forget_tenant(number);

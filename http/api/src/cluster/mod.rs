@@ -7,6 +7,7 @@ mod status;
 use std::fmt::Display;
 use std::time::Duration;
 
+use garde::Validate;
 use janua_actors::error::RequestError;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
@@ -14,9 +15,12 @@ use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Detail, Error};
 use janua_http::openapi::Tag;
 use janua_http::request::input::{Empty, Json};
+use janua_http::request::query::Query;
 use janua_http::response::output::{Data, Done};
-use janua_state::cluster::{Maintenance, SetPlacement};
+use janua_state::cluster::{Drain, Maintenance, SetPlacement};
 use janua_state::frame::command::Rejection;
+use serde::Deserialize;
+use utoipa::ToSchema;
 
 use self::placement::ChangeClusterRequest;
 use self::status::Cluster;
@@ -44,11 +48,14 @@ fn endpoints() -> Vec<Endpoint> {
         get("/health/cluster", Access::Service, Limit::Free, monitoring::local_view)
             .describes("The nodes that this node reaches, and the shards without a quorum"),
         patch("/admin/cluster", Access::Operator, Limit::Api, change).describes(
-            "Set replicas, leader zones or read replicas; shards move in the background",
+            "Set replicas, leader zones, read replicas or the time before a repair; shards move in the background",
         ),
         delete("/admin/cluster/nodes/{id}", Access::Operator, Limit::Api, remove)
             .describes("Move all replicas away from a node and remove it from the cluster")
             .errors(&[Code::ResourceNotFound, Code::ValidationError]),
+        delete("/admin/cluster/nodes/{id}/removal", Access::Operator, Limit::Api, cancel_removal)
+            .describes("Cancel the removal of a node; it receives replicas again")
+            .errors(&[Code::ResourceNotFound]),
         post("/admin/cluster/rebalance", Access::Operator, Limit::Api, rebalance)
             .describes("Move the leadership of all shards to their preferred nodes now"),
         post("/admin/cluster/time", Access::Operator, Limit::Api, set_time)
@@ -81,14 +88,37 @@ async fn change(
     Ok(Data(Cluster::of(&status, call.app.runtime()?.deliveries_paused_since())))
 }
 
-async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
-    match call.app.runtime()?.drain_node(&call.context(), call.parameter("id")?).await {
+/// Options of the removal of a node.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(default)]
+pub struct RemovalQuery {
+    /// Removes a working node although fewer than two working copies of the data remain.
+    #[garde(skip)]
+    force: bool,
+}
+
+async fn remove(call: Call, Query(query): Query<RemovalQuery>) -> Result<Done, Error> {
+    let mut drain = Drain { node: call.parameter("id")?, working: Vec::new() };
+    if !query.force {
+        drain.working = call.app.membership()?.status().await.map_err(unavailable)?.working;
+    }
+    match call.app.runtime()?.drain_node(&call.context(), &drain).await {
+        Err(RequestError::Rejected(Rejection::PreconditionFailed, _)) => {
+            let problem = "is required, because fewer than two working copies of the data would remain: first start or \
+                add another node, or run `janua cluster remove NODE --force`";
+            Err(Error::invalid(vec![Detail::new("force", problem)]))
+        }
         Ok(()) => Ok(Done("The node is being drained")),
         Err(RequestError::Rejected(Rejection::Stale, _)) => {
             Err(Error::invalid(vec![Detail::new("id", "must not be the last node")]))
         }
         Err(error) => Err(error.into()),
     }
+}
+
+async fn cancel_removal(call: Call, _: Empty) -> Result<Done, Error> {
+    call.app.runtime()?.cancel_drain(&call.context(), call.parameter("id")?).await?;
+    Ok(Done("The node stays in the cluster"))
 }
 
 async fn rebalance(call: Call, _: Empty) -> Result<Done, Error> {

@@ -22,7 +22,7 @@ pub struct ClusterView {
     node: u64,
     /// Nodes of the cluster, as the answering node observes them.
     nodes: Vec<ObservedNode>,
-    /// Shards of which the node reaches no majority of voters.
+    /// Shards of which the node reaches no majority of voters, or that have had no leader for 15 seconds.
     #[schema(example = json!([0]))]
     shards_without_quorum: Vec<u16>,
 }

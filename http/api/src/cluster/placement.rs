@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use garde::Validate;
+use janua_http::request::json;
 use janua_state::cluster::{REPLICAS, ReadReplicas, SetPlacement};
 use serde::Deserialize;
 use serde_json::Value;
@@ -14,7 +15,7 @@ const ALL: &str = "all";
 
 /// Changes to the cluster. A field that is absent keeps its value.
 #[derive(Deserialize, Validate, ToSchema)]
-#[serde(rename_all = "camelCase")]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ChangeClusterRequest {
     #[garde(inner(custom(check_replicas)))]
     #[schema(schema_with = replicas_schema)]
@@ -27,17 +28,23 @@ pub struct ChangeClusterRequest {
     #[garde(inner(custom(check_read_replicas)))]
     #[schema(schema_with = read_replicas_schema)]
     read_replicas: Option<Value>,
+    /// Seconds after which other nodes receive the replicas of an unreachable node; `null` for never.
+    #[serde(default, deserialize_with = "json::nullable")]
+    #[garde(inner(inner(range(min = 1))))]
+    #[schema(example = 600, value_type = Option<u32>, minimum = 1, maximum = 4294967295_u32)]
+    repair_after: Option<Option<u32>>,
 }
 
 impl From<ChangeClusterRequest> for SetPlacement {
     fn from(request: ChangeClusterRequest) -> Self {
-        let ChangeClusterRequest { replicas, mut leader_zones, read_replicas } = request;
+        let ChangeClusterRequest { replicas, mut leader_zones, read_replicas, repair_after } =
+            request;
         if let Some(zones) = &mut leader_zones {
             let mut seen = BTreeSet::new();
             zones.retain(|zone| seen.insert(zone.clone()));
         }
         let read_replicas = read_replicas.as_ref().and_then(parse_read_replicas);
-        Self { replicas, leader_zones, read_replicas, is_initial: false }
+        Self { replicas, leader_zones, read_replicas, repair_after, is_initial: false }
     }
 }
 

@@ -34,6 +34,9 @@ pub struct Cluster {
     leader_zones: Vec<String>,
     #[schema(schema_with = read_replicas_schema)]
     read_replicas: Value,
+    /// Seconds after which other nodes receive the replicas of an unreachable node; `null` for never.
+    #[schema(example = 600)]
+    repair_after: Option<u32>,
     /// True if all replicas and leaders are on their planned nodes.
     balanced: bool,
     /// Verdict about the cluster. It is `degraded` if a node has failed or is behind, and
@@ -322,6 +325,7 @@ impl Cluster {
             replicas: status.placement.replicas.map_or(1, usize::from),
             leader_zones: status.placement.leader_zones.clone(),
             read_replicas: read_replicas_json(status.placement.read_replicas),
+            repair_after: status.placement.repair_after,
             balanced: status.is_balanced,
             health: match status.health {
                 Health::Healthy => ClusterHealth::Healthy,

@@ -10,9 +10,11 @@ use std::sync::Arc;
 use garde::Validate;
 use http::header::{CACHE_CONTROL, IF_MATCH, VARY};
 use http::{HeaderValue, StatusCode};
+use janua_actors::error::RequestError;
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{TenantId, TenantNumber};
+use janua_base::space::SpaceState;
 use janua_base::timestamp::Timestamp;
 use janua_http::browser::cors;
 use janua_http::call::Call;
@@ -28,7 +30,8 @@ use janua_http::response::pagination::{Filtered, ListId, PageInfo};
 use janua_http::response::serialize;
 use janua_http::types::fields::{self, FieldValue, RequiredName, Slug, string};
 use janua_identity::tenants::{
-    NewTenant, TenantChanges, TenantConfiguration, TenantFilter, TenantInfo, Tenants,
+    ListedTenant, LostTenantInfo, NewTenant, TenantChanges, TenantConfiguration, TenantFilter,
+    TenantInfo, Tenants,
 };
 use janua_state::frame::administrator::Role;
 use janua_state::space::MAX_QUOTA;
@@ -109,8 +112,11 @@ async fn jwks_of(call: Call, _: Empty) -> Result<Raw, Error> {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Tagged<Tenant>, Error> {
-    let info = TenantConfiguration::of(&addressed(&call).await?).info().await?;
-    Ok(Tagged(info.etag(), info.into()))
+    let tenant: Tenant = match lost(&call).await? {
+        Some(lost) => ListedTenant::Lost(lost).into(),
+        None => TenantConfiguration::of(&addressed(&call).await?).info().await?.into(),
+    };
+    Ok(Tagged(tenant.etag.clone(), tenant))
 }
 
 async fn list(
@@ -159,7 +165,11 @@ async fn create(
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
-    Tenants::of(call.app.runtime()?).delete(&call.context(), &addressed(&call).await?).await?;
+    let tenants = Tenants::of(call.app.runtime()?);
+    match lost(&call).await? {
+        Some(lost) => tenants.delete_lost(&call.context(), lost).await?,
+        None => tenants.delete(&call.context(), &addressed(&call).await?).await?,
+    }
     Ok(Done("Tenant deleted successfully"))
 }
 
@@ -186,6 +196,15 @@ async fn revoke_signing_keys(call: Call, _: Empty) -> Result<Data<SigningKey>, E
 /// Returns the tenant whose id or slug is in the path.
 async fn addressed(call: &Call) -> Result<TenantRef, Error> {
     call.app.tenant(&call.parameter("tenantId")?).await
+}
+
+/// Returns the tenant in the path, if it is lost.
+async fn lost(call: &Call) -> Result<Option<LostTenantInfo>, Error> {
+    let (runtime, name) = (call.app.runtime()?, call.parameter("tenantId")?);
+    match runtime.tenant_by_id(&name).await {
+        Err(RequestError::TenantLost) => Ok(Some(Tenants::of(runtime).lost(&name).await?)),
+        _ => Ok(None),
+    }
 }
 
 /// Cache lifetime of the signing keys. A new key is published when it begins to sign. A verifier
@@ -301,7 +320,9 @@ pub struct Tenant {
     slug: String,
     #[schema(schema_with = tenant_settings::complete)]
     settings: Settings,
-    /// Time at which the tenant was created.
+    /// `lost` if a recovery has found none of its data. Its requests then receive 503.
+    status: TenantStatus,
+    /// Time at which the tenant was created; for a lost one, the time of the recovery.
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
@@ -329,6 +350,40 @@ pub struct Tenant {
     managed_by: BTreeMap<String, String>,
 }
 
+/// Status of a tenant.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum TenantStatus {
+    /// The tenant serves requests.
+    Active,
+    /// Only its id, slug and name remain.
+    Lost,
+}
+
+impl From<ListedTenant> for Tenant {
+    fn from(listed: ListedTenant) -> Self {
+        let LostTenantInfo { entry, since, shard, settings } = match listed {
+            ListedTenant::Active(info) => return (*info).into(),
+            ListedTenant::Lost(lost) => lost,
+        };
+        Self {
+            etag: format!("\"{}.lost\"", entry.number),
+            id: entry.id.to_string(),
+            name: entry.name,
+            slug: entry.slug,
+            settings: *settings,
+            status: TenantStatus::Lost,
+            created_at: since,
+            users: 0,
+            storage_used: 0,
+            storage_quota: None,
+            storage_state: SpaceState::Normal.name(),
+            shard: shard.0,
+            managed_by: BTreeMap::new(),
+        }
+    }
+}
+
 impl From<TenantInfo> for Tenant {
     fn from(info: TenantInfo) -> Self {
         Self {
@@ -337,6 +392,7 @@ impl From<TenantInfo> for Tenant {
             name: info.tenant.name,
             slug: info.tenant.slug,
             settings: Arc::unwrap_or_clone(info.settings),
+            status: TenantStatus::Active,
             created_at: info.tenant.created,
             users: info.users,
             storage_used: info.storage.used,

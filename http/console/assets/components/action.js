@@ -110,6 +110,11 @@ function ActionDialog({ latest }) {
 /** @param {{ action: Action, onCancel?: () => void }} props */
 function FormDialog({ action, onCancel = closeDialog }) {
   const [outcome, setOutcome] = useState(/** @type {{ result: any, content: Markup } | undefined} */ (undefined));
+  const [alternative, setAlternative] = useState(/** @type {Action | undefined} */ (undefined));
+  if (alternative) return html`<${FormDialog} action=${alternative} onCancel=${onCancel} />`;
+
+  /** @param {import('../lib/api.js').ApiError} error */
+  const onFailure = (error) => setAlternative(action.alternative?.(error));
 
   /** @param {any} result */
   function finish(result) {
@@ -132,7 +137,7 @@ function FormDialog({ action, onCancel = closeDialog }) {
           ? html`
             <div class="stack" role="status">${outcome.content}</div>
             <footer><button ref=${focus} onClick=${close}>${t('Done')}</button></footer>`
-          : html`<${Form} action=${action} onDone=${onDone} onCancel=${onCancel} />`
+          : html`<${Form} action=${action} onDone=${onDone} onFailure=${onFailure} onCancel=${onCancel} />`
       }
     <//>`;
 }

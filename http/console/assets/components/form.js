@@ -39,8 +39,9 @@ import { Failure } from './states.js';
  * Keeps the input of a form and submits it.
  * @param {Action} action
  * @param {(result: any, values: Values) => void} [onDone]
+ * @param {(error: ApiError) => void} [onFailure]
  */
-function useForm(action, onDone) {
+function useForm(action, onDone, onFailure) {
   const id = actionId(action);
   const [draft] = useState(() => findDraft(id, session.administrator?.id));
   const [edits, setEdits] = useState(draft?.edits ?? {});
@@ -78,6 +79,7 @@ function useForm(action, onDone) {
         await refresh();
       }
       setError(failure);
+      onFailure?.(failure);
     } finally {
       setBusy(false);
     }
@@ -102,13 +104,14 @@ function isAbout(detail, { name }) {
  * @param {object} props
  * @param {Action} props.action
  * @param {(result: any, values: Values) => void} [props.onDone]
+ * @param {(error: ApiError) => void} [props.onFailure]
  * @param {() => void} [props.onCancel] adds the button "Cancel"
  * @param {(values: Values) => void} [props.onChange]
  * @param {Markup} [props.children] content above the fields
  */
-export function Form({ action, onDone, onCancel, onChange, children }) {
+export function Form({ action, onDone, onFailure, onCancel, onChange, children }) {
   useStore(outage);
-  const { shown, values, submitted, error, isBusy, isChanged, edit, submit } = useForm(action, onDone);
+  const { shown, values, submitted, error, isBusy, isChanged, edit, submit } = useForm(action, onDone, onFailure);
   const [typed, setTyped] = useState('');
   const element = useRef(/** @type {HTMLFormElement | null} */ (null));
   const obstacle = obstacleOf(action);

@@ -163,7 +163,9 @@ export function useApplicationMatches(text) {
 export function useTenantMatches(text) {
   const search = { search: text, limit: LIMIT };
   const query = useQuery(text === undefined ? undefined : request('GET /admin/tenants', { query: search }));
-  const matches = query.data?.tenants.map(({ id, name, slug }) => ({ id, name, detail: slug, href: tenantLink(id) }));
+  const matches = query.data?.tenants
+    .filter(({ status }) => status !== 'lost')
+    .map(({ id, name, slug }) => ({ id, name, detail: slug, href: tenantLink(id) }));
   return { label: t('Tenants'), icon: 'layers', query, matches };
 }
 

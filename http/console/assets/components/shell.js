@@ -193,10 +193,12 @@ export function OutageBanner({ hasData }) {
   const current = useStore(outage);
   if (!current) return null;
   const guide = html`<${ExternalLink} href=${RECOVERY_GUIDE} kind="plain small">${t('Recovery guide')}<//>`;
+  const command = html`<code>janua cluster recover</code>`;
   return html`
     <div class="outage">
       <${Notice} tone="bad" action=${guide}>
         <p role="alert"><strong>${describeOutage(current)}</strong></p>
+        ${Boolean(current.unreachable?.length) && html`<p>${fill(t('If these nodes are lost for good, run {command} on a remaining, running node.'), { command })}</p>`}
         <p>
           ${hasData && fill(t('Actions are disabled. The data below was loaded {time}.'), { time: time(loadedAt.value) })}
           ${' '}${t('This page recovers by itself.')}

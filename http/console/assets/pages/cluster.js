@@ -162,7 +162,8 @@ function Nodes({ cluster }) {
         {
           label: t('Actions'),
           isActions: true,
-          cell: (node) => cluster.nodes.length > 1 && rowActions(removeNode(node)),
+          cell: (node) =>
+            cluster.nodes.length > 1 && rowActions(node.state === 'draining' ? cancelRemoval(node) : removeNode(node)),
         },
       ])}
     <//>`;
@@ -187,7 +188,7 @@ function disk({ diskBytes, diskRoomBytes, diskState }) {
 
 /** @param {Api.ClusterNode} node */
 function removeNode({ id, name }) {
-  return action({
+  const removal = action({
     operation: 'DELETE /admin/cluster/nodes/{id}',
     path: { id },
     role: 'operator',
@@ -196,6 +197,34 @@ function removeNode({ id, name }) {
     isDestructive: true,
     description: t('Moves all replicas of {name} to the other nodes. Stop it after it has left the list.', { name }),
     success: t('{name} is leaving the cluster.', { name }),
+  });
+  const forced = action({
+    ...removal,
+    operation: 'DELETE /admin/cluster/nodes/{id}',
+    path: { id },
+    query: { force: true },
+    label: t('Remove anyway'),
+    title: t('Remove {name} anyway', { name }),
+    description: t(
+      'Fewer than two other working nodes would remain. One more failure could then stop the cluster and lose its data. Add or repair a node first, if you can.',
+    ),
+    confirmation: name,
+  });
+  return action({
+    ...removal,
+    alternative: ({ details }) => (details.some(({ field }) => field === 'force') ? forced : undefined),
+  });
+}
+
+/** @param {Api.ClusterNode} node */
+function cancelRemoval({ id, name }) {
+  return action({
+    operation: 'DELETE /admin/cluster/nodes/{id}/removal',
+    path: { id },
+    role: 'operator',
+    label: t('Cancel removal'),
+    description: t('Keeps {name} in the cluster. It receives replicas again.', { name }),
+    success: t('{name} stays in the cluster.', { name }),
   });
 }
 
@@ -260,11 +289,20 @@ function Shards({ cluster }) {
       },
       { name: 'readReplicas', label: t('Read replicas'), hint: t('A number, or "all".') },
       { name: 'leaderZones', label: t('Leader zones'), type: 'lines', hint: t('One per line. Empty allows all.') },
+      {
+        name: 'repairAfter',
+        label: t('Repair after'),
+        type: 'seconds',
+        hint: t(
+          'If a node is unreachable for this long, other nodes with room receive its replicas. It stays a member. Empty means never.',
+        ),
+      },
     ],
-    body: ({ replicas = cluster.replicas, readReplicas, leaderZones }) => ({
+    body: ({ replicas = cluster.replicas, readReplicas, leaderZones, repairAfter }) => ({
       replicas: /** @type {1 | 3 | 5} */ (Number(replicas)),
       readReplicas: Number.isNaN(Number(readReplicas)) ? readReplicas : Number(readReplicas),
       leaderZones,
+      repairAfter,
     }),
     success: t('Replicas are moving.'),
   });

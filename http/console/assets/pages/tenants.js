@@ -11,6 +11,7 @@ import {
   SearchFilter,
   Secret,
   spaceTag,
+  status,
   subject,
   table,
   time,
@@ -32,10 +33,14 @@ import {
 
 /** @type {Column<ListedTenant>[]} */
 const COLUMNS = [
-  { label: t('Tenant'), cell: ({ id, name, slug }) => subject({ name, detail: slug, href: tenantLink(id) }) },
+  {
+    label: t('Tenant'),
+    cell: ({ id, name, slug, status }) =>
+      subject({ name, detail: slug, href: status === 'lost' ? undefined : tenantLink(id) }),
+  },
   { label: t('ID'), cell: ({ id }) => html`<${Id} value=${id} />` },
   { label: t('Users'), cell: (tenant) => formatNumber(tenant.users) },
-  { label: t('Storage'), cell: storage },
+  { label: t('Storage'), cell: (tenant) => (tenant.status === 'lost' ? status('bad', t('Lost')) : storage(tenant)) },
   { label: t('Shard'), cell: (tenant) => tenant.shard },
   { label: t('Created'), cell: (tenant) => time(tenant.createdAt) },
   { label: t('Actions'), isActions: true, cell: tenantActions },
@@ -84,25 +89,28 @@ function storage({ storageUsed, storageQuota, storageState }) {
 /** @param {ListedTenant} tenant */
 function tenantActions(tenant) {
   const { id: tenantId, name, users } = tenant;
+  const isLost = tenant.status === 'lost';
   return rowActions(
-    action({
-      operation: 'PATCH /admin/tenants/{tenantId}',
-      path: { tenantId },
-      role: 'operator',
-      label: t('Rename'),
-      current: tenant,
-      fields: [{ name: 'name', label: t('Name'), isRequired: true }],
-      success: (renamed) => t('Saved {name}.', { name: renamed.name }),
-    }),
-    action({
-      operation: 'PATCH /admin/tenants/{tenantId}',
-      path: { tenantId },
-      role: 'operator',
-      label: t('Set quota'),
-      current: tenant,
-      fields: [{ name: 'storageQuota', label: t('Storage quota in bytes'), type: 'number' }],
-      success: t('Saved {name}.', { name }),
-    }),
+    !isLost &&
+      action({
+        operation: 'PATCH /admin/tenants/{tenantId}',
+        path: { tenantId },
+        role: 'operator',
+        label: t('Rename'),
+        current: tenant,
+        fields: [{ name: 'name', label: t('Name'), isRequired: true }],
+        success: (renamed) => t('Saved {name}.', { name: renamed.name }),
+      }),
+    !isLost &&
+      action({
+        operation: 'PATCH /admin/tenants/{tenantId}',
+        path: { tenantId },
+        role: 'operator',
+        label: t('Set quota'),
+        current: tenant,
+        fields: [{ name: 'storageQuota', label: t('Storage quota in bytes'), type: 'number' }],
+        success: t('Saved {name}.', { name }),
+      }),
     action({
       operation: 'DELETE /admin/tenants/{tenantId}',
       path: { tenantId },
@@ -110,12 +118,14 @@ function tenantActions(tenant) {
       label: t('Delete'),
       title: t('Delete tenant'),
       isDestructive: true,
-      obstacle: tenantId === 'default' ? t('The default tenant cannot be deleted.') : undefined,
-      description: plural(
-        users,
-        'Erases {count} user, and all organizations, keys and events for good.',
-        'Erases {count} users, and all organizations, keys and events for good.',
-      ),
+      obstacle: tenantId === 'default' && !isLost ? t('The default tenant cannot be deleted.') : undefined,
+      description: isLost
+        ? t('A recovery found no data of this tenant. Deleting it frees its ID and its slug.')
+        : plural(
+            users,
+            'Erases {count} user, and all organizations, keys and events for good.',
+            'Erases {count} users, and all organizations, keys and events for good.',
+          ),
       confirmation: name,
       success: t('Deleted {name}.', { name }),
       next: tenantId === route.value.tenant ? () => tenantLink('default', 'tenants') : undefined,

@@ -1,5 +1,7 @@
 //! `janua cluster …`: status and administration of a running cluster.
 
+use std::num::NonZeroU32;
+
 use clap::Subcommand;
 use janua::serve::membership::{NO_SECRET, known_secrets};
 use janua::serve::wiring;
@@ -10,13 +12,13 @@ use serde_json::{Value, json};
 use crate::cli::Settings;
 use crate::cluster_health::{lost_quorum, verdict};
 use crate::failure::{Failure, failed};
-use crate::founding;
 use crate::offline::block_on;
 use crate::output::print_result;
 use crate::recover::{self, Recover};
 use crate::remote::Remote;
-use crate::removal;
+use crate::removal::Removal;
 use crate::table::{aligned, text};
+use crate::{founding, removal};
 
 /// `janua cluster …`
 #[derive(Debug, Subcommand)]
@@ -31,19 +33,7 @@ pub enum ClusterCommand {
         json: bool,
     },
     /// Move all replicas away from a node, and wait until it has left the cluster
-    Remove {
-        /// Id or name of the node
-        node: String,
-        /// Return at once; the node leaves in the background
-        #[arg(long)]
-        no_wait: bool,
-        /// The node to contact.
-        #[command(flatten)]
-        remote: Remote,
-        /// Print the response as JSON
-        #[arg(long)]
-        json: bool,
-    },
+    Remove(Removal),
     /// Move the leader of each shard to its preferred node now
     Rebalance {
         /// The node to contact.
@@ -70,6 +60,18 @@ pub enum ClusterCommand {
         /// A number, or `all` for one on every node
         #[arg(value_parser = parse_read_replicas)]
         count: Value,
+        /// The node to contact.
+        #[command(flatten)]
+        remote: Remote,
+        /// Print the response as JSON
+        #[arg(long)]
+        json: bool,
+    },
+    /// Set the time after which other nodes receive the replicas of an unreachable node
+    RepairAfter {
+        /// A number of seconds, or `never`
+        #[arg(value_parser = parse_repair_after)]
+        seconds: Value,
         /// The node to contact.
         #[command(flatten)]
         remote: Remote,
@@ -125,7 +127,7 @@ pub enum ClusterCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Create a new cluster from this stopped node, after a quorum is permanently lost
+    /// Continue without nodes that are lost for good, after shards have lost their quorum; run it on a remaining node
     Recover(Recover),
 }
 
@@ -136,9 +138,7 @@ pub fn run(command: &ClusterCommand) -> Result<(), Failure> {
         ClusterCommand::Resume { remote, json } => {
             print_message(&call(remote, Method::POST, "/admin/cluster/resume")?, *json)
         }
-        ClusterCommand::Remove { node, no_wait, remote, json } => {
-            removal::run(remote, node, !no_wait, *json)
-        }
+        ClusterCommand::Remove(command) => removal::run(command),
         ClusterCommand::Rebalance { remote, json } => {
             print_message(&call(remote, Method::POST, "/admin/cluster/rebalance")?, *json)
         }
@@ -148,6 +148,21 @@ pub fn run(command: &ClusterCommand) -> Result<(), Failure> {
         }
         ClusterCommand::ReadReplicas { count, remote, json } => {
             change_placement(remote, &json!({ "readReplicas": count }), *json)
+        }
+        ClusterCommand::RepairAfter { seconds, remote, json } => {
+            let status = send(
+                remote,
+                Method::PATCH,
+                "/admin/cluster",
+                Some(&json!({ "repairAfter": seconds })),
+            )?;
+            let text = match status["repairAfter"].as_u64() {
+                Some(seconds) => format!(
+                    "Other nodes receive the replicas of a node that is unreachable for {seconds} s\n"
+                ),
+                None => "An unreachable node keeps its replicas until it is removed\n".into(),
+            };
+            print_result(*json, &status, &text)
         }
         ClusterCommand::LeaderZones { zones, remote, json } => {
             change_placement(remote, &json!({ "leaderZones": zones }), *json)
@@ -166,6 +181,14 @@ fn parse_read_replicas(count: &str) -> Result<Value, &'static str> {
         Ok(number) => Ok(number.into()),
         Err(_) if count == "all" => Ok(count.into()),
         Err(_) => Err("must be a number or `all`"),
+    }
+}
+
+fn parse_repair_after(seconds: &str) -> Result<Value, &'static str> {
+    match seconds.parse::<NonZeroU32>() {
+        Ok(number) => Ok(number.get().into()),
+        Err(_) if seconds == "never" => Ok(Value::Null),
+        Err(_) => Err("must be a number of seconds from 1, or `never`"),
     }
 }
 

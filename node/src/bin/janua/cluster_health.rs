@@ -4,8 +4,8 @@ use janua_base::timestamp::Timestamp;
 use serde_json::Value;
 
 const RECOVERY: &str = "Start the unreachable nodes again; the cluster then recovers by itself.\n\
-    If they are lost for good, stop this node and run `janua cluster recover --data-dir DIR`.\n\
-    See \"Recovery from a lost quorum\" in docs/operations.md.\n";
+    If they are lost for good, run `janua cluster recover` on a remaining node, with its configuration.\n\
+    It reports what would be lost. See \"Recovery from a lost quorum\" in docs/operations/recovery.md.\n";
 
 /// Describes a response of `GET /admin/cluster` in one line, followed by its warnings.
 pub fn verdict(status: &Value, now: Timestamp) -> String {

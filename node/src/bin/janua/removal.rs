@@ -4,28 +4,60 @@ use std::collections::BTreeSet;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
+use clap::Args;
 use reqwest::Method;
 use serde_json::{Value, json};
 
 use crate::cluster::{call, node_id, print_message};
-use crate::failure::Failure;
+use crate::failure::{Failure, failed};
 use crate::offline::block_on;
 use crate::output::{print_error, print_result};
 use crate::remote::Remote;
 
 /// Interval at which the progress is checked.
 const CHECK: Duration = Duration::from_millis(500);
+/// Time within which every node has the start of the removal.
+const SETTLING: Duration = Duration::from_secs(10);
 /// Time for which the cluster may give no answer.
 const SILENCE: Duration = Duration::from_secs(60);
 
-/// Removes a node. Unless `waits` is `false`, it returns after the node has left, since a further node
-/// must not be stopped or removed earlier.
-pub fn run(remote: &Remote, node: &str, waits: bool, as_json: bool) -> Result<(), Failure> {
+/// `janua cluster remove`
+#[derive(Debug, Args)]
+pub struct Removal {
+    /// Id or name of the node
+    node: String,
+    /// Return at once; the node leaves in the background
+    #[arg(long)]
+    no_wait: bool,
+    /// Remove a working node although fewer than two working copies of the data remain
+    #[arg(long)]
+    force: bool,
+    /// End the removal of the node; it receives replicas again
+    #[arg(long, conflicts_with_all = ["force", "no_wait"])]
+    cancel: bool,
+    /// The node to contact.
+    #[command(flatten)]
+    remote: Remote,
+    /// Print the response as JSON
+    #[arg(long)]
+    json: bool,
+}
+
+/// Removes a node. By default it returns after the node has left, since a further node must not be stopped or removed
+/// earlier.
+pub fn run(command: &Removal) -> Result<(), Failure> {
+    let Removal { node, remote, .. } = command;
     let id = node_id(remote, node)?;
-    let response = call(remote, Method::DELETE, &format!("/admin/cluster/nodes/{id}"))?;
-    if !waits {
-        return print_message(&response, as_json);
+    let suffix = match command {
+        Removal { cancel: true, .. } => "/removal",
+        Removal { force: true, .. } => "?force=true",
+        _ => "",
+    };
+    let response = call(remote, Method::DELETE, &format!("/admin/cluster/nodes/{id}{suffix}"))?;
+    if command.no_wait || command.cancel {
+        return print_message(&response, command.json);
     }
+    let started = Instant::now();
     let (mut shown, mut answered) = (String::new(), Instant::now());
     loop {
         // A removed node cannot contact the cluster any more.
@@ -33,6 +65,10 @@ pub fn run(remote: &Remote, node: &str, waits: bool, as_json: bool) -> Result<()
             break;
         }
         let progress = match call(remote, Method::GET, "/admin/cluster") {
+            // The first status may come from a replica that lacks the removal.
+            Ok(status) if is_member(&status, id) && started.elapsed() > SETTLING => {
+                return Err(failed(format!("the removal of node {node} was cancelled")));
+            }
             Ok(status) => {
                 answered = Instant::now();
                 progress(&status, id)
@@ -48,7 +84,12 @@ pub fn run(remote: &Remote, node: &str, waits: bool, as_json: bool) -> Result<()
         sleep(CHECK);
     }
     let text = format!("Node {node} has left the cluster. Stop it now.\n");
-    print_result(as_json, &json!({ "event": "nodeRemoved", "node": id }), &text)
+    print_result(command.json, &json!({ "event": "nodeRemoved", "node": id }), &text)
+}
+
+fn is_member(status: &Value, node: u64) -> bool {
+    let mut nodes = status["nodes"].as_array().into_iter().flatten();
+    nodes.any(|known| known["id"] == node && known["state"] == "member")
 }
 
 /// Returns the remaining work, or `None` if the node has left.
@@ -67,7 +108,7 @@ fn progress(status: &Value, node: u64) -> Option<String> {
     let leaderless = shards.iter().filter(|shard| shard["leader"].is_null()).count();
     let is_absent = |other: &Value| other["id"] != node && other["reachable"] == false;
     let hint = if list(&status["nodes"]).iter().any(is_absent) {
-        "; if this lasts, start or remove the unreachable nodes"
+        "; if this lasts, start or remove the unreachable nodes, or end the removal with --cancel"
     } else {
         ""
     };

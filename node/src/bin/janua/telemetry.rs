@@ -53,7 +53,8 @@ const COUNTERS: &[(&str, &str)] = &[
         "Requests that a replica on this node answered instead of the leader",
     ),
     ("janua_storage_compactions_total", "Rewrites of the state without its deleted data"),
-    ("janua_storage_damage_total", "Damage that was found in the state"),
+    ("janua_storage_damage_total", "Damage that was found in the state or the log"),
+    ("janua_replicas_rebuilt_total", "Bad replicas that were deleted, to be sent again"),
     (
         "janua_storage_poisoned_total",
         "Failures of the disk after which nothing is acknowledged any more",
@@ -110,6 +111,9 @@ const GAUGES: &[(&str, &str)] = &[
     ("janua_mail_failing", "1 while the mail server accepts no mail, else 0"),
     ("janua_replicas_behind", "Replicas on this node that have not caught up with a leader"),
     ("janua_replicas_differing", "Replicas on this node whose digest differs on another node"),
+    ("janua_replicas_quarantined", "Bad replicas on this node that wait for their rebuild"),
+    ("janua_shards_recovering", "Recovered shards that this node leads, and that do not serve yet"),
+    ("janua_tenants_lost", "Tenants without data in the shards that this node leads"),
     (
         "janua_shard_lag_entries",
         "Log entries that the slowest replica lacks, as known by the leader",

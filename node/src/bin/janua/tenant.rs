@@ -19,6 +19,7 @@ const PATH: &str = "/admin/tenants";
 const COLUMNS: &[Column] = &[
     ("SLUG", |tenant| text(&tenant["slug"])),
     ("ID", |tenant| text(&tenant["id"])),
+    ("STATUS", |tenant| text(&tenant["status"])),
     ("USERS", |tenant| text(&tenant["users"])),
     ("BYTES", |tenant| text(&tenant["storageUsed"])),
     ("QUOTA", |tenant| text(&tenant["storageQuota"])),

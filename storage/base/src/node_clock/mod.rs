@@ -8,7 +8,7 @@
 //! Invariant: the time of a node never goes back once it is confirmed. If it is ahead, it runs at
 //! half speed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -55,6 +55,10 @@ struct State {
     agreed: Option<(i64, i64)>,
     /// True if the clocks of a quorum have reached the time of this node since its start.
     is_confirmed: bool,
+    /// True if the voters of some shard have confirmed the time.
+    is_confirmed_for_shard: bool,
+    /// Uptime at the first comparison.
+    first_compared: Option<i64>,
     /// True if the system clock differs from the clocks of a quorum.
     is_deviating: bool,
 }
@@ -76,6 +80,8 @@ impl NodeClock {
             others: BTreeMap::new(),
             agreed: None,
             is_confirmed: true,
+            is_confirmed_for_shard: false,
+            first_compared: None,
             is_deviating: false,
         };
         Arc::new(Self { system, uptime, state: Mutex::new(state) })
@@ -111,6 +117,7 @@ impl NodeClock {
         let (system, uptime) = self.read();
         let mut state = self.state.lock();
         state.nodes = nodes;
+        state.first_compared.get_or_insert(uptime);
         state.others.insert(node, (offset(theirs, uptime), uptime));
         state.others.retain(|_, (_, read)| uptime - *read < FRESH);
         let before = (state.is_confirmed, state.is_deviating);
@@ -151,6 +158,28 @@ impl NodeClock {
         self.state.lock().is_confirmed
     }
 
+    /// Confirms the time for one shard, if a majority of its voters has reached it. `others` are the voters beside
+    /// this node.
+    ///
+    /// Decision: the other nodes first have some time to connect. A majority of all nodes can still correct the time.
+    pub fn confirm_for_shard(&self, others: &BTreeSet<u64>) -> bool {
+        let (system, uptime) = self.read();
+        let mut state = self.state.lock();
+        let clocks = others.iter().filter_map(|node| state.others.get(node));
+        let clocks = clocks.filter(|(_, read)| uptime - read < FRESH).map(|(clock, _)| *clock);
+        let reached = clocks.chain([system]).filter(|clock| state.offset <= clock + TOLERANCE);
+        let is_confirmed = !others.is_empty()
+            && 2 * reached.count() > others.len() + 1
+            && state.first_compared.is_some_and(|first| uptime - first >= FRESH);
+        state.is_confirmed_for_shard |= is_confirmed;
+        is_confirmed
+    }
+
+    /// True if the time is confirmed for at least one shard.
+    pub fn is_confirmed_for_any(&self) -> bool {
+        self.state.lock().is_confirmed_for_any()
+    }
+
     /// Milliseconds by which the system clock is ahead of the node's time, if they differ.
     pub fn difference(&self) -> Option<i64> {
         let (system, uptime) = self.read();
@@ -168,6 +197,10 @@ impl NodeClock {
 }
 
 impl State {
+    fn is_confirmed_for_any(&self) -> bool {
+        self.is_confirmed || self.is_confirmed_for_shard
+    }
+
     /// Adjusts the time to the accepted clocks: forwards at once, backwards at half speed.
     fn correct(&mut self, system: i64, uptime: i64) {
         let is_accepted = self.accepts(system, uptime);
@@ -181,7 +214,7 @@ impl State {
             None if is_accepted => system,
             None => self.offset,
         };
-        if target >= self.offset || !self.is_confirmed {
+        if target >= self.offset || !self.is_confirmed_for_any() {
             self.offset = target;
             self.corrected = self.corrected.max(uptime);
         } else if uptime - self.corrected >= 2 {

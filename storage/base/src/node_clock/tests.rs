@@ -180,3 +180,19 @@ fn a_node_keeps_its_time_when_another_one_starts_with_an_earlier_one() {
     assert_eq!(machine.error(), 0);
     assert!(machine.clock.is_confirmed() && !machine.clock.is_deviating());
 }
+
+#[test]
+fn the_voters_of_a_shard_confirm_the_time_without_a_majority_of_all_nodes() {
+    let machine = Machine::new(0);
+    machine.clock.require_quorum();
+    let confirms = |others: [u64; 2]| machine.clock.confirm_for_shard(&others.into());
+    for is_due in [false, false, true] {
+        machine.pass(SECOND);
+        let right = machine.clock.now();
+        machine.clock.compare(2, right, 9);
+        machine.clock.compare(3, Timestamp::from_unix_ms(right.unix_ms() - 5_000), 9);
+        assert_eq!(confirms([2, 4]), is_due);
+    }
+    assert!(!confirms([3, 4]) && !confirms([4, 5]));
+    assert!(!machine.clock.is_confirmed() && machine.clock.is_confirmed_for_any());
+}

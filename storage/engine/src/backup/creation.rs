@@ -163,6 +163,7 @@ impl Shard {
     }
 
     fn applied(&self) -> Result<LogId, Unavailable> {
+        self.check_quarantine()?;
         let tree = self.core.tree().map_err(|error| Unavailable::new(error.to_string()))?;
         let applied = tree.meta().last_applied;
         applied.ok_or_else(|| Unavailable::new(format!("shard {} is empty", self.id())))

@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use janua_base::error::StorageError;
 use openraft::async_runtime::watch::WatchReceiver;
+use parking_lot::Mutex;
 use tokio::time::sleep;
 
 pub use self::schedule::Schedule;
@@ -37,9 +38,16 @@ pub struct Compactor {
     pub disk: Arc<dyn Disk>,
     /// Data directory.
     pub dir: PathBuf,
+    /// A damaged file of the log that no purge has removed yet.
+    pub damaged_file: Mutex<Option<PathBuf>>,
 }
 
 impl Shards {
+    /// Returns a damaged file of the log, until snapshots have replaced it.
+    pub fn damaged_log_file(&self) -> Option<PathBuf> {
+        self.compactor.damaged_file.lock().clone()
+    }
+
     /// Returns the size of the records in all replicas of this node.
     pub fn kept_bytes(&self) -> u64 {
         self.compactor.kept_bytes()
@@ -49,12 +57,15 @@ impl Shards {
 impl Compactor {
     /// Purges the log, and rewrites the database. A step fails if the disk has no room for its copy.
     pub async fn compact(self: &Arc<Self>) -> Result<(), StorageError> {
+        for shard in &self.shards {
+            shard.core.snapshots.remove_report(shard.id())?;
+        }
         self.purge_log().await?;
         self.rewrite_state().await
     }
 
     /// Replaces all applied entries by snapshots, and deletes their files.
-    async fn purge_log(&self) -> Result<(), StorageError> {
+    pub async fn purge_log(&self) -> Result<(), StorageError> {
         let ends = self.shards.iter().map(|shard| Ok(shard.core.tree()?.next_index()));
         let ends = ends.collect::<Result<Vec<_>, StorageError>>()?;
         // Writes of the log would wait behind one that finds no space.
@@ -103,7 +114,7 @@ impl Compactor {
     }
 
     /// Returns the size of the log's files. raft-engine counts a file that has ended early with its maximum size.
-    fn log_bytes(&self) -> u64 {
+    pub fn log_bytes(&self) -> u64 {
         let files = self.disk.list(&self.dir.join("log")).unwrap_or_default();
         files.iter().filter_map(|path| self.disk.open(path).ok()?.size().ok()).sum()
     }

@@ -9,9 +9,10 @@ use std::time::Duration;
 use janua_base::ids::ShardId;
 use serde::{Deserialize, Serialize};
 
-use super::Link;
 use super::digests::{DigestReports, PONGS_PER_REPORT};
 use super::probation::{Probations, ReportedProbation};
+use super::{Link, Peer};
+use crate::members::LOST;
 use crate::shard::Shard;
 
 /// Upper limit of the exchange time, so that one very slow node hides no failure for long.
@@ -22,6 +23,8 @@ const MAX_EXCHANGE_TIME: Duration = Duration::from_secs(1);
 pub struct Condition {
     /// Shard, term and applied position of each shard that the node serves as its leader.
     serves: Vec<(ShardId, u64, u64)>,
+    /// Connected nodes that serve a shard.
+    leaders: Vec<u64>,
     /// Shards whose replicas have caught up.
     caught_up: Vec<ShardId>,
     /// Round trips to the connected nodes.
@@ -43,7 +46,24 @@ pub(super) struct Conditions {
     pub probations: Probations,
 }
 
+impl Conditions {
+    fn leaders(&self) -> impl Iterator<Item = u64> {
+        self.reported.iter().filter(|(_, node)| !node.serves.is_empty()).map(|(id, _)| *id)
+    }
+}
+
 impl Link {
+    /// Returns a leader that a peer reaches, and that this node has lost for longer than a failover takes.
+    pub fn unreached_leader(&self) -> Option<u64> {
+        let leaders: BTreeSet<u64> = {
+            let conditions = self.conditions.lock();
+            conditions.reported.values().flat_map(|node| &node.leaders).copied().collect()
+        };
+        let peers = self.peers.lock();
+        let is_lost = |peer: &Arc<Peer>| peer.is_lost_for(LOST + peer.margin());
+        leaders.into_iter().find(|leader| peers.get(leader).is_some_and(is_lost))
+    }
+
     /// Checks whether a node is connected, and its replica of a shard has caught up.
     pub fn has_caught_up(&self, node: u64, shard: &Shard) -> bool {
         if node == self.node {
@@ -90,6 +110,7 @@ impl Link {
     pub(super) fn condition(&self, pong: u64) -> Box<Condition> {
         let mut condition = Box::new(self.speed());
         condition.probations = self.conditions.lock().probations.report();
+        condition.leaders = self.conditions.lock().leaders().collect();
         condition.digests = pong.is_multiple_of(PONGS_PER_REPORT).then(|| self.digests());
         for shard in self.all_shards().filter(|shard| shard.has_caught_up()) {
             condition.caught_up.push(shard.id());

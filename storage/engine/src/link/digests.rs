@@ -31,7 +31,7 @@ impl Link {
                 tree.comparison.lock().forget(node);
                 continue;
             };
-            let change = tree.comparison.lock().compare(node, *report);
+            let change = tree.comparison.lock().compare(node, report.clone());
             let Some(Verdict { position, differs }) = change else { continue };
             let shard = shard.id().0;
             if differs {

@@ -54,6 +54,9 @@ impl Link {
         if hello.cluster.zip(self.cluster()).is_some_and(|(theirs, ours)| theirs != ours) {
             return Err(Refusal::OtherCluster);
         }
+        if self.is_removed(hello.from) {
+            return Err(Refusal::Removed(hello.from));
+        }
         if hello.to != 0 && hello.to != self.node {
             return Err(Refusal::Other(format!(
                 "this address belongs to node {}, not to node {}",

@@ -67,12 +67,6 @@ async fn read_all(
                     pongs += 1;
                     answers.send(Incoming::Pong { time, condition }).await.map_err(gone)?;
                 }
-                Read::Understood(Outgoing::Request { id, request: Request::Transfer(_), .. })
-                    if !link.may_lead() =>
-                {
-                    let answer = Err("its clock or its disk does not allow it to lead".into());
-                    answers.send(link.answer(id, answer)).await.map_err(gone)?;
-                }
                 Read::Understood(Outgoing::Request { id, shard, request }) => {
                     // Futures are first polled in the order in which they are added here.
                     under_way.push(answer(link, link.shard(shard), id, request));
@@ -120,6 +114,9 @@ async fn handle(
             shard.pre_vote(running, link, request).await.map(Response::Vote)
         }
         Request::Transfer(request) => {
+            if !link.may_lead(shard) {
+                return Err("its clock or its disk does not allow it to lead".into());
+            }
             if shard.core.log.lacks_earlier_entries() {
                 return Err("it cannot lead: it lacks entries of its removed replica".into());
             }

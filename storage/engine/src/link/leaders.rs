@@ -1,6 +1,6 @@
 //! Leaders of the shards, as the nodes report them in their pings, and nodes that must not lead.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Weak;
 use std::sync::atomic::Ordering;
 
@@ -9,16 +9,29 @@ use tokio::sync::watch;
 
 use super::Link;
 use super::wire::Outgoing;
-use crate::members::LOST;
 use crate::shard::Shard;
 
 impl Link {
-    /// Checks whether the clock and the disk of this node allow it to lead groups of several nodes.
-    pub fn may_lead(&self) -> bool {
-        self.clock.is_confirmed()
-            && !self.clock.is_deviating()
+    /// Checks whether the clock and the disk of this node allow it to lead a shard beside other voters.
+    pub fn may_lead(&self, shard: &Shard) -> bool {
+        self.is_fit_to_lead() && (self.clock.is_confirmed() || self.confirm_clock(shard))
+    }
+
+    fn is_fit_to_lead(&self) -> bool {
+        !self.clock.is_deviating()
             && !self.is_stalled()
             && !self.is_out_of_space.load(Ordering::Relaxed)
+    }
+
+    /// Checks whether a quorum of the shard's voters has confirmed the clock since the start.
+    fn confirm_clock(&self, shard: &Shard) -> bool {
+        let confirms = |voters: &BTreeSet<u64>| {
+            self.clock.confirm_for_shard(&(voters - &BTreeSet::from([self.node])))
+        };
+        let is_confirmed =
+            shard.is_clock_confirmed.load(Ordering::Relaxed) || shard.voters().iter().any(confirms);
+        shard.is_clock_confirmed.fetch_or(is_confirmed, Ordering::Relaxed);
+        is_confirmed
     }
 
     /// Sets whether this node leaves the leadership to nodes with more disk space.
@@ -79,22 +92,6 @@ impl Link {
         self.leader_changes.subscribe()
     }
 
-    /// Returns the reason why this node cannot forward requests to the leader of a shard of which it
-    /// has no replica.
-    pub fn leader_problem(&self, shard: &Shard) -> Option<String> {
-        if shard.is_member() || self.peers.lock().is_empty() {
-            return None;
-        }
-        let id = shard.id();
-        let Some((_, leader)) = self.leader_of(id) else {
-            return Some(format!("no node reports that it leads shard {id}"));
-        };
-        let peer = self.peers.lock().get(&leader).cloned();
-        let is_lost = peer.is_none_or(|peer| peer.is_lost_for(LOST + peer.margin()));
-        (leader != self.node && is_lost)
-            .then(|| format!("node {leader}, the leader of shard {id}, cannot be reached"))
-    }
-
     /// Returns shard and term of each shard that this node leads.
     fn leads(&self) -> Vec<(u16, u64)> {
         let shards = self.shards.get().into_iter().flatten().filter_map(Weak::upgrade);
@@ -107,7 +104,8 @@ impl Link {
     }
 
     pub(super) fn ping(&self) -> Outgoing {
-        let leaving = self.is_leaving.load(Ordering::Relaxed) || !self.may_lead();
+        let may_lead = self.is_fit_to_lead() && self.clock.is_confirmed_for_any();
+        let leaving = self.is_stopping() || !may_lead;
         Outgoing::Ping { leaving, leads: self.leads(), writes: self.durable_writes() }
     }
 
@@ -115,11 +113,6 @@ impl Link {
         if leaving != self.is_leaving(node) {
             let mut all = self.leaving.write();
             _ = if leaving { all.insert(node) } else { all.remove(&node) };
-        }
-        for (shard, term) in leads {
-            if let Some(shard) = self.shard(*shard) {
-                shard.record_claim(*term);
-            }
         }
         let stale = |leaders: &BTreeMap<ShardId, (u64, u64)>| {
             leads.iter().any(|(shard, term)| leaders.get(&ShardId(*shard)) < Some(&(*term, node)))

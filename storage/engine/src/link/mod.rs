@@ -263,7 +263,7 @@ impl Link {
     /// Records the address of a node.
     pub fn learn(&self, node: u64, address: &str) {
         let known = self.addresses.read().get(&node).is_some_and(|known| known == address);
-        if !known && node != self.node && node != 0 {
+        if !known && node != self.node && node != 0 && !self.is_removed(node) {
             self.addresses.write().insert(node, address.to_owned());
             self.notice(node).notify_one();
         }
@@ -272,6 +272,12 @@ impl Link {
     /// Returns the connection to a node, and starts one if there is none.
     pub fn peer(self: &Arc<Self>, node: u64) -> Arc<Peer> {
         let mut peers = self.peers.lock();
+        if self.is_removed(node) {
+            // A group keeps a removed member until its leader has replaced it.
+            let peer = Peer::start(self, node);
+            peer.end();
+            return peer;
+        }
         peers.entry(node).or_insert_with(|| Peer::start(self, node)).clone()
     }
 
@@ -300,6 +306,16 @@ impl Link {
         }
         self.addresses.write().remove(&node);
         self.seen.forget(node);
+    }
+
+    /// Checks whether a node was removed from the cluster.
+    pub fn is_removed(&self, node: u64) -> bool {
+        self.removed.borrow().contains(&node)
+    }
+
+    /// Checks whether the cluster has other nodes.
+    pub(crate) fn has_peers(&self) -> bool {
+        !self.peers.lock().is_empty()
     }
 
     /// Returns once a node was removed from the cluster.
@@ -335,7 +351,7 @@ impl Link {
 
     /// Opens a connection to a node for one channel.
     pub async fn connect(&self, node: u64, channel: Channel) -> io::Result<Stream> {
-        let address = self.addresses.read().get(&node).cloned();
+        let address = self.addresses.read().get(&node).cloned().filter(|_| !self.is_removed(node));
         let address = address.ok_or_else(|| io::Error::other("its address is not known"))?;
         let hello = self.member_hello(node);
         let (stream, theirs) = connect(&self.identity(), &address, channel, hello).await?;

@@ -50,6 +50,8 @@ struct State {
     end_marked: bool,
     forgotten: bool,
     held: Option<LogId>,
+    /// A read has found a damaged entry.
+    has_damage: bool,
     recent: RecentEntries,
 }
 
@@ -101,11 +103,15 @@ impl ShardLog {
         }
         state.last = match last.filter(|last| purged.is_none_or(|purged| *last > purged)) {
             None => state.purged,
-            Some(last) => {
-                let entry = log.read(shard, last, last + 1)?.pop();
-                let missing = || StorageError::Damaged(format!("entry {last} of shard {shard}"));
-                Some(entry.ok_or_else(missing)?.log_id)
-            }
+            Some(last) => match log.read(shard, last, last + 1) {
+                Ok(mut entries) => {
+                    let missing =
+                        || StorageError::Damaged(format!("entry {last} of shard {shard}"));
+                    Some(entries.pop().ok_or_else(missing)?.log_id)
+                }
+                // A snapshot can replace a damaged entry that is committed.
+                Err(error) => Some(state.committed.filter(|id| id.index() == last).ok_or(error)?),
+            },
         };
         Ok(Self(Arc::new(Inner {
             log: log.clone(),
@@ -137,6 +143,16 @@ impl ShardLog {
     /// Returns the file to name when an entry is damaged.
     pub fn damaged_file(&self) -> PathBuf {
         self.0.log.damaged_file()
+    }
+
+    /// Checks whether Raft has read a damaged entry, which ends its instance.
+    pub fn has_damage(&self) -> bool {
+        self.0.state.lock().has_damage
+    }
+
+    /// Returns [`Self::has_damage`], and resets it.
+    pub fn take_damage(&self) -> bool {
+        std::mem::take(&mut self.0.state.lock().has_damage)
     }
 
     /// Returns the last purged entry.
@@ -299,7 +315,11 @@ impl RaftLogReader<Types> for ShardLog {
             Bound::Excluded(until) => *until,
             Bound::Unbounded => u64::MAX,
         };
-        self.entries(from, until).map_err(io::Error::other)
+        let entries = self.entries(from, until);
+        if let Err(StorageError::Damaged(_)) = entries {
+            self.0.state.lock().has_damage = true;
+        }
+        entries.map_err(io::Error::other)
     }
 
     async fn read_vote(&mut self) -> Result<Option<Vote>, io::Error> {

@@ -6,7 +6,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::files::{Disk, DiskFile, read_all};
+use crate::files::{Disk, DiskFile};
 
 /// Length of a batch's header: length and compression, then the offset of the footer.
 const HEAD: usize = 16;
@@ -29,23 +29,48 @@ pub fn batch_after(path: &Path, file: &dyn DiskFile, offset: u64) -> io::Result<
 
 /// Returns the first log file that does not decode to its end, for an error message.
 pub fn first_damaged(disk: &dyn Disk, dir: &Path) -> Option<PathBuf> {
-    let mut files = disk.list(dir).ok()?;
-    files.retain(|path| signature(path).is_some());
-    files.sort();
-    files.into_iter().find(|path| !is_whole(disk, path).unwrap_or(false))
+    let is_whole = |path: &Path| first_undecodable(path, &*disk.open(path)?).map(|at| at.is_none());
+    log_files(disk, dir).into_iter().find(|path| !is_whole(path).unwrap_or(false))
 }
 
-fn is_whole(disk: &dyn Disk, path: &Path) -> io::Result<bool> {
-    let Some(signature) = signature(path) else { return Ok(true) };
-    let bytes = read_all(disk, path)?.unwrap_or_default();
-    let mut at = FILE_HEAD as usize;
-    while at < bytes.len() {
-        if !is_batch(&bytes[at..], signature) {
-            return Ok(false);
+/// Returns a damaged file of a log that is in use. The newest file may end in a batch that is being written.
+pub fn find_damage(disk: &dyn Disk, dir: &Path) -> Option<PathBuf> {
+    let is_damaged = |path: &Path| {
+        let file = disk.open(path)?;
+        let Some(at) = first_undecodable(path, &*file)? else { return Ok(false) };
+        let is_complete = !is_newest(disk, path)? || batch_after(path, &*file, at)?.is_some();
+        io::Result::Ok(is_complete && first_undecodable(path, &*file)? == Some(at))
+    };
+    // A file may be deleted meanwhile.
+    log_files(disk, dir).into_iter().find(|path| is_damaged(path).unwrap_or(false))
+}
+
+fn log_files(disk: &dyn Disk, dir: &Path) -> Vec<PathBuf> {
+    let mut files = disk.list(dir).unwrap_or_default();
+    files.retain(|path| signature(path).is_some());
+    files.sort();
+    files
+}
+
+/// Returns the offset at which the intact batches of a file end, unless that is its end.
+fn first_undecodable(path: &Path, file: &dyn DiskFile) -> io::Result<Option<u64>> {
+    let Some(signature) = signature(path) else { return Ok(None) };
+    let (size, mut at, mut batch) = (file.size()?, FILE_HEAD, Vec::new());
+    while at < size {
+        let mut head = [0; HEAD];
+        file.read_at(at, &mut head)?;
+        let length = length(&head);
+        if length as u64 > size - at {
+            break;
         }
-        at += length(&bytes[at..]);
+        batch.resize(length, 0);
+        file.read_at(at, &mut batch)?;
+        if !is_batch(&batch, signature) {
+            break;
+        }
+        at += length as u64;
     }
-    Ok(at == bytes.len())
+    Ok((at != size).then_some(at))
 }
 
 /// Checks whether no file of the same kind has a higher number. All others were synced completely

@@ -201,7 +201,11 @@ impl Writer {
             if self.has_deletions.get() {
                 self.renew_copies();
             }
-            held_up = self.engine.purge_expired_files()?;
+            held_up = match self.engine.purge_expired_files() {
+                // The scrub replaces a damaged file, and a later call frees the others.
+                Err(raft_engine::Error::Corruption(_)) => Vec::new(),
+                purged => purged?,
+            };
             Ok(())
         });
         if freed.is_ok() {

@@ -19,8 +19,7 @@ use super::files::{Disk, DiskFile, put_in_place};
 use super::raft::{LogId, SnapshotMeta};
 use super::tree::Tree;
 use super::tree::digest::Digest;
-use crate::Logic;
-use crate::Timeline;
+use crate::{Logic, Timeline};
 
 /// Open snapshot file. The handle remains valid when a newer snapshot replaces the file.
 #[derive(Clone)]
@@ -265,6 +264,23 @@ impl Snapshots {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
             _ => self.disk.sync_dir(&self.dir),
         }
+    }
+
+    /// Keeps the snapshot of a bad replica under another name, if there is one.
+    pub fn keep_for_report(&self, shard: ShardId) {
+        drop(self.disk.rename(&self.path(shard), &self.report(shard)));
+    }
+
+    /// Removes the file of `keep_for_report`, if there is one.
+    pub fn remove_report(&self, shard: ShardId) -> io::Result<()> {
+        match self.disk.remove(&self.report(shard)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            removed => removed.and_then(|()| self.disk.sync_dir(&self.dir)),
+        }
+    }
+
+    fn report(&self, shard: ShardId) -> PathBuf {
+        self.path(shard).with_extension("report")
     }
 
     /// Removes the snapshot of a shard.

@@ -21,21 +21,17 @@ pub async fn monitor(space: Arc<Space>, shards: Vec<Arc<Shard>>) {
         let written: u64 =
             written.map(|shard| shard.core.snapshots.unfinished_bytes(shard.id())).sum();
         let written = written + space.copied_bytes.load(Ordering::Relaxed);
-        let sizes = shards.iter().map(|shard| (record_bytes(shard), shard.core.snapshot_bytes()));
+        let sizes = shards.iter().map(|shard| (shard.record_bytes(), shard.core.snapshot_bytes()));
         let reserve = space.min_reserve.saturating_add(reserve_for(sizes).saturating_sub(written));
         space
             .record_bytes
-            .store(shards.iter().map(|shard| record_bytes(shard)).sum(), Ordering::Relaxed);
+            .store(shards.iter().map(|shard| shard.record_bytes()).sum(), Ordering::Relaxed);
         space.reserve.store(reserve, Ordering::Relaxed);
         space.measure();
         if timeout(MAX_INTERVAL, space.shrunk.notified()).await.is_ok() {
             sleep(MIN_INTERVAL).await;
         }
     }
-}
-
-fn record_bytes(shard: &Shard) -> u64 {
-    shard.core.tree().map_or(0, |tree| tree.bytes())
 }
 
 /// Returns the reserve for shards with these sizes of their records and their last snapshots.

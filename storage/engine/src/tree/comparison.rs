@@ -5,7 +5,7 @@
 //!
 //! Invariant: digests and results belong to one tree. A tree that replaces it starts without them.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use serde::{Deserialize, Serialize};
 
@@ -30,10 +30,12 @@ struct Fingerprint {
 }
 
 /// Digests that a replica sends to the others.
-#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct DigestReport {
     latest: Fingerprint,
     checkpoint: Option<Fingerprint>,
+    /// Nodes whose replicas were equal to the sender's, each with the position.
+    equal: BTreeMap<u64, u64>,
 }
 
 /// Result of the comparison with another replica, at the latest common position.
@@ -48,6 +50,8 @@ struct OtherReplica {
     verdict: Verdict,
     /// Reported checkpoint that this replica has not reached yet.
     awaited: Option<Fingerprint>,
+    /// See `DigestReport::equal`.
+    equal: BTreeMap<u64, u64>,
 }
 
 /// Recent digests of a tree, and the results of their comparison.
@@ -77,7 +81,13 @@ impl Comparison {
     /// Returns the digests for other replicas; `None` if the tree is empty.
     pub fn report(&self) -> Option<DigestReport> {
         let checkpoint = self.checkpoints.back().copied();
-        (self.latest.position > 0).then_some(DigestReport { latest: self.latest, checkpoint })
+        let equal = self.verdicts().filter(|(_, verdict)| !verdict.differs);
+        let equal = equal.map(|(node, verdict)| (node, verdict.position)).collect();
+        (self.latest.position > 0).then_some(DigestReport {
+            latest: self.latest,
+            checkpoint,
+            equal,
+        })
     }
 
     /// Compares the digests of a node with those of this tree. Returns the verdict if a difference begins or ends.
@@ -96,7 +106,24 @@ impl Comparison {
         }
         let is_ahead = |theirs: &Fingerprint| theirs.position > self.latest.position;
         other.awaited = other.awaited.filter(is_ahead).or(report.checkpoint.filter(is_ahead));
+        other.equal = report.equal;
         (other.verdict.differs != before.differs).then_some(other.verdict)
+    }
+
+    /// Checks whether a majority of the group's members differs from this tree, and agrees with each other.
+    pub fn is_contradicted(&self, members: &BTreeSet<u64>) -> bool {
+        let differing = || {
+            self.others
+                .iter()
+                .filter(|(node, other)| other.verdict.differs && members.contains(node))
+        };
+        differing().any(|(_, one)| {
+            let agreeing = differing().filter(|(node, other)| {
+                let position = one.verdict.position.min(other.verdict.position);
+                one.equal.get(node).is_some_and(|equal_at| *equal_at >= position)
+            });
+            2 * (agreeing.count() + 1) > members.len()
+        })
     }
 
     /// Removes the result for a node that is unreachable, or has no replica.

@@ -29,6 +29,10 @@ pub struct Meta {
 }
 
 impl Meta {
+    pub(super) fn term(&self) -> u64 {
+        self.last_applied.map_or(0, |id| id.leader_id.term)
+    }
+
     pub(super) fn next_index(&self) -> u64 {
         self.last_applied.map_or(0, |id| id.index + 1)
     }

@@ -89,6 +89,7 @@ pub struct Tree {
     progress: Mutex<Progress>,
     /// Copy from `progress`, for readers that must not wait for a commit.
     next_index: AtomicU64,
+    term: AtomicU64,
     bytes: AtomicU64,
     pub comparison: Mutex<Comparison>,
     space: Arc<Space>,
@@ -113,7 +114,7 @@ impl Tree {
                 return Err(StorageError::Damaged(format!("no head in tree of shard {shard}")));
             }
         };
-        let next_index = AtomicU64::new(meta.next_index());
+        let (next_index, term) = (AtomicU64::new(meta.next_index()), AtomicU64::new(meta.term()));
         let bytes = AtomicU64::new(meta.bytes);
         let (pending, space, damage, damaged) = Default::default();
         let (cache, kinds) = (TreeCache::new(cache), TreeCache::new(cache));
@@ -132,6 +133,7 @@ impl Tree {
             deferred: RwLock::new(deferred),
             progress,
             next_index,
+            term,
             bytes,
             comparison: Mutex::new(comparison),
             space,
@@ -192,6 +194,11 @@ impl Tree {
     /// Returns the index of the next entry to apply.
     pub fn next_index(&self) -> u64 {
         self.next_index.load(Ordering::Acquire)
+    }
+
+    /// Returns the term of the last applied entry.
+    pub fn term(&self) -> u64 {
+        self.term.load(Ordering::Acquire)
     }
 
     /// Returns the size of all records in a snapshot.
@@ -257,6 +264,7 @@ impl Tree {
         (meta.digest, meta.bytes) = (digest, bytes);
         self.bytes.store(bytes, Ordering::Relaxed);
         meta.last_applied = last_applied.or(meta.last_applied);
+        self.term.store(meta.term(), Ordering::Release);
         self.next_index.store(meta.next_index(), Ordering::Release);
         self.comparison.lock().advance(meta);
         if let Some(membership) = membership {
@@ -332,6 +340,7 @@ impl Tree {
         let meta = Meta { last_applied, membership, digest, bytes: self.bytes() };
         let stored = write_meta(&meta, 0..0)?;
         self.guard(|| self.records.read().insert(META, stored))?;
+        self.term.store(meta.term(), Ordering::Release);
         self.next_index.store(meta.next_index(), Ordering::Release);
         self.comparison.lock().advance(&meta);
         self.progress.lock().meta = meta;

@@ -224,7 +224,8 @@ pub(super) mod tests {
         let mut members = topology.members.keys().copied().cycle().skip(shard.0.into());
         let voters = members.clone().take(replicas.into()).collect();
         let shards = vec![ShardPlan { voters, leader: members.next(), learners: set(&[]) }];
-        let mut map = plan(&ShardMap { shards, ..Default::default() }, topology, 1);
+        let mut map =
+            plan(&ShardMap { shards, ..Default::default() }, topology, Default::default(), 1);
         map.shards = vec![map.shards[0].clone(); usize::from(shard.0) + 1];
         Placement::new(&map, nodes, shard)
     }

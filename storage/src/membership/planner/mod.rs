@@ -12,7 +12,7 @@ mod tests;
 
 use std::collections::BTreeSet;
 
-use janua_state::cluster::{ReadReplicas, ShardMap, ShardPlan, Topology};
+use janua_state::cluster::{Exclusions, ReadReplicas, ShardMap, ShardPlan, Topology};
 
 use self::assignment::{Demand, assign};
 
@@ -21,23 +21,22 @@ use self::assignment::{Demand, assign};
 /// Decision: the number of voters is odd. One more would tolerate no further failure, and a group of
 /// two stops when either node fails. Of two nodes the older one votes in every shard, so that the
 /// other one can be thrown away. It has a copy of all data.
-pub fn plan(previous: &ShardMap, topology: Topology, shards: usize) -> ShardMap {
+pub fn plan(
+    previous: &ShardMap,
+    topology: Topology,
+    exclusions: Exclusions,
+    shards: usize,
+) -> ShardMap {
     let mut previous = previous.shards.clone();
     previous.resize(shards, ShardPlan::default());
-    let members: BTreeSet<u64> = topology.members.keys().copied().collect();
-    let copies = topology.settings.replicas.map_or(1, usize::from).min(members.len());
-    let votes = if copies.is_multiple_of(2) { copies.saturating_sub(1) } else { copies };
-    let voting_nodes = if members.len() == 2 { 1 } else { members.len() };
-    let learner_count = match topology.settings.read_replicas {
-        ReadReplicas::Count(count) => usize::from(count).max(copies - votes),
-        ReadReplicas::All => members.len(),
-    };
+    let groups: Vec<_> =
+        previous.iter().map(|before| Group::new(before, &topology, &exclusions)).collect();
 
-    let voters = previous.iter().map(|before| Demand {
-        count: votes,
-        candidates: members.iter().copied().take(voting_nodes).collect(),
+    let voters = previous.iter().zip(&groups).map(|(before, group)| Demand {
+        count: group.votes,
+        candidates: group.voter_candidates(&topology),
         // A group that shrinks to one voter keeps its leader.
-        preferred: if votes == 1 {
+        preferred: if group.votes == 1 {
             BTreeSet::from_iter(before.leader)
         } else {
             before.voters.clone()
@@ -49,23 +48,62 @@ pub fn plan(previous: &ShardMap, topology: Topology, shards: usize) -> ShardMap 
     let leaders = previous.iter().zip(&voters).enumerate().map(|(shard, (before, voters))| {
         // After a change of the size, consecutive shards have different leaders: so have the first tenants.
         let in_turn = voters.iter().copied().cycle().nth(shard);
-        let leader = if before.voters.len() == votes { before.leader } else { in_turn };
+        let leader = if before.voters.len() == voters.len() { before.leader } else { in_turn };
         let preferred = BTreeSet::from_iter(leader);
         Demand { count: 1, candidates: voters.clone(), preferred, fixed: BTreeSet::new() }
     });
     let leaders = assign(&topology, leaders.collect());
 
-    let learners = previous.iter().zip(&voters).map(|(before, voters)| Demand {
-        count: learner_count,
-        candidates: &members - voters,
-        preferred: &before.learners | &before.voters,
-        fixed: voters.clone(),
-    });
+    let learners =
+        previous.iter().zip(&groups).zip(&voters).map(|((before, group), voters)| Demand {
+            count: match topology.settings.read_replicas {
+                ReadReplicas::Count(count) => usize::from(count).max(group.copies - group.votes),
+                ReadReplicas::All => group.candidates.len(),
+            },
+            candidates: &group.candidates - voters,
+            preferred: &before.learners | &before.voters,
+            fixed: voters.clone(),
+        });
     let learners = assign(&topology, learners.collect());
 
     let shards =
         voters.into_iter().zip(leaders).zip(learners).map(|((voters, leader), learners)| {
             ShardPlan { voters, leader: leader.first().copied(), learners }
         });
-    ShardMap { shards: shards.collect(), topology }
+    ShardMap { shards: shards.collect(), topology, exclusions }
+}
+
+/// The nodes that can hold the replicas of one shard, and the size of its group.
+struct Group {
+    candidates: BTreeSet<u64>,
+    copies: usize,
+    votes: usize,
+}
+
+impl Group {
+    fn new(before: &ShardPlan, topology: &Topology, exclusions: &Exclusions) -> Self {
+        let (members, wanted) =
+            (topology.members.keys().copied(), topology.settings.replicas.map_or(1, usize::from));
+        let holds = |node: &u64| before.voters.contains(node) || before.learners.contains(node);
+        let available = members.clone().filter(|node| {
+            !exclusions.absent.contains(node)
+                && (holds(node) || !exclusions.without_room.contains(node))
+        });
+        let mut candidates: BTreeSet<u64> = available.collect();
+        // A group does not shrink for an absent node, which may return.
+        let holders = before.voters.iter().chain(&before.learners);
+        let absent = holders.filter(|node| exclusions.absent.contains(node));
+        candidates.extend(absent.take(wanted.saturating_sub(candidates.len())));
+        if candidates.is_empty() {
+            candidates.extend(members);
+        }
+        let copies = wanted.min(candidates.len());
+        let votes = if copies.is_multiple_of(2) { copies.saturating_sub(1) } else { copies };
+        Self { candidates, copies, votes }
+    }
+
+    fn voter_candidates(&self, topology: &Topology) -> BTreeSet<u64> {
+        let is_pair = self.copies == 2 || topology.members.len() == 2;
+        self.candidates.iter().copied().take(if is_pair { 1 } else { usize::MAX }).collect()
+    }
 }

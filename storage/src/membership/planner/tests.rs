@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use janua_base::ids::ShardId;
-use janua_state::cluster::{Node, NodeState, PlacementSettings};
+use janua_state::cluster::{Exclusions, Node, NodeState, PlacementSettings};
 
 use super::*;
 use crate::membership::placement::tests::{all_there, group, node};
@@ -76,8 +76,17 @@ impl Model {
 
     /// Plans, checks the map and all steps, and returns the number of new voters.
     fn replan(&mut self, down: Option<u64>) -> usize {
-        let map = plan(&self.map, Topology::new(&self.nodes, self.settings.clone()), SHARDS);
-        assert_eq!(plan(&map, map.topology.clone(), SHARDS), map, "nothing moves without a cause");
+        let map = plan(
+            &self.map,
+            Topology::new(&self.nodes, self.settings.clone()),
+            Exclusions::default(),
+            SHARDS,
+        );
+        assert_eq!(
+            plan(&map, map.topology.clone(), Exclusions::default(), SHARDS),
+            map,
+            "nothing moves without a cause"
+        );
         let before = std::mem::replace(&mut self.map, map);
         if self.map.topology.members.len() >= 3 {
             self.map.shards.iter().for_each(|shard| self.check_spread(shard));
@@ -227,4 +236,38 @@ fn of_two_nodes_the_older_one_votes_and_of_three_each_leads_in_turn() {
     for (shard, leader) in Model::new("---", 3).map.shards.iter().zip((1..=3).cycle()) {
         assert_eq!(shard.leader, Some(leader));
     }
+}
+
+/// Plans three replicas on this number of members.
+fn plan_for(previous: &ShardMap, members: u64, absent: &[u64], without_room: &[u64]) -> ShardMap {
+    let settings = PlacementSettings { replicas: Some(3), ..Default::default() };
+    let topology = Topology { members: (1..=members).map(|node| (node, None)).collect(), settings };
+    let [absent, without_room] =
+        [absent, without_room].map(|nodes| nodes.iter().copied().collect());
+    plan(previous, topology, Exclusions { absent, without_room }, SHARDS)
+}
+
+fn replicas_on(map: &ShardMap, node: u64) -> usize {
+    map.shards.iter().filter(|plan| (&plan.voters | &plan.learners).contains(&node)).count()
+}
+
+#[test]
+fn an_absent_node_keeps_only_replicas_that_no_other_node_can_take() {
+    let (three, six) =
+        (plan_for(&ShardMap::default(), 3, &[], &[]), plan_for(&ShardMap::default(), 6, &[], &[]));
+    assert_eq!(plan_for(&three, 3, &[3], &[]).shards, three.shards);
+    assert_eq!(plan_for(&three, 4, &[3], &[4]).shards, three.shards);
+    let repaired = plan_for(&six, 6, &[2], &[]);
+    assert_eq!(replicas_on(&repaired, 2), 0);
+    assert!(repaired.shards.iter().all(|plan| plan.voters.len() == 3));
+    assert_eq!(replicas_on(&plan_for(&repaired, 6, &[], &[]), 2), replicas_on(&six, 2));
+}
+
+#[test]
+fn a_node_without_room_keeps_its_replicas_and_receives_none() {
+    let (two, three) =
+        (plan_for(&ShardMap::default(), 2, &[], &[]), plan_for(&ShardMap::default(), 3, &[], &[]));
+    assert_eq!(plan_for(&two, 3, &[], &[3]).shards, two.shards);
+    assert_eq!(plan_for(&three, 4, &[], &[4]).shards, three.shards);
+    assert_eq!(plan_for(&three, 3, &[], &[1, 2, 3]).shards, three.shards);
 }

@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use self::problems::{differences, warnings};
 use super::control::{ControlRequest, ControlResponse, Report};
+use super::exclusions::members_without_room;
 use super::monitor::{MAX_ELECTIONS, tolerated_failures};
 use super::placement::Placement;
 use super::zones::{self, Zones};
@@ -73,8 +74,10 @@ pub struct NodeReport {
     facts: NodeFacts,
     /// Description of the node's lack of disk space.
     disk_problem: Option<String>,
-    /// Descriptions of the tenants beyond their quotas.
-    quota_problems: Vec<String>,
+    /// Descriptions of the tenants that are lost, beyond their quotas, or being reset.
+    tenant_problems: Vec<String>,
+    /// Descriptions of the node's damaged files and bad replicas.
+    damage: Vec<String>,
     /// Reason why the node's storage has stopped, in whole or in part, or is about to stop.
     stopped: Option<String>,
     /// Shards whose replicas have caught up.
@@ -125,6 +128,8 @@ pub struct Status {
     /// All replicas and leaders are on their planned nodes.
     pub is_balanced: bool,
     pub health: Health,
+    /// Nodes whose storage works, and that have replicas or room for them.
+    pub working: Vec<u64>,
     /// Number of further nodes that may fail, whichever they are.
     pub tolerated_failures: usize,
     /// Number of further zones that may fail, whichever they are.
@@ -223,7 +228,11 @@ impl Membership {
         let health = match tolerated {
             None => Health::Unavailable,
             Some(_) if !differences.is_empty() => Health::Degraded,
-            Some(_) if reports.values().any(|report| report.disk_problem.is_some()) => {
+            Some(_)
+                if reports
+                    .values()
+                    .any(|report| report.disk_problem.is_some() || !report.damage.is_empty()) =>
+            {
                 Health::Degraded
             }
             Some(_) if nodes.iter().all(|one| works(one.node.id)) => Health::Healthy,
@@ -235,7 +244,11 @@ impl Membership {
         let first_leader = shards.first().and_then(|shard| shard.leader.as_ref());
         let topology = first_leader.and_then(|(id, _)| reports.get(id)?.topology.clone());
         let topology = topology.unwrap_or_else(|| Topology::new(&recorded, settings.placement));
-        let is_balanced = topology == settings.shard_map.topology
+        let (map, led) = (&settings.shard_map, led_shards(&reports));
+        let without_room = members_without_room(map, &topology, &led);
+        let is_balanced = topology == map.topology
+            && map.exclusions.without_room.is_subset(&without_room)
+            && !map.exclusions.absent.iter().any(|node| reports.contains_key(node))
             && shards.iter().all(|shard| {
                 let place = Placement::new(&settings.shard_map, &recorded, shard.id);
                 shard.leader.as_ref().is_some_and(|(id, members)| place.is_reached(*id, members))
@@ -243,7 +256,19 @@ impl Membership {
         let mut placement = topology.settings;
         placement.replicas = placement.replicas.or(u8::try_from(inner.options.replicas).ok());
         let zone_warnings = zones::warnings(&recorded, &all_voters, &placement.leader_zones);
+        let mut without_room = &without_room & &map.exclusions.without_room;
+        without_room.retain(|node| reports.contains_key(node));
+        let can_hold = |node: &u64| {
+            !without_room.contains(node)
+                || map
+                    .shards
+                    .iter()
+                    .any(|plan| plan.voters.contains(node) || plan.learners.contains(node))
+        };
+        let working = reports.iter().filter(|(_, report)| report.stopped.is_none());
+        let room_warnings = problems::without_room(&recorded, &without_room);
         Ok(Status {
+            working: working.map(|(node, _)| *node).filter(can_hold).collect(),
             cluster,
             agreed: settings.version,
             placement,
@@ -251,7 +276,13 @@ impl Membership {
             health,
             tolerated_failures: tolerated.unwrap_or_default(),
             tolerated_zone_failures: tolerated_zones.into_iter().min().unwrap_or_default(),
-            warnings: [differences, warnings(&nodes, &shards, &reports), zone_warnings].concat(),
+            warnings: [
+                differences,
+                warnings(&nodes, &shards, &reports),
+                room_warnings,
+                zone_warnings,
+            ]
+            .concat(),
             elections: elections(&reports),
             nodes: nodes.iter().map(|one| (one.clone(), facts(one.node.id))).collect(),
             shards,
@@ -282,7 +313,12 @@ impl Inner {
             shards: self.report(),
             voters: voters.collect(),
             disk_problem: self.disk_problem(),
-            quota_problems: self.quota_problems().unwrap_or_default(),
+            tenant_problems: [self.quota_problems(), self.recovery_problems()]
+                .into_iter()
+                .flatten()
+                .flatten()
+                .collect(),
+            damage: problems::damage(&self.shards),
             topology: self.topology().ok(),
             facts: self.describe.get().map(|describe| describe()).unwrap_or_default(),
             stopped: has_stopped.then(|| self.shards.health().reasons.join("; ")).or(stopping),
@@ -315,7 +351,7 @@ impl Inner {
     }
 
     fn shard_statuses(&self, reports: &Reports) -> Result<Vec<ShardStatus>, StorageError> {
-        let led: Vec<_> = reports.iter().map(|(id, report)| (*id, report.shards.clone())).collect();
+        let led = led_shards(reports);
         let records = self.shards.shard(ShardId(0)).follow();
         let records = records.map_err(|unavailable| StorageError::Io(unavailable.to_string()))?;
         let tenants = View::new(&records, TenantNumber::CLUSTER).tenant_numbers()?;
@@ -336,6 +372,10 @@ impl Inner {
         });
         Ok(shards.collect())
     }
+}
+
+fn led_shards(reports: &Reports) -> Vec<(u64, Report)> {
+    reports.iter().map(|(id, report)| (*id, report.shards.clone())).collect()
 }
 
 /// Merges the observations of the nodes. The former leader has the exact cause of an election, and the first

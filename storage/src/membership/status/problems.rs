@@ -3,9 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use janua_base::ids::ShardId;
+use janua_engine::Shards;
+use janua_state::cluster::Node;
 
 use super::{Reports, ShardStatus};
 use crate::membership::Reachability;
+
+/// Advice for replicas that differ.
+const MIXED_VERSIONS: &str =
+    "none is rebuilt while the nodes run different versions; upgrade no further node";
+const NO_MAJORITY: &str = "a majority rebuilds the bad one; if this lasts, there is none: see \"Replicas that differ\" in \
+    docs/operations/recovery.md";
 
 /// Collects the problems of the nodes. A problem that all reporting nodes share appears once.
 pub(super) fn warnings(
@@ -26,7 +34,8 @@ pub(super) fn warnings(
         all.extend(behind.map(|list| format!("{} is behind in {list}", node.name)));
         all.extend(report.stopped.iter().map(|reason| format!("{}: {reason}", node.name)));
         all.extend(report.disk_problem.iter().map(|problem| format!("{}: {problem}", node.name)));
-        all.extend(report.quota_problems.iter().cloned());
+        all.extend(report.tenant_problems.iter().cloned());
+        all.extend(report.damage.iter().map(|problem| format!("{}: {problem}", node.name)));
         for warning in &report.facts.warnings {
             if !reports.values().all(|other| other.facts.warnings.contains(warning)) {
                 all.push(format!("{}: {warning}", node.name));
@@ -35,11 +44,44 @@ pub(super) fn warnings(
             }
         }
     }
-    if nodes.windows(2).any(|pair| pair[0].node.version.program != pair[1].node.version.program) {
+    if has_mixed_versions(nodes) {
         all.push("the nodes run different versions of the program".into());
     }
     all.extend(differing_settings(nodes, reports));
     all
+}
+
+fn has_mixed_versions(nodes: &[Reachability]) -> bool {
+    nodes.windows(2).any(|pair| pair[0].node.version.program != pair[1].node.version.program)
+}
+
+/// Describes the damage of this node that is not repaired yet.
+pub(super) fn damage(shards: &Shards) -> Vec<String> {
+    let replicas = shards.iter().filter_map(|shard| {
+        Some(format!(
+            "its replica of shard {} serves nothing, because {}: the leader sends it again; without a leader, start \
+             the other nodes, or run `janua cluster recover`",
+            shard.id(),
+            shard.quarantine_reason()?
+        ))
+    });
+    let file = shards.damaged_log_file().map(|file| {
+        format!(
+            "the log file {} is damaged: snapshots replace it, if the disk has room for them",
+            file.display()
+        )
+    });
+    replicas.chain(file).collect()
+}
+
+/// Describes the nodes that receive no further replicas.
+pub(super) fn without_room(nodes: &[Node], ids: &BTreeSet<u64>) -> Vec<String> {
+    let describe = |Node { name, .. }: &Node| {
+        format!(
+            "{name} has no room for further replicas: enlarge its disk, or run `janua cluster remove {name}`"
+        )
+    };
+    nodes.iter().filter(|node| ids.contains(&node.id)).map(describe).collect()
 }
 
 /// Describes each setting of the cluster in which nodes differ, without its values.
@@ -81,8 +123,10 @@ pub(super) fn differences(
             };
             if let Some(list) = list(shards, differs) {
                 all.push(format!(
-                    "error: the replicas of {} and {} differ in {list}",
-                    node.name, other.name
+                    "error: the replicas of {} and {} differ in {list}: {}",
+                    node.name,
+                    other.name,
+                    if has_mixed_versions(nodes) { MIXED_VERSIONS } else { NO_MAJORITY }
                 ));
             }
         }

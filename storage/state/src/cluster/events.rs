@@ -15,7 +15,9 @@ pub(super) const ALL: &[EventType] = &[
     STORAGE_RECOVERED,
     NODE_JOINED,
     NODE_DRAINING,
+    NODE_REMOVAL_CANCELLED,
     NODE_REMOVED,
+    RECOVERED,
     REPLICAS_CHANGED,
     PLACEMENT_CHANGED,
     REBALANCED,
@@ -57,16 +59,30 @@ pub(super) const STORAGE_RECOVERED: EventType =
 pub(super) const NODE_JOINED: EventType = of_node("cluster.node_joined", "Node joined the cluster");
 pub(super) const NODE_DRAINING: EventType =
     of_node("cluster.node_draining", "Removal of a node started");
+pub(super) const NODE_REMOVAL_CANCELLED: EventType =
+    of_node("cluster.node_removal_cancelled", "Removal of a node cancelled");
+pub(super) const RECOVERED: EventType =
+    of_cluster("cluster.recovered", "Cluster recovered from the loss of nodes").with(&[
+        CLUSTER_ID,
+        DetailType::list("lostNodes", "Names of the removed nodes", "node-3"),
+        DetailType::list("shards", "Shards that had lost their quorum", "2"),
+    ]);
 pub(super) const NODE_REMOVED: EventType = of_node("cluster.node_removed", "Node left the cluster");
 pub(super) const REPLICAS_CHANGED: EventType =
     of_cluster("cluster.replicas_changed", "Number of replicas changed")
         .with(&[CLUSTER_ID, DetailType::number("replicas", "Number of replicas per shard", 5)]);
 pub(super) const PLACEMENT_CHANGED: EventType =
-    of_cluster("cluster.placement_changed", "Leader zones or read replicas changed").with(&[
-        CLUSTER_ID,
-        DetailType::list("leaderZones", "Zones whose nodes lead", "eu-west-1a"),
-        DetailType::text("readReplicas", "Number of read replicas per shard, or `all`", "all"),
-    ]);
+    of_cluster("cluster.placement_changed", "Leader zones, read replicas or repair time changed")
+        .with(&[
+            CLUSTER_ID,
+            DetailType::list("leaderZones", "Zones whose nodes lead", "eu-west-1a"),
+            DetailType::text("readReplicas", "Number of read replicas per shard, or `all`", "all"),
+            DetailType::text(
+                "repairAfter",
+                "Seconds before the replicas of an unreachable node move, or `never`",
+                "600",
+            ),
+        ]);
 const REBALANCED: EventType = of_cluster("cluster.rebalanced", "Leaders rebalanced");
 const TIME_SET: EventType = of_cluster("cluster.time_set", "Time of the shards set");
 pub(super) const DELIVERIES_PAUSED: EventType =

@@ -10,6 +10,7 @@ mod disks;
 mod events;
 mod founding;
 mod placement;
+pub mod recovery;
 mod settings;
 mod shard_time;
 pub mod tenant_registry;
@@ -17,7 +18,7 @@ pub mod tenant_registry;
 pub use deliveries::{DeliveryPause, PauseDeliveries, ResumeDeliveries};
 pub use disks::{LowDisk, ReportDisk};
 pub use events::{Maintenance, RecordMaintenance};
-use events::{NODE_DRAINING, NODE_JOINED, NODE_REMOVED};
+use events::{NODE_DRAINING, NODE_JOINED, NODE_REMOVAL_CANCELLED, NODE_REMOVED};
 pub use founding::{Cluster, CreateCluster, ResetClusterId, ResetOperator};
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantNumber, UserId};
@@ -25,13 +26,16 @@ use janua_base::records::Records;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 pub use placement::{
-    PlacementSettings, REPLICAS, ReadReplicas, SetPlacement, SetShardMap, ShardMap, ShardPlan,
-    Topology, placement_settings, shard_map,
+    Exclusions, PlacementSettings, REPLICAS, ReadReplicas, SetPlacement, SetShardMap, ShardMap,
+    ShardPlan, Topology, placement_settings, shard_map,
 };
 use serde::{Deserialize, Serialize};
 use settings::AgreedVersion;
 pub use settings::{AgreeOnVersion, agreed};
 
+use self::recovery::{
+    BeginReset, EndRebuild, IndexTenant, RecordRecovery, RegistryRebuild, SkippedNodes,
+};
 pub use self::shard_time::ShardTime;
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Command, Rejection, Reply};
@@ -50,7 +54,12 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Announce>(),
         CommandType::of::<ReportDisk>(),
         CommandType::of::<Drain>(),
+        CommandType::of::<CancelDrain>(),
         CommandType::of::<Remove>(),
+        CommandType::of::<BeginReset>(),
+        CommandType::of::<RecordRecovery>(),
+        CommandType::of::<IndexTenant>(),
+        CommandType::of::<EndRebuild>(),
         CommandType::of::<AgreeOnVersion>(),
         CommandType::of::<SetPlacement>(),
         CommandType::of::<SetShardMap>(),
@@ -69,6 +78,8 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<PlacementSettings>(),
         RecordType::of::<ShardMap>(),
         RecordType::of::<DeliveryPause>(),
+        RecordType::of::<SkippedNodes>(),
+        RecordType::of::<RegistryRebuild>(),
     ],
     events: events::ALL,
     ..Capability::EMPTY
@@ -181,9 +192,19 @@ pub struct Announce {
 pub struct Drain {
     /// Number of the node.
     pub node: u64,
+    /// The nodes that work and can hold replicas. A removal that leaves too few of them is rejected with
+    /// [`Rejection::PreconditionFailed`]; an empty list forces it.
+    pub working: Vec<u64>,
 }
 
-/// Removes a node permanently.
+/// Ends the removal of a node, if it is draining.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CancelDrain {
+    /// Number of the node.
+    pub node: u64,
+}
+
+/// Removes a node permanently, if it is draining.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Remove {
     /// Number of the node.
@@ -229,15 +250,37 @@ impl Command for Drain {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let mut node = context.get::<Node>(self.node)?.ok_or(Rejection::NotFound)?;
-        let is_other_member =
-            |other: &Node| other.id != self.node && other.state == NodeState::Member;
-        if !nodes(context.records())?.iter().any(is_other_member) {
+        let mut others = nodes(context.records())?;
+        others.retain(|other| other.id != self.node && other.state == NodeState::Member);
+        if others.is_empty() {
             return Err(Rejection::Stale.into());
         }
-        if node.holds_replicas() {
-            node.state = NodeState::Draining;
+        if !node.holds_replicas() {
+            return Ok(());
+        }
+        let copies = placement_settings(context.records())?.replicas.map_or(1, usize::from).min(2);
+        others.retain(|other| self.working.contains(&other.id));
+        if self.working.contains(&node.id) && others.len() < copies {
+            return Err(Rejection::PreconditionFailed.into());
+        }
+        node.state = NodeState::Draining;
+        save(context, &node)?;
+        context.record(node.event(NODE_DRAINING));
+        Ok(())
+    }
+}
+
+impl Command for CancelDrain {
+    const NAME: &'static str = "cluster.cancel_drain";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let node = context.get::<Node>(self.node)?.filter(|node| node.state != NodeState::Removed);
+        let mut node = node.ok_or(Rejection::NotFound)?;
+        if node.state == NodeState::Draining {
+            node.state = if node.incarnation == 0 { NodeState::Joining } else { NodeState::Member };
             save(context, &node)?;
-            context.record(node.event(NODE_DRAINING));
+            context.record(node.event(NODE_REMOVAL_CANCELLED));
         }
         Ok(())
     }
@@ -248,11 +291,9 @@ impl Command for Remove {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let mut node = context.get::<Node>(self.node)?.ok_or(Rejection::NotFound)?;
-        if node.state != NodeState::Removed {
-            node.state = NodeState::Removed;
-            save(context, &node)?;
-            context.record(node.event(NODE_REMOVED));
+        let node = context.get::<Node>(self.node)?.ok_or(Rejection::NotFound)?;
+        if node.state == NodeState::Draining {
+            remove_node(context, node)?;
         }
         Ok(())
     }
@@ -284,11 +325,10 @@ impl Command for Join {
             if !self.replace {
                 return Err(Rejection::AlreadyExists.into());
             }
-            save(context, &Node { state: NodeState::Removed, ..namesake.clone() })?;
-            context.record(namesake.event(NODE_REMOVED));
+            remove_node(context, namesake.clone())?;
         }
         let node = Node {
-            id: nodes.iter().map(|node| node.id).max().unwrap_or(FOUNDER) + 1,
+            id: last_node_number(context)? + 1,
             name: self.name,
             zone: self.zone,
             http_address: self.http_address,
@@ -349,6 +389,17 @@ impl Command for Announce {
 /// A node must not be older than what the cluster has agreed on.
 fn is_new_enough(context: &ApplyContext<'_, '_>, version: Version) -> Result<(), ApplyError> {
     if version.data < agreed(context.records())? { Err(Rejection::Stale.into()) } else { Ok(()) }
+}
+
+/// The last number that a node may have received.
+fn last_node_number(context: &ApplyContext<'_, '_>) -> Result<u64, StorageError> {
+    let skipped = context.get::<SkippedNodes>(())?.map_or(FOUNDER, |SkippedNodes(last)| last);
+    Ok(nodes(context.records())?.iter().map(|node| node.id).fold(skipped, u64::max))
+}
+
+fn remove_node(context: &mut ApplyContext<'_, '_>, node: Node) -> Result<(), StorageError> {
+    context.record(node.event(NODE_REMOVED));
+    save(context, &Node { state: NodeState::Removed, ..node })
 }
 
 fn save(context: &mut ApplyContext<'_, '_>, node: &Node) -> Result<(), StorageError> {

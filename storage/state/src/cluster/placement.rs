@@ -33,13 +33,22 @@ impl Default for ReadReplicas {
 }
 
 /// The operator's settings for the placement.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PlacementSettings {
     /// Number of voters of each shard; `None` until the first node has recorded its configuration.
     pub replicas: Option<u8>,
     /// Zones whose nodes lead; empty for all.
     pub leader_zones: Vec<String>,
     pub read_replicas: ReadReplicas,
+    /// Seconds after which other nodes receive the replicas of an unreachable one; `None` for never.
+    pub repair_after: Option<u32>,
+}
+
+impl Default for PlacementSettings {
+    fn default() -> Self {
+        let (replicas, leader_zones, read_replicas) = Default::default();
+        Self { replicas, leader_zones, read_replicas, repair_after: Some(600) }
+    }
 }
 
 impl Record for PlacementSettings {
@@ -79,10 +88,20 @@ pub struct ShardPlan {
     pub learners: BTreeSet<u64>,
 }
 
+/// Members that receive no further replicas, as the leader of shard 0 has observed them.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Exclusions {
+    /// Nodes that have been unreachable for too long. They keep only the replicas that no other node can take.
+    pub absent: BTreeSet<u64>,
+    /// Nodes whose disks have no room for their share. They keep their replicas.
+    pub without_room: BTreeSet<u64>,
+}
+
 /// The planned nodes of all shards.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShardMap {
     pub topology: Topology,
+    pub exclusions: Exclusions,
     /// Plans in the order of the shards; empty before the first one.
     pub shards: Vec<ShardPlan>,
 }
@@ -101,6 +120,7 @@ pub struct SetPlacement {
     /// Each zone that is added must have a node.
     pub leader_zones: Option<Vec<String>>,
     pub read_replicas: Option<ReadReplicas>,
+    pub repair_after: Option<Option<u32>>,
     /// True for the configuration of a node, which applies only until a number of replicas is recorded.
     pub is_initial: bool,
 }
@@ -112,6 +132,7 @@ impl SetPlacement {
             replicas: self.replicas.or(known.replicas),
             leader_zones: self.leader_zones.unwrap_or(known.leader_zones),
             read_replicas: self.read_replicas.unwrap_or(known.read_replicas),
+            repair_after: self.repair_after.unwrap_or(known.repair_after),
         }
     }
 }
@@ -157,19 +178,23 @@ impl Command for SetPlacement {
         }
         context.put::<PlacementSettings>((), &settings)?;
         context.tenant_changed();
-        let PlacementSettings { replicas, leader_zones, read_replicas } = settings;
+        let has_other_changes =
+            PlacementSettings { replicas: known.replicas, ..settings.clone() } != known;
+        let PlacementSettings { replicas, leader_zones, read_replicas, repair_after } = settings;
         if let Some(count) = replicas.filter(|_| replicas != known.replicas && !is_initial) {
             let changed = event(context, REPLICAS_CHANGED)?;
             context.record(changed.with("replicas", u32::from(count)));
         }
-        if leader_zones != known.leader_zones || read_replicas != known.read_replicas {
+        if has_other_changes {
+            let repair_after = repair_after.map_or("never".into(), |seconds| seconds.to_string());
             let read_replicas = match read_replicas {
                 ReadReplicas::Count(count) => count.to_string(),
                 ReadReplicas::All => "all".into(),
             };
             let changed = event(context, PLACEMENT_CHANGED)?
                 .with("leaderZones", Detail::List(leader_zones))
-                .with("readReplicas", read_replicas.as_str());
+                .with("readReplicas", read_replicas.as_str())
+                .with("repairAfter", repair_after.as_str());
             context.record(changed);
         }
         Ok(())

@@ -3,20 +3,19 @@
 //! created or erased in its own shard. Finally, the tenant registry is updated. Unfinished operations are
 //! recorded here, so that any node can complete them.
 
-use std::ops::ControlFlow;
-
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::recovery::RegistryRebuild;
 use crate::cluster::backups::RECOVERY_KEY_SET;
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
-use crate::frame::record::{self, Bound, Record};
+use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::tenants::{CREATED, DELETED};
 
@@ -78,7 +77,7 @@ impl Record for TenantCount {
 
 /// Number of a tenant, by its slug.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct SlugOwner(TenantNumber);
+pub struct SlugOwner(pub(super) TenantNumber);
 
 impl Record for SlugOwner {
     const KIND: u16 = 7;
@@ -88,7 +87,13 @@ impl Record for SlugOwner {
 
 /// The last assigned tenant number.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct LastTenantNumber(TenantNumber);
+pub struct LastTenantNumber(pub(super) TenantNumber);
+
+impl LastTenantNumber {
+    pub(super) fn load(context: &ApplyContext<'_, '_>) -> Result<TenantNumber, StorageError> {
+        Ok(context.get::<Self>(())?.map_or(TenantNumber::DEFAULT, |Self(number)| number))
+    }
+}
 
 impl Record for LastTenantNumber {
     const KIND: u16 = 8;
@@ -190,7 +195,7 @@ impl Command for Reserve {
     /// Invariant: id and slug are reserved from here until their tenant is removed, so that no two
     /// tenants have the same.
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<TenantNumber, ApplyError> {
-        require_tenant_registry(context)?;
+        require_complete_registry(context)?;
         let is_taken = [self.id.as_str(), self.slug.as_str()]
             .contains(&TenantId::console().as_str())
             || context.contains::<SlugOwner>(&self.slug)?
@@ -201,8 +206,7 @@ impl Command for Reserve {
         if is_taken {
             return Err(Rejection::SlugTaken.into());
         }
-        let last = context.get::<LastTenantNumber>(())?;
-        let last = last.map_or(TenantNumber::DEFAULT, |LastTenantNumber(number)| number);
+        let last = LastTenantNumber::load(context)?;
         let number = last.0.checked_add(1).map(TenantNumber).ok_or(Rejection::SlugTaken)?;
         context.put::<LastTenantNumber>((), &LastTenantNumber(number))?;
         context.put::<SlugOwner>(&self.slug, &SlugOwner(number))?;
@@ -287,7 +291,7 @@ impl Command for RemoveIncomplete {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        require_tenant_registry(context)?;
+        require_complete_registry(context)?;
         let Some(unsettled) = context.get::<IncompleteTenant>(self.number)? else { return Ok(()) };
         let owner = context.get::<SlugOwner>(&unsettled.slug)?;
         if owner.is_some_and(|SlugOwner(number)| number == self.number) {
@@ -319,6 +323,12 @@ impl Command for SetRecoveryKey {
 
 fn require_tenant_registry(context: &ApplyContext<'_, '_>) -> Result<(), Rejection> {
     if context.tenant == TenantNumber::CLUSTER { Ok(()) } else { Err(Rejection::NotFound) }
+}
+
+/// Rejects a change while the registry is being rebuilt. A name that it lacks may belong to a tenant.
+fn require_complete_registry(context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+    require_tenant_registry(context)?;
+    if context.contains::<RegistryRebuild>(())? { Err(Rejection::Stale.into()) } else { Ok(()) }
 }
 
 /// Queries in the records of the cluster.
@@ -361,22 +371,5 @@ impl View<'_> {
     /// The numbers of all tenants that may have messages in the shard. The console is one of them.
     pub fn senders_here(&self) -> Result<Vec<TenantNumber>, StorageError> {
         Ok([vec![TenantNumber::CLUSTER], self.tenants_here()?].concat())
-    }
-
-    /// The numbers of all tenants with records in the shard.
-    pub fn tenants_here(&self) -> Result<Vec<TenantNumber>, StorageError> {
-        let (mut found, mut after) = (Vec::new(), TenantNumber::CLUSTER);
-        while let Some(next) = after.0.checked_add(1).map(TenantNumber) {
-            let mut first = None;
-            // Every key of the next tenant is longer than this one.
-            self.records.scan(&[], Some(&record::all_of(next)), &mut |key, _| {
-                first = record::type_of(key).map(|(tenant, _)| tenant);
-                ControlFlow::Break(())
-            })?;
-            let Some(tenant) = first else { break };
-            found.push(tenant);
-            after = tenant;
-        }
-        Ok(found)
     }
 }

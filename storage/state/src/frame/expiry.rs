@@ -165,7 +165,7 @@ fn remove(
 /// Invariant: only `Erase` changes such a tenant. Any other rule could take the missing records for damage, and stop
 /// the shard.
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct PartialErasure(pub TenantNumber);
+pub struct PartialErasure(pub TenantNumber);
 
 impl Record for PartialErasure {
     const KIND: u16 = 188;

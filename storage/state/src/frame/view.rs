@@ -95,3 +95,31 @@ impl<'a> View<'a> {
         failure.map_or(Ok(()), Err)
     }
 }
+
+/// Queries about the whole shard.
+impl View<'_> {
+    /// The numbers of all tenants with records in the shard.
+    pub fn tenants_here(&self) -> Result<Vec<TenantNumber>, StorageError> {
+        let (mut found, mut after) = (Vec::new(), TenantNumber::CLUSTER);
+        while let Some(tenant) = self.tenant_after(after)? {
+            found.push(tenant);
+            after = tenant;
+        }
+        Ok(found)
+    }
+
+    /// The next tenant with records in the shard.
+    pub(crate) fn tenant_after(
+        &self,
+        tenant: TenantNumber,
+    ) -> Result<Option<TenantNumber>, StorageError> {
+        let Some(next) = tenant.0.checked_add(1).map(TenantNumber) else { return Ok(None) };
+        let mut first = None;
+        // Every key of the next tenant is longer than this one.
+        self.records.scan(&[], Some(&record::all_of(next)), &mut |key, _| {
+            first = record::type_of(key).map(|(tenant, _)| tenant);
+            ControlFlow::Break(())
+        })?;
+        Ok(first)
+    }
+}

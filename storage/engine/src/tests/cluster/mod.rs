@@ -64,6 +64,7 @@ async fn linked_on(disk: &Arc<dyn Disk>, id: u64, others: &[&Linked]) -> Linked 
         clock: NodeClock::new(Arc::new(system)),
         cluster: Some([1; 16]),
         peers,
+        removed: Default::default(),
         seeds: Vec::new(),
     };
     let options = Options { node: id, founds: id == 1, ..options(directory.path(), 2) };
@@ -235,7 +236,8 @@ async fn without_a_quorum_nothing_is_read_or_written() {
     let refused = alone.write(proposal(7)).await;
     refused.expect_err("no quorum");
     alone.read().await.err().expect("no quorum");
-    until("it says so", || !first.shards.health().is_ready()).await;
+    until("it says so", || !alone.is_served()).await;
+    assert!(first.shards.health().is_ready(), "the other shard serves");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -295,7 +297,7 @@ async fn a_node_whose_clock_is_wrong_does_not_lead() {
     third.ahead_ms.store(900_000, Ordering::Relaxed);
     until("it has compared its clock", || link(&third).clock().is_deviating()).await;
     until("the others are told", || !link(&first).can_take_over(3)).await;
-    assert!(link(&first).may_lead() && link(&second).may_lead());
+    assert!([&first, &second].iter().all(|node| link(node).may_lead(shard(&node.shards))));
     drop(first);
     let next = leader(&[&second, &third]).await;
     assert_eq!(next.shards.node_id(), 2);

@@ -176,5 +176,5 @@ async fn a_removed_node_is_ready_without_the_shard() {
     let removed = shard(&third.shards);
     until("no message has arrived for long", || removed.is_orphaned()).await;
     assert!(removed.known_leader().is_none());
-    assert!(removed.quorum_problem().is_none());
+    assert!(removed.problem().or(removed.lag_problem()).is_none());
 }

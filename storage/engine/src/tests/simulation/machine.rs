@@ -272,6 +272,7 @@ impl Machine {
             clock: clock.clone(),
             cluster: Some([1; 16]),
             peers,
+            removed: Default::default(),
             seeds,
         }
     }

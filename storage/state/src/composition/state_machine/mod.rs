@@ -55,6 +55,9 @@ pub fn apply(
     if !context.admit_command(&command.name)? {
         return Ok(Outcome::new(Err(Rejection::NotFound)));
     }
+    if context.must_wait_for_reset(&command.name)? {
+        return Ok(Outcome::new(Err(Rejection::Stale)));
+    }
     if let Some(outcome) = idempotency::find(&context.view(), &idempotency_keys)? {
         return Ok(outcome);
     }

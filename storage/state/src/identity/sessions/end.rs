@@ -122,42 +122,26 @@ pub struct Expire {
     pub session: SessionId,
 }
 
-/// Ends some sessions of a tenant and removes single-use records. The command is repeated until
-/// there are none.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct EndAll {
-    pub reason: EndReason,
-    /// Maximum number of records that one command ends or removes.
-    pub max: u32,
-}
-
-impl Command for EndAll {
-    const NAME: &'static str = "sessions.end_all";
-    const CLASS: Class = Class::Removal;
-    type Reply = u32;
-
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
-        let sessions = context.view().first::<Session>((), self.max as usize)?;
-        let mut ended = sessions.len();
-        for (key, session) in sessions {
-            match context.get::<User>(session.user)? {
-                Some(mut user) => {
-                    end(context, &mut user, &session, self.reason)?;
-                    user.save(context)?;
-                }
-                None => context.delete_key(key),
+/// Ends up to `max` sessions and single-use records of a tenant, and returns their number.
+pub(crate) fn end_some(context: &mut ApplyContext<'_, '_>, max: usize) -> Result<u32, ApplyError> {
+    let sessions = context.view().first::<Session>((), max)?;
+    let mut ended = sessions.len();
+    for (key, session) in sessions {
+        match context.get::<User>(session.user)? {
+            Some(mut user) => {
+                end(context, &mut user, &session, EndReason::Restored)?;
+                user.save(context)?;
             }
+            None => context.delete_key(key),
         }
-        for record_type in capability::registry().records() {
-            if record_type.single_use {
-                let range = record::kind_range(context.tenant, record_type.kind);
-                let keys = context.first_keys(&range, self.max as usize - ended)?;
-                ended += keys.len();
-                keys.into_iter().for_each(|key| context.delete_key(key));
-            }
-        }
-        Ok(ended as u32)
     }
+    for record_type in capability::registry().records().filter(|one| one.single_use) {
+        let range = record::kind_range(context.tenant, record_type.kind);
+        let keys = context.first_keys(&range, max - ended)?;
+        ended += keys.len();
+        keys.into_iter().for_each(|key| context.delete_key(key));
+    }
+    Ok(ended as u32)
 }
 
 impl Command for LogOut {

@@ -16,7 +16,8 @@ mod terms;
 mod transfer;
 
 pub use browser::{Browser, BrowserLogin, Holder, NewCookie, PresentedCookie, RecordVisit};
-pub use end::{EndAll, EndReason, EndedSession, Expire, LogOut, Revoke, RevokeOthers};
+pub(crate) use end::end_some;
+pub use end::{EndReason, EndedSession, Expire, LogOut, Revoke, RevokeOthers};
 pub(crate) use end::{end_all, end_restricted, revoke};
 pub(crate) use impersonation::Impersonation;
 use janua_base::error::StorageError;
@@ -63,7 +64,6 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Revoke>(),
         CommandType::of::<RevokeOthers>(),
         CommandType::of::<Expire>(),
-        CommandType::of::<EndAll>(),
         CommandType::of::<Transfer>(),
         CommandType::of::<SelectOrganization>(),
         CommandType::of::<RecordVisit>(),

@@ -10,7 +10,7 @@ use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::timestamp::Timestamp;
-pub use reset::{Cause, Erase, RESTORED, ResetTenantKeys};
+pub use reset::{Cause, Erase, LostTenant, PendingReset, RESTORED, ResetTenant};
 use serde::{Deserialize, Serialize};
 pub use texts::{OwnLanguages, OwnTexts, SetTexts};
 
@@ -42,7 +42,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<RotateSigningKey>(),
         CommandType::of::<RevokeSigningKeys>(),
         CommandType::of::<Erase>(),
-        CommandType::of::<ResetTenantKeys>(),
+        CommandType::of::<ResetTenant>(),
     ],
     records: &[
         RecordType::of::<Tenant>(),
@@ -53,6 +53,8 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<OwnTexts>(),
         RecordType::of::<SigningKey>(),
         RecordType::of::<PartialErasure>(),
+        RecordType::of::<PendingReset>(),
+        RecordType::of::<LostTenant>(),
     ],
     events: &[CREATED, UPDATED, DELETED, SIGNING_KEYS_REVOKED, RESTORED],
     ..Capability::EMPTY

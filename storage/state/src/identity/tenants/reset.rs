@@ -1,18 +1,26 @@
-//! Commands after a restore, and the erasure of a tenant. A restored cluster gets another id and other signing
-//! keys, and its audit chains continue in another epoch.
+//! Reset of tenants after a restore or a recovery, and the erasure of a tenant.
+//!
+//! Invariant: such a shard may lack its last changes. Sessions, single-use tokens and signing keys may have ended
+//! since, so none remains valid. The shard serves no request until each of its tenants is reset.
 
 use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
+use janua_base::records::Records;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{Create, SigningKey, TENANT_ID, Tenant};
+use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::EventType;
 use crate::frame::event_type::DetailType;
 use crate::frame::expiry::PartialErasure;
 use crate::frame::record;
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
 use crate::identity::audit::Epoch;
+use crate::identity::sessions;
 
 /// A tenant was restored from an earlier state.
 pub const RESTORED: EventType =
@@ -29,7 +37,7 @@ pub const RESTORED: EventType =
 pub enum Cause {
     /// The cluster was restored from a backup.
     Restored,
-    /// The cluster was recovered from one node of an older one.
+    /// The shard has lost its quorum, and continues from one replica.
     Recovered,
 }
 
@@ -43,14 +51,44 @@ impl Cause {
     }
 }
 
-/// Replaces the signing keys of a tenant whose last changes may be lost. Also starts a new epoch of
-/// its audit chain, because the old one may have continued on another node.
+/// The unfinished reset of a shard. It belongs to the shard's own records.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PendingReset {
+    /// The tenant that is reset next. Those with lower numbers are done.
+    pub tenant: TenantNumber,
+    pub cause: Cause,
+}
+
+impl Record for PendingReset {
+    const KIND: u16 = 189;
+    const BOUND: Bound = Bound::Single;
+    type Key<'a> = ();
+}
+
+/// Mark of a registered tenant whose records a recovery has not found. It belongs to the shard's own records.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LostTenant {
+    pub number: TenantNumber,
+    /// Time of the recovery.
+    pub since: Timestamp,
+}
+
+impl Record for LostTenant {
+    const KIND: u16 = 192;
+    const BOUND: Bound = Bound::Servers;
+    type Key<'a> = TenantNumber;
+}
+
+/// A step of the reset of a tenant. It ends sessions and single-use tokens.
+///
+/// The last step finds none. It replaces the signing keys, and starts a new epoch of the audit chain, because the old
+/// one may have continued on another node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ResetTenantKeys {
+pub struct ResetTenant {
     /// The new signing key.
     pub key: SigningKey,
-    /// The reason.
-    pub cause: Cause,
+    /// Maximum number of records that one command ends.
+    pub max: u32,
 }
 
 /// Erases some records of a tenant. Repeated until there are none.
@@ -60,23 +98,71 @@ pub struct Erase {
     pub max: u32,
 }
 
-impl Command for ResetTenantKeys {
-    const NAME: &'static str = "tenants.reset_keys";
-    type Reply = ();
+impl PendingReset {
+    /// The unfinished reset of a shard, if it has one.
+    pub fn load(records: &dyn Records) -> Result<Option<Self>, StorageError> {
+        View::new(records, TenantNumber::CLUSTER).get(())
+    }
 
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+    /// Continues the reset with the first tenant from this number on, or ends it.
+    pub(crate) fn continue_at(
+        context: &mut ApplyContext<'_, '_>,
+        mut next: Option<TenantNumber>,
+        cause: Cause,
+    ) -> Result<(), StorageError> {
+        let key = record::key::<Self>(TenantNumber::CLUSTER, ());
+        while let Some(tenant) = next {
+            if context.has_tenant(tenant)? {
+                context.transaction.put(key, Self { tenant, cause }.encode()?);
+                return Ok(());
+            }
+            next = context.view().tenant_after(tenant)?;
+        }
+        context.delete_key(key);
+        Ok(())
+    }
+}
+
+impl Command for ResetTenant {
+    const NAME: &'static str = "tenants.reset";
+    const CLASS: Class = Class::Removal;
+    /// The number of ended records; 0 for the last step.
+    type Reply = u32;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
+        let pending = PendingReset::load(context.records())?;
+        let pending = pending.filter(|pending| pending.tenant == context.tenant);
+        let cause = pending.ok_or(Rejection::Stale)?.cause;
+        let ended = sessions::end_some(context, self.max.max(1) as usize)?;
+        if ended > 0 {
+            return Ok(ended);
+        }
         let tenant = Tenant::replace_keys(context, &self.key)?;
         let epoch = context.get::<Epoch>(())?.unwrap_or_default();
         let epoch = Epoch { number: epoch.number + 1, opened: context.now };
         context.put::<Epoch>((), &epoch)?;
         context.record(
-            tenant.event(RESTORED).with("cause", self.cause.as_str()).with("epoch", epoch.number),
+            tenant.event(RESTORED).with("cause", cause.as_str()).with("epoch", epoch.number),
         );
-        Ok(())
+        let next = context.view().tenant_after(context.tenant)?;
+        PendingReset::continue_at(context, next, cause)?;
+        Ok(0)
     }
 }
 
 impl ApplyContext<'_, '_> {
+    /// True if the shard has the tenant, and its erasure has not started.
+    pub(crate) fn has_tenant(&self, tenant: TenantNumber) -> Result<bool, StorageError> {
+        let exists = View::new(self.records(), tenant).contains::<Tenant>(())?;
+        Ok(exists && !self.is_tenant_erased(tenant)?)
+    }
+
+    /// True if a command has to wait for the reset of the shard. Only that, and the shard's own work, continue.
+    pub(crate) fn must_wait_for_reset(&self, name: &str) -> Result<bool, StorageError> {
+        let is_own = self.principal == Principal::System && self.tenant == TenantNumber::CLUSTER;
+        Ok(!is_own && name != ResetTenant::NAME && PendingReset::load(self.records())?.is_some())
+    }
+
     /// Returns false if the erasure of the tenant forbids a command. `Create` removes the mark of a complete erasure,
     /// because a restored registry can assign that number again.
     pub(crate) fn admit_command(&mut self, name: &str) -> Result<bool, StorageError> {
@@ -110,6 +196,7 @@ impl Command for Erase {
         }
         let tenant = std::mem::replace(&mut context.tenant, TenantNumber::CLUSTER);
         context.put::<PartialErasure>(tenant, &PartialErasure(tenant))?;
+        context.delete::<LostTenant>(tenant);
         context.tenant = tenant;
         context.tenant_changed();
         Ok(erased)

@@ -2,11 +2,14 @@
 
 use super::*;
 use crate::cluster::backups::{BackupHistory, BackupResult, FinishBackup, Scheduled, StartBackup};
+use crate::cluster::recovery::{BeginReset, RecordRecovery};
 use crate::cluster::{
-    self, AgreeOnVersion, Announce, DeliveryPause, Drain, Join, Maintenance, Node, PauseDeliveries,
-    ReadReplicas, RecordMaintenance, Remove, ResumeDeliveries, SetPlacement, SetShardMap, ShardMap,
-    Topology, Version,
+    self, AgreeOnVersion, Announce, CancelDrain, Cluster, CreateCluster, DeliveryPause, Drain,
+    Join, Maintenance, Node, PauseDeliveries, ReadReplicas, RecordMaintenance, Remove,
+    ResumeDeliveries, SetPlacement, SetShardMap, ShardMap, Topology, Version, recovery,
 };
+use crate::identity::tenants::Cause;
+use janua_base::ids::ShardId;
 
 impl World {
     fn decide<C: Command>(&mut self, command: C) -> Result<C::Reply, Rejection> {
@@ -102,6 +105,7 @@ fn removed_nodes_delay_no_version() {
     let mut world = World::new();
     assert_eq!(world.announce(1, 2), Ok(()));
     assert!(world.join(2, 1).is_ok());
+    assert_eq!(world.decide(Drain { node: 2, working: Vec::new() }), Ok(()));
     assert_eq!(world.decide(Remove { node: 2 }), Ok(()));
     assert_eq!(world.agree(2), Ok(()));
 }
@@ -137,7 +141,7 @@ fn a_leader_zone_needs_a_node_and_outdates_a_shard_map() {
     let mut world = World::new();
     assert_eq!(world.announce(1, 1), Ok(()));
     let topology = Topology { members: [(1, Some("zone-1".into()))].into(), ..Default::default() };
-    let map = SetShardMap(ShardMap { topology, shards: Vec::new() });
+    let map = SetShardMap(ShardMap { topology, ..Default::default() });
     assert_eq!(world.decide(map.clone()), Ok(()));
     let lead_in = |zone: &str| SetPlacement {
         leader_zones: Some(vec![zone.into()]),
@@ -165,12 +169,46 @@ fn each_change_of_the_cluster_has_one_event() {
     assert!(world.of_cluster().get::<DeliveryPause>(()).expect("no fault").is_some());
     for _repetition in 0..2 {
         assert_eq!(world.decide(ResumeDeliveries), Ok(()));
-        assert_eq!(world.decide(Drain { node: 2 }), Ok(()));
+        assert_eq!(world.decide(Drain { node: 2, working: Vec::new() }), Ok(()));
         assert_eq!(world.decide(Remove { node: 2 }), Ok(()));
     }
     assert_eq!(world.of_cluster().get::<DeliveryPause>(()).expect("no fault"), None);
     let expected = "node_joined replicas_changed rebalanced deliveries_paused deliveries_resumed node_draining node_removed";
     assert_eq!(world.cluster_events("cluster.").join(" "), expected);
+}
+
+#[test]
+fn a_removal_needs_two_other_working_nodes_and_can_be_cancelled() {
+    let mut world = World::new();
+    assert_eq!((world.announce(1, 1), world.replicate(3, false)), (Ok(()), Ok(())));
+    for node in 2..=3 {
+        assert!(world.join(node, 1).is_ok() && world.announce(node.into(), 1).is_ok());
+    }
+    let drain = |node, working: &[u64]| Drain { node, working: working.into() };
+    assert_eq!(world.decide(drain(3, &[1, 3])), Err(Rejection::PreconditionFailed));
+    assert_eq!(world.decide(drain(3, &[1, 2, 3])), Ok(()));
+    assert_eq!(world.decide(drain(2, &[1, 2, 3])), Err(Rejection::PreconditionFailed));
+    assert_eq!(world.decide(CancelDrain { node: 3 }), Ok(()));
+    assert_eq!(world.decide(Remove { node: 3 }), Ok(()));
+    assert!(!recovery::is_removed(&world.records, 3).expect("no fault"));
+    assert_eq!(world.decide(drain(2, &[1])), Ok(()), "a node that does not work");
+}
+
+#[test]
+fn a_recovery_removes_the_lost_nodes_and_skips_numbers() {
+    let mut world = World::new();
+    let cluster = Cluster { id: [1; 16], founded: START, operator_token: token(1) };
+    let create = CreateCluster { cluster, tenants: Vec::new(), keys: Vec::new() };
+    assert_eq!((world.decide(create), world.announce(1, 1)), (Ok(()), Ok(())));
+    assert!(world.join(2, 1).is_ok());
+    let begin = BeginReset::new(Cause::Recovered, &world.records, ShardId(0), 1).expect("no fault");
+    assert_eq!(world.decide(begin), Ok(()));
+    assert_eq!(world.decide(RecordRecovery { lost: vec![2], shards: vec![ShardId(0)] }), Ok(()));
+    assert_eq!(world.cluster_events("cluster."), ["node_joined", "node_removed", "recovered"]);
+    assert!(world.join(3, 1).is_ok());
+    let is_removed = |node| recovery::is_removed(&world.records, node).expect("no fault");
+    assert_eq!([1, 2, 3, 102, 103, 104].map(is_removed), [false, true, true, true, false, false]);
+    assert!(world.of_cluster().contains::<Node>(103).expect("no fault"));
 }
 
 #[test]

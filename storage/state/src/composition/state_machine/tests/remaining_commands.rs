@@ -12,9 +12,7 @@ use crate::features::{accounts, passkeys, phones};
 use crate::frame::level::Bucket;
 use crate::frame::limits::ActionLimit;
 use crate::frame::outbox::Channel;
-use crate::identity::tenants::{
-    Algorithm, Cause, Configure, ResetTenantKeys, RotateSigningKey, SigningKey, Tenant,
-};
+use crate::identity::tenants::{Algorithm, Configure, RotateSigningKey, SigningKey, Tenant};
 use crate::identity::users::{Activity, RecordActivity};
 use crate::identity::{email_verification, tenants};
 
@@ -120,7 +118,6 @@ fn changes_of_tenants_have_events() {
         ),
         request(Principal::Operator, &RotateSigningKey { key: key(2), max_ttl_ms: 1 }),
         request(Principal::Operator, &tenants::RevokeSigningKeys { key: key(3) }),
-        request(Principal::System, &ResetTenantKeys { key: key(4), cause: Cause::Restored }),
         request(Principal::System, &tenants::Erase { max: 1 }),
     ]);
     // After a restore, a new tenant can receive the number of a completely erased one.

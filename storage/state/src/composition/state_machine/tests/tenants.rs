@@ -1,18 +1,21 @@
 //! Tenants: their directory, their erasure, and the end of their sessions after a restore.
 
-use janua_base::ids::TenantId;
+use janua_base::ids::{ShardId, TenantId};
 use janua_base::secret::SecretHash;
 
 use super::*;
+use crate::cluster::recovery::{BeginReset, EndRebuild, IndexTenant, RecordRecovery};
 use crate::cluster::tenant_registry::{
     BackupRecipient, IncompleteTenant, Publish, RemoveIncomplete, Rename, Reserve, SetRecoveryKey,
     TenantRegistryEntry, Unpublish,
 };
 use crate::cluster::{Cluster, CreateCluster, ResetClusterId, ResetOperator};
 use crate::identity::api_keys::AddRoutes;
-use crate::identity::sessions::{EndAll, EndReason, Session};
-use crate::identity::tenants::Erase;
+use crate::identity::sessions::Session;
 use crate::identity::tenants::claims::{ClaimDefinition, RecordClaimFailures, SESSION_TOKENS};
+use crate::identity::tenants::{
+    Algorithm, Cause, Create, Erase, LostTenant, ResetTenant, SigningKey, Tenant,
+};
 
 const CLUSTER: TenantNumber = TenantNumber::CLUSTER;
 
@@ -190,14 +193,78 @@ fn every_session_ends_after_a_restore_and_the_audit_log_verifies() {
     for number in 0..5 {
         world.register(number).expect("a user");
     }
-    let end_all = || EndAll { reason: EndReason::Restored, max: 2 };
-    let counts: Vec<_> = (0..4).map(|_| world.propose(end_all())).collect();
-    assert_eq!(counts, [Ok(2), Ok(2), Ok(1), Ok(0)]);
+    let key = |number| SigningKey {
+        number,
+        kid: format!("key-{number}"),
+        algorithm: Algorithm::ES256,
+        created: START,
+        retires: None,
+        private: encrypted(b"private"),
+        public: None,
+    };
+    let tenant = Tenant {
+        id: id("default"),
+        number: TENANT,
+        name: "Default".into(),
+        slug: "default".into(),
+        created: START,
+        settings: "{}".into(),
+        revision: 0,
+        key: encrypted(b"key"),
+        signing_key: 1,
+    };
+    let (api_keys, storage_quota) = (Vec::new(), None);
+    let create = Create { tenant, signing_key: key(1), api_keys, storage_quota, replace: true };
+    assert_eq!(world.propose(create), Ok(()));
+    let reset = || ResetTenant { key: key(2), max: 2 };
+    assert_eq!(world.propose(reset()), Err(Rejection::Stale));
+    let begin = BeginReset::new(Cause::Restored, &world.records, ShardId(0), 1).expect("no fault");
+    assert_eq!(world.propose_for(CLUSTER, begin), Ok(()));
+    for expected in [2, 2, 1, 0] {
+        assert_eq!(world.guess_wrong(1), Err(Rejection::Stale), "the shard serves nothing");
+        assert_eq!(world.propose(reset()), Ok(expected));
+    }
+    assert_eq!(world.guess_wrong(1), Err(Rejection::InvalidCredentials));
+    assert_eq!(world.list::<SigningKey>(()), [key(2)]);
     for number in 0..5 {
         assert!(world.list::<Session>(user(number)).is_empty());
         assert_eq!(world.user(number).sessions, 0);
     }
     assert_eq!(audit::verify(&world.records, TENANT).expect("a walk").first_invalid, None);
+}
+
+#[test]
+fn a_recovered_registry_marks_lost_tenants_and_indexes_those_of_the_shards() {
+    let mut world = World::new();
+    let [lost, unpublished] =
+        ["lost", "unpublished"].map(|name| world.reserve(name).expect("a number"));
+    world.publish("lost", lost).expect("a tenant");
+    let begin = BeginReset::new(Cause::Recovered, &world.records, ShardId(0), 1).expect("no fault");
+    assert_eq!(world.propose_for(CLUSTER, begin), Ok(()));
+    assert_eq!(
+        world.propose_for(CLUSTER, RecordRecovery { lost: Vec::new(), shards: Vec::new() }),
+        Ok(())
+    );
+    assert_eq!(world.reserve("unknown"), Err(Rejection::Stale));
+    for (slug, number) in [("unpublished", unpublished), ("unknown", TenantNumber(9))] {
+        let (id, name) = (id(&format!("ten_{slug}")), slug.into());
+        let entry = TenantRegistryEntry { id, number, slug: slug.into(), name, revision: 0 };
+        assert_eq!(world.propose_for(CLUSTER, IndexTenant(entry)), Ok(()));
+    }
+    let rebuild = View::new(&world.records, CLUSTER).get(()).expect("no fault").expect("a rebuild");
+    assert_eq!(world.propose_for(CLUSTER, EndRebuild(rebuild)), Ok(()));
+    assert_eq!(
+        [world.reserve("unknown"), world.reserve("new")],
+        [Err(Rejection::SlugTaken), Ok(TenantNumber(10))]
+    );
+    let view = View::new(&world.records, CLUSTER);
+    assert_eq!(
+        view.tenant_number_by_name(&id("unpublished")).expect("no fault"),
+        Some(unpublished)
+    );
+    assert!(view.contains::<LostTenant>(lost).expect("no fault"));
+    assert_eq!(world.propose_for(lost, Erase { max: 1 }), Ok(0));
+    assert!(!View::new(&world.records, CLUSTER).contains::<LostTenant>(lost).expect("no fault"));
 }
 
 #[test]

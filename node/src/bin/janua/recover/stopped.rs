@@ -1,5 +1,4 @@
-//! `janua cluster recover`: creates a new cluster from one remaining node, after a quorum is
-//! permanently lost.
+//! Recovery of a stopped node: it becomes a new cluster of one node.
 //!
 //! Decision: like a backup, the remaining node may lack writes that its peers acknowledged. So
 //! sessions end, keys change and audit chains start a new epoch, as after a restore.
@@ -8,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use clap::Args;
 use janua::config::Config;
 use janua::serve::data_dir::{INCOMPLETE, REPLACED_FILES, make_private};
 use janua::serve::membership::known_secrets;
@@ -27,11 +25,10 @@ use janua_storage::replication::StateMachine;
 use janua_storage::secret_file::WrappingKeys;
 use serde_json::{Value, json};
 
-use crate::cli::Settings;
+use super::Recover;
 use crate::failure::{Failure, failed};
 use crate::offline::block_on;
 use crate::output::print;
-use crate::ownership::become_owner;
 use crate::restore::{move_into_place, removed_tenants, reset_cluster};
 /// The replaced files, including the identity of the node in the old cluster.
 ///
@@ -40,29 +37,9 @@ use crate::restore::{move_into_place, removed_tenants, reset_cluster};
 const REPLACED_NAMES: [&str; 7] =
     ["format", "clean", "log", "state", "snapshots", "node", "join.ticket"];
 
-/// `janua cluster recover`
-#[derive(Debug, Args)]
-pub struct Recover {
-    /// Recover; without it, only report the possible losses
-    #[arg(long)]
-    yes: bool,
-    /// Recover although other nodes respond and could form a quorum with this one
-    #[arg(long)]
-    force: bool,
-    /// Sources of the configuration.
-    #[command(flatten)]
-    settings: Settings,
-    /// Print JSON instead of text
-    #[arg(long)]
-    json: bool,
-}
-
 /// Reports the possible losses and, with `--yes`, creates the new cluster.
-pub fn run(command: &Recover) -> Result<(), Failure> {
-    let config = command.settings.load()?;
+pub fn run(command: &Recover, config: &Config, wrapping: &WrappingKeys) -> Result<(), Failure> {
     let directory = &config.node.data_dir;
-    let wrapping = wiring::wrapping_keys(&config)?;
-    become_owner(directory)?;
     let before = directory.join(REPLACED_FILES);
     if before.exists() && directory.join(INCOMPLETE).exists() {
         // An earlier run was interrupted at this point, after the new cluster was complete.
@@ -74,7 +51,7 @@ pub fn run(command: &Recover) -> Result<(), Failure> {
     }
     let options = Options {
         shards: shards_of(directory).map_err(failed)?,
-        ..wiring::storage_options(&config, None)
+        ..wiring::storage_options(config, None)
     };
     // Incomplete files of an earlier run.
     drop(fs::remove_dir_all(directory.join(INCOMPLETE)));
@@ -82,21 +59,16 @@ pub fn run(command: &Recover) -> Result<(), Failure> {
         let source = RecoverySource::open(&options, StateMachine).map_err(failed)?;
         let survived = inspect_shards(&source, options.shards).await?;
         let node_identity = NodeIdentity::read(directory).map_err(failed)?;
-        let living = responding_nodes(&config, &wrapping, node_identity.as_ref()).await?;
+        let living = responding_nodes(config, wrapping, node_identity.as_ref()).await?;
         let me = node_identity.map_or(FOUNDER, |identity| identity.node);
         print(&report(&survived, me, &living, command))?;
         if !command.yes {
-            let not_confirmed = || Failure::Usage("nothing was changed: --yes is missing".into());
-            return Err(if command.json {
-                not_confirmed()
-            } else {
-                Failure::ConfigurationReported
-            });
+            return Err(command.not_confirmed());
         }
         if !command.force {
             ensure_quorum_lost(me, &survived, &living)?;
         }
-        let recovered = recover(&config, &wrapping, &options, source).await?;
+        let recovered = recover(config, wrapping, &options, source).await?;
         print(&summary(directory, Some(&recovered), command.json))
     })
 }
@@ -111,7 +83,7 @@ async fn inspect_shards(
         let found = source.inspect(shard).await.map_err(failed)?;
         let absent = || {
             failed(format!(
-                "this node has no replica of shard {shard}: recover another node, or restore a backup"
+                "this node has no replica of shard {shard}: start all remaining nodes, and run `janua cluster recover` while they run"
             ))
         };
         survived.push(found.ok_or_else(absent)?);
@@ -219,9 +191,9 @@ fn report(
     }
     if !command.yes {
         text.push_str(
-            "Nothing was changed. If data directories of other nodes remain, run this command for each: the \
-            node with the latest term, and in it the highest position, has lost the least. Make sure \
-            that no other node of the cluster runs or will run, and add --yes.\n",
+            "Nothing was changed. If other nodes remain, start all of them and run this command again: it then \
+             uses the best replica of each shard. To create a new cluster from this node alone, make sure \
+             that no other node of the cluster runs or will run, and add --yes.\n",
         );
     }
     text

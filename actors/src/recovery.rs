@@ -1,0 +1,202 @@
+//! Work after a restore or a recovery: the reset of the tenants of each shard, and the rebuild of the tenant registry.
+//! The records contain the progress of both, so any later leader continues them.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use futures::future::join_all;
+use janua_base::codec;
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::records::Records;
+use janua_state::cluster::recovery::{EndRebuild, IndexTenant, RegistryRebuild};
+use janua_state::cluster::tenant_registry::{TenantRegistryEntry, Unpublish};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::expiry::PartialErasure;
+use janua_state::frame::view::View;
+use janua_state::identity::tenants::{LostTenant, PendingReset, ResetTenant, Tenant};
+use serde::{Deserialize, Serialize};
+use tokio::sync::Mutex;
+
+use crate::error::RequestError;
+use crate::gateway::Kind;
+use crate::runtime::LocalNode;
+use crate::shard::ShardHandle;
+use crate::tenant::{TenantInner, erasure};
+use crate::tokens;
+use janua_base::payer::Payer;
+
+/// Maximum number of sessions that one command ends.
+const AT_ONCE: u32 = 500;
+
+/// The background work of a node. Each part runs at most once at a time.
+#[derive(Default)]
+pub(crate) struct RecoveryJobs {
+    resets: Mutex<()>,
+    rebuild: Mutex<()>,
+}
+
+impl RecoveryJobs {
+    /// Continues the work in the shards that this node leads.
+    pub async fn run(self: Arc<Self>, node: Arc<LocalNode>) {
+        if let Ok(_running) = self.resets.try_lock() {
+            let is_due = |shard: &&ShardHandle| {
+                shard.is_leader()
+                    && shard.follow().is_ok_and(|records| shard.require_no_reset(&records).is_err())
+            };
+            let resets: Vec<_> = node
+                .shards
+                .iter()
+                .filter(is_due)
+                .map(|shard| reset_tenants(&node, shard))
+                .collect();
+            for error in join_all(resets).await.into_iter().filter_map(Result::err) {
+                tracing::warn!(%error, "the reset of a recovered shard will be continued");
+            }
+        }
+        if node.shards.of(TenantNumber::CLUSTER).is_leader()
+            && let Ok(_running) = self.rebuild.try_lock()
+            && let Err(error) = rebuild_registry(&node).await
+        {
+            tracing::info!(%error, "the rebuild of the tenant registry will be continued");
+        }
+    }
+}
+
+/// Completes the reset of a shard that this node leads. Returns the number of ended sessions and single-use tokens.
+pub async fn reset_tenants(
+    node: &Arc<LocalNode>,
+    shard: &ShardHandle,
+) -> Result<u64, RequestError> {
+    let mut ended = 0;
+    loop {
+        let Some(PendingReset { tenant: number, .. }) = PendingReset::load(&shard.follow()?)?
+        else {
+            return Ok(ended);
+        };
+        let tenant = View::new(&shard.follow()?, number).tenant()?.ok_or(Rejection::NotFound)?;
+        let (cached, clock) =
+            (TenantInner::new(tenant.id, number, node.clone()).follow()?, node.clock.clone());
+        let generate = move || {
+            let algorithm = cached.settings.tokens.signing_algorithm.into();
+            Ok(tokens::generate(
+                algorithm,
+                number,
+                cached.tenant.signing_key + 1,
+                &cached.key,
+                &*clock,
+            )?)
+        };
+        let key = node.signatures.run(Payer::of_backend(number), generate).await?;
+        let step = ResetTenant { key, max: AT_ONCE };
+        while let some @ 1.. = node.propose(number, &step).await? {
+            ended += u64::from(some);
+        }
+    }
+}
+
+/// Fails if a recovery has found no records of a tenant. `records` are those of its shard.
+pub(crate) fn require_not_lost(
+    records: &dyn Records,
+    tenant: TenantNumber,
+) -> Result<(), RequestError> {
+    let is_lost = View::new(records, TenantNumber::CLUSTER).contains::<LostTenant>(tenant)?;
+    if is_lost { Err(RequestError::TenantLost) } else { Ok(()) }
+}
+
+/// The tenants of a shard.
+#[derive(Serialize, Deserialize)]
+struct ShardTenants {
+    present: Vec<TenantRegistryEntry>,
+    /// Tenants whose erasure has started.
+    erased: Vec<TenantNumber>,
+}
+
+impl ShardTenants {
+    async fn read(shard: &ShardHandle) -> Result<Self, RequestError> {
+        let records = shard.read().await?;
+        let view = View::new(&records, TenantNumber::CLUSTER);
+        let erased: Vec<_> =
+            view.list::<PartialErasure>(())?.into_iter().map(|mark| mark.0).collect();
+        let mut present = Vec::new();
+        for number in view.tenants_here()?.into_iter().filter(|number| !erased.contains(number)) {
+            if let Some(Tenant { id, slug, name, revision, .. }) =
+                View::new(&records, number).tenant()?
+            {
+                present.push(TenantRegistryEntry { id, number, slug, name, revision });
+            }
+        }
+        Ok(Self { present, erased })
+    }
+
+    async fn read_anywhere(node: &LocalNode, shard: &ShardHandle) -> Result<Self, RequestError> {
+        let there =
+            |reply: Bytes| codec::decode::<Option<Self>>(&reply)?.ok_or_else(|| shard.not_leader());
+        node.query_leader(
+            shard,
+            (Kind::Tenants, codec::encode(&shard.id())?),
+            || Self::read(shard),
+            there,
+        )
+        .await
+    }
+}
+
+/// Lists the tenants of a shard for another node.
+pub(crate) async fn list_tenants(node: &LocalNode, question: &[u8]) -> Option<Vec<u8>> {
+    let shard = node.shards.get(codec::decode::<ShardId>(question).ok()?)?;
+    codec::encode(&ShardTenants::read(shard).await.ok()).ok()
+}
+
+/// Brings the registry in line with the shards, if a recovery has requested that. This node must lead shard 0.
+pub async fn rebuild_registry(node: &Arc<LocalNode>) -> Result<(), RequestError> {
+    let first = node.shards.of(TenantNumber::CLUSTER);
+    let rebuild = View::new(&first.follow()?, TenantNumber::CLUSTER).get::<RegistryRebuild>(())?;
+    let Some(rebuild) = rebuild else { return Ok(()) };
+    let (mut present, mut erased) = (Vec::new(), Vec::new());
+    for shard in node.shards.iter() {
+        let tenants = ShardTenants::read_anywhere(node, shard).await?;
+        present.extend(tenants.present);
+        erased.extend(tenants.erased);
+    }
+    for entry in registry(first).await?.into_iter().filter(|entry| erased.contains(&entry.number)) {
+        unpublish(node, entry).await?;
+    }
+    for tenant in present {
+        let known =
+            View::new(&first.read().await?, TenantNumber::CLUSTER).get(tenant.id.as_str())?;
+        let is_current = |known: TenantRegistryEntry| {
+            (known.number, &known.name) == (tenant.number, &tenant.name)
+                && known.revision <= tenant.revision
+        };
+        if !known.is_some_and(is_current) {
+            index(node, tenant).await?;
+        }
+    }
+    node.propose(TenantNumber::CLUSTER, &EndRebuild(rebuild)).await
+}
+
+/// Adds a tenant to the registry. Of two tenants with the same name, the operator has deleted the earlier one.
+async fn index(node: &Arc<LocalNode>, tenant: TenantRegistryEntry) -> Result<(), RequestError> {
+    let names = [tenant.id.as_str(), &tenant.slug];
+    let mut namesakes = registry(node.shards.of(TenantNumber::CLUSTER)).await?;
+    namesakes.retain(|other| {
+        other.number != tenant.number
+            && (names.contains(&other.id.as_str()) || names.contains(&&*other.slug))
+    });
+    if namesakes.iter().any(|other| other.number > tenant.number) {
+        return erasure::erase(node, tenant.number).await;
+    }
+    for earlier in namesakes {
+        unpublish(node, earlier).await?;
+    }
+    node.propose(TenantNumber::CLUSTER, &IndexTenant(tenant)).await
+}
+
+async fn registry(first: &ShardHandle) -> Result<Vec<TenantRegistryEntry>, RequestError> {
+    Ok(View::new(&first.read().await?, TenantNumber::CLUSTER).list(())?)
+}
+
+async fn unpublish(node: &LocalNode, entry: TenantRegistryEntry) -> Result<(), RequestError> {
+    let TenantRegistryEntry { id, slug, .. } = entry;
+    node.propose(TenantNumber::CLUSTER, &Unpublish { id, slug }).await.map(drop)
+}

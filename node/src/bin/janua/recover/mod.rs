@@ -1,0 +1,76 @@
+//! `janua cluster recover`: continues a cluster after the permanent loss of a quorum.
+
+mod running;
+mod stopped;
+
+use clap::Args;
+use janua::serve::wiring;
+use janua_engine::is_in_use;
+
+use crate::cli::Settings;
+use crate::failure::Failure;
+use crate::ownership::become_owner;
+
+const EXAMPLES: &str = "\
+If the node runs, only the shards without a quorum are recovered, each from its best replica on any remaining node.
+If it is stopped, it becomes a new cluster by itself, and needs a replica of every shard.
+
+Examples:
+  janua cluster recover --config janua.toml
+  janua cluster recover --config janua.toml --yes --lost node-3,node-4";
+
+/// `janua cluster recover`
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct Recover {
+    /// Recover; without it, only report the possible losses
+    #[arg(long)]
+    yes: bool,
+    /// Names of all unreachable nodes, separated by commas. Stop them first; they can never return
+    #[arg(long, value_name = "NODES", value_delimiter = ',')]
+    lost: Vec<String>,
+    /// Recover a stopped node although other nodes respond and could form a quorum with it
+    #[arg(long, conflicts_with = "lost")]
+    force: bool,
+    /// Sources of the configuration.
+    #[command(flatten)]
+    settings: Settings,
+    /// Print JSON instead of text
+    #[arg(long)]
+    json: bool,
+}
+
+impl Recover {
+    /// Returns the result of a run without `--yes`, after its report.
+    fn not_confirmed(&self) -> Failure {
+        if self.json {
+            Failure::Usage("nothing was changed: --yes is missing".into())
+        } else {
+            Failure::ConfigurationReported
+        }
+    }
+}
+
+/// Reports the possible losses and, with `--yes`, recovers.
+pub fn run(command: &Recover) -> Result<(), Failure> {
+    let config = command.settings.load()?;
+    let (directory, wrapping) = (&config.node.data_dir, wiring::wrapping_keys(&config)?);
+    become_owner(directory)?;
+    let (is_running, directory) =
+        (directory.join("lock").exists() && is_in_use(directory), directory.display());
+    if is_running && command.force {
+        let problem = format!(
+            "--force is for a stopped node, and the node of {directory} is running: use --lost"
+        );
+        Err(Failure::Usage(problem))
+    } else if is_running {
+        running::run(command, &config, &wrapping)
+    } else if command.lost.is_empty() {
+        stopped::run(command, &config, &wrapping)
+    } else {
+        Err(Failure::Usage(format!(
+            "--lost needs a running node, and none uses {directory}: start all remaining nodes, and give this \
+             command the --config or --data-dir of one"
+        )))
+    }
+}

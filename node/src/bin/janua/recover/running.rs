@@ -1,0 +1,191 @@
+//! Recovery of a running cluster. The node of the data directory coordinates it, through its cluster port.
+
+use std::fmt::Write;
+use std::time::Duration;
+
+use janua::config::Config;
+use janua::serve::membership::{NO_SECRET, known_secrets};
+use janua_engine::link::Secrets;
+use janua_services::clock::{Clock, SystemClock};
+use janua_storage::membership::node_identity::NodeIdentity;
+use janua_storage::membership::recovery::{self, RecoveryError, RecoveryReport, ShardLoss};
+use janua_storage::secret_file::WrappingKeys;
+use serde_json::{Value, json};
+use tokio::time::{Instant, sleep};
+
+use super::Recover;
+use crate::failure::{Failure, failed};
+use crate::offline::block_on;
+use crate::output::{print, print_error, print_result};
+
+/// Pause between two requests.
+const PAUSE: Duration = Duration::from_millis(500);
+/// Time for which the steps may fail before the command gives up. It covers the start of a node.
+const PATIENCE: Duration = Duration::from_secs(40);
+/// Interval between two lines about the progress.
+const PROGRESS: Duration = Duration::from_secs(5);
+/// Number of tenants that the text names for each shard.
+const NAMED_TENANTS: usize = 10;
+
+const CONSEQUENCES: &str = "\
+Each of these shards continues from that replica. Changes after its time are lost, also revocations:
+a revoked key, a changed password or a deleted user may return. Their tenants' sessions, single-use
+tokens and signing keys end. Other tenants keep theirs.
+";
+
+/// The coordinating node.
+struct Coordinator {
+    address: String,
+    secrets: Secrets,
+}
+
+impl Coordinator {
+    /// Sends a request, and repeats it while it is interrupted.
+    async fn request(&self, lost: Option<&[String]>) -> Result<RecoveryReport, RecoveryError> {
+        let (deadline, mut shown) = (Instant::now() + PATIENCE, String::new());
+        loop {
+            let now = SystemClock::default().now();
+            match recovery::request(&self.address, &self.secrets, now, lost.map(Vec::from)).await {
+                Err(RecoveryError::Interrupted(problem)) if Instant::now() < deadline => {
+                    if problem != shown {
+                        print_error(&format!("waiting: {problem}"));
+                        shown = problem;
+                    }
+                    sleep(PAUSE).await;
+                }
+                result => return result,
+            }
+        }
+    }
+
+    /// Repeats the request until all shards serve.
+    async fn complete(&self, lost: &[String]) -> Result<(), Failure> {
+        let mut shown = Instant::now();
+        loop {
+            match self.request(Some(lost)).await {
+                Ok(report) if report.is_finished => return Ok(()),
+                Ok(_) if shown.elapsed() >= PROGRESS => {
+                    print_error(
+                        "waiting until sessions and keys have ended, and every shard serves",
+                    );
+                    shown = Instant::now();
+                }
+                Ok(_) => {}
+                Err(error @ RecoveryError::Rejected(_)) => return Err(failed(error)),
+                Err(error) => {
+                    return Err(failed(format!(
+                        "the recovery is unfinished: {error}; repeat this command"
+                    )));
+                }
+            }
+            sleep(PAUSE).await;
+        }
+    }
+}
+
+/// Reports the shards without a quorum and, with `--yes`, recovers them.
+pub fn run(command: &Recover, config: &Config, wrapping: &WrappingKeys) -> Result<(), Failure> {
+    let identity = NodeIdentity::read(&config.node.data_dir).map_err(failed)?;
+    let address = identity.and_then(|identity| identity.address);
+    let address = address
+        .ok_or_else(|| failed("this node is no member yet: run the command on a remaining node"))?;
+    let secrets =
+        known_secrets(config, wrapping).map_err(failed)?.ok_or_else(|| failed(NO_SECRET))?;
+    let coordinator = Coordinator { address, secrets };
+    block_on(async {
+        let report = coordinator.request(None).await.map_err(failed)?;
+        print_result(command.json, &report_as_json(&report), &report_as_text(&report))?;
+        if !command.yes {
+            if report.unreachable.is_empty() && report.shards.is_empty() {
+                return Ok(());
+            }
+            if !command.json {
+                print(&next_command(&report))?;
+            }
+            return Err(command.not_confirmed());
+        }
+        coordinator.complete(&command.lost).await?;
+        let (lost, shards) =
+            (names(&report), Vec::from_iter(report.shards.iter().map(|loss| loss.shard.0)));
+        let text = if lost.is_empty() && shards.is_empty() {
+            "Every shard serves. Nothing is left to recover.\n"
+        } else {
+            "Recovered: every shard serves, and the lost nodes are removed. Add nodes with empty data\n\
+             directories, watch `janua cluster status`, and take a new backup.\n"
+        };
+        print_result(
+            command.json,
+            &json!({ "event": "recovered", "lost": lost, "shards": shards }),
+            text,
+        )
+    })
+}
+
+fn names(report: &RecoveryReport) -> Vec<&str> {
+    report.unreachable.iter().map(|node| node.name.as_str()).collect()
+}
+
+fn next_command(report: &RecoveryReport) -> String {
+    if report.unreachable.is_empty() {
+        return "\nNothing was changed. To recover, repeat this command with --yes.\n".into();
+    }
+    format!(
+        "\nNothing was changed. Starting the unreachable nodes again loses nothing. If they are lost for good,\n\
+         make sure that they are stopped, and repeat this command with: --yes --lost {}\n",
+        names(report).join(",")
+    )
+}
+
+fn report_as_text(report: &RecoveryReport) -> String {
+    let mut text = match names(report).as_slice() {
+        [] => "All nodes answer.\n".to_owned(),
+        names => format!("Unreachable nodes: {}\n", names.join(", ")),
+    };
+    if report.shards.is_empty() {
+        return text + "Every shard has a quorum.\n";
+    }
+    text.push_str("Shards without a quorum:\n");
+    text.extend(report.shards.iter().map(shard_as_text));
+    text + "\n" + CONSEQUENCES
+}
+
+fn shard_as_text(loss: &ShardLoss) -> String {
+    let mut text = format!("  shard {}: ", loss.shard);
+    // Writing to a string cannot fail.
+    let _ = match &loss.best {
+        Some(best) => match best.time {
+            Some(time) => writeln!(text, "best replica on {}, last entry at {time}", best.node),
+            None => writeln!(text, "best replica on {}, nothing written yet", best.node),
+        },
+        None => writeln!(text, "NO REPLICA REMAINS; it starts empty, and its tenants are lost"),
+    };
+    let named = &loss.tenants[..loss.tenants.len().min(NAMED_TENANTS)];
+    let _ = match loss.tenant_count - named.len() {
+        0 if named.is_empty() => Ok(()),
+        0 => writeln!(text, "    tenants: {}", named.join(", ")),
+        more => {
+            writeln!(text, "    tenants: {}, and {more} more that --json lists", named.join(", "))
+        }
+    };
+    if loss.shard.0 == 0 {
+        text.push_str("    also the list of tenants and nodes, the operator token, and the console, whose sessions end\n");
+    }
+    text
+}
+
+fn report_as_json(report: &RecoveryReport) -> Value {
+    let shard = |loss: &ShardLoss| {
+        let best = loss.best.as_ref();
+        json!({
+            "shard": loss.shard.0,
+            "node": best.map(|best| &best.node),
+            "term": best.map(|best| best.last.term),
+            "last": best.map(|best| best.last.index),
+            "lastTime": best.and_then(|best| best.time).map(|time| time.to_string()),
+            "tenants": loss.tenants,
+            "tenantCount": loss.tenant_count,
+        })
+    };
+    let shards: Vec<_> = report.shards.iter().map(shard).collect();
+    json!({ "event": "report", "unreachable": names(report), "shards": shards })
+}

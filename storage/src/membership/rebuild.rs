@@ -1,0 +1,60 @@
+//! Rebuild of this node's bad replicas from their leaders.
+//!
+//! Decision: while the nodes run different programs, a replica that differs continues to serve. The majority may be
+//! the one with the defect.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::FutureExt;
+use futures::future::join_all;
+use janua_base::ids::ShardId;
+use janua_engine::Shard;
+use janua_state::cluster::NodeState;
+use tokio::time::{Instant, MissedTickBehavior, interval};
+
+use super::Inner;
+use super::control::{ControlRequest, ControlResponse};
+
+/// Interval at which the replicas are checked.
+const CHECK: Duration = Duration::from_millis(500);
+/// Minimum time between two rebuilds of a replica. A faulty machine may damage each new copy.
+const PAUSE: Duration = Duration::from_secs(30);
+
+/// Runs until it is aborted.
+pub async fn run(inner: Arc<Inner>) {
+    join_all(inner.shards.iter().map(|shard| watch(&inner, shard))).await;
+}
+
+async fn watch(inner: &Arc<Inner>, shard: &Shard) {
+    let (mut checks, mut next_rebuild) = (interval(CHECK), Instant::now());
+    checks.set_missed_tick_behavior(MissedTickBehavior::Skip);
+    loop {
+        checks.tick().await;
+        if shard.is_contradicted() && inner.has_one_program_version() {
+            shard.quarantine("a majority of the replicas has other records".into());
+        }
+        if shard.quarantine_reason().is_none() {
+            continue;
+        }
+        let (own, id, is_due) = (inner.clone(), shard.id(), Instant::now() >= next_rebuild);
+        shard.remove_replica(async move { is_due && own.may_rebuild(id).await }.boxed()).await;
+        if shard.quarantine_reason().is_none() {
+            next_rebuild = Instant::now() + PAUSE;
+        }
+    }
+}
+
+impl Inner {
+    fn has_one_program_version(&self) -> bool {
+        let nodes = self.known.borrow().clone().unwrap_or_default();
+        let own = self.announcement().version.program;
+        nodes.iter().all(|node| node.state == NodeState::Removed || node.version.program == own)
+    }
+
+    async fn may_rebuild(&self, shard: ShardId) -> bool {
+        let Some((_, leader)) = self.link.leader_of(shard) else { return false };
+        let response = self.call(leader, &ControlRequest::AllowRebuild(shard)).await;
+        matches!(response, Some(ControlResponse::Done))
+    }
+}

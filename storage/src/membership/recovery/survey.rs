@@ -1,0 +1,266 @@
+//! Survey of a cluster for a recovery: its members, their replicas, and the report for the operator.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures::future::join_all;
+use janua_base::error::StorageError;
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::timestamp::Timestamp;
+use janua_engine::backup::archive::Position;
+use janua_engine::forced_election::{ReplicaState, Survey};
+use janua_state::cluster::recovery::RegistryRebuild;
+use janua_state::cluster::{Node, NodeState};
+use janua_state::frame::view::View;
+use janua_state::identity::tenants::PendingReset;
+use serde::{Deserialize, Serialize};
+
+use super::RecoveryError;
+use crate::membership::control::{ControlRequest, ControlResponse};
+use crate::membership::{Inner, read_registry};
+
+/// Maximum number of tenants that a report names, so that it fits into a response.
+const MAX_TENANTS: usize = 8_000;
+
+/// State of a cluster, as a recovery finds it.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct RecoveryReport {
+    /// Members that do not answer.
+    pub unreachable: Vec<Node>,
+    /// Shards without a quorum.
+    pub shards: Vec<ShardLoss>,
+    /// All members answer, all shards serve, and the registry is complete.
+    pub is_finished: bool,
+}
+
+/// Shard without a quorum.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct ShardLoss {
+    pub shard: ShardId,
+    /// `None` if no replica remains.
+    pub best: Option<BestReplica>,
+    /// Ids of its tenants. With many thousands, only the first ones.
+    pub tenants: Vec<String>,
+    pub tenant_count: usize,
+}
+
+/// Remaining replica with the latest entry.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct BestReplica {
+    /// Name of its node.
+    pub node: String,
+    pub last: Position,
+    /// Time of the shard at that entry; `None` if nothing was ever written.
+    pub time: Option<Timestamp>,
+}
+
+/// One node's part of a survey.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct NodeSurvey {
+    /// Applied position of its replica of shard 0.
+    position: u64,
+    /// Nodes in that replica, including removed ones.
+    nodes: Vec<Node>,
+    is_registry_incomplete: bool,
+    /// Nodes with which it is connected.
+    reaches: BTreeSet<u64>,
+    /// State of each replica that is not in quarantine.
+    replicas: BTreeMap<ShardId, ReplicaState>,
+    /// Reason why one of them does not run.
+    problem: Option<String>,
+    /// It reaches a leader of each shard, and resets no tenant.
+    is_serving: bool,
+}
+
+/// Surveys of all members that answer.
+pub(super) struct ClusterSurvey {
+    /// All nodes, according to the most advanced replica of shard 0.
+    nodes: Vec<Node>,
+    answers: BTreeMap<u64, NodeSurvey>,
+    shards: u16,
+}
+
+impl ClusterSurvey {
+    pub fn remaining(&self) -> impl Iterator<Item = u64> {
+        self.answers.keys().copied()
+    }
+
+    pub fn of(&self, shard: ShardId) -> Survey {
+        let states = self
+            .answers
+            .iter()
+            .filter_map(|(node, answer)| Some((*node, answer.replicas.get(&shard)?.clone())));
+        Survey(states.collect())
+    }
+
+    pub fn without_quorum(&self) -> impl Iterator<Item = (ShardId, Survey)> {
+        let all = (0..self.shards).map(|id| (ShardId(id), self.of(ShardId(id))));
+        all.filter(|(_, survey)| !survey.has_quorum())
+    }
+
+    pub fn is_registry_incomplete(&self) -> bool {
+        self.newest().is_some_and(|answer| answer.is_registry_incomplete)
+    }
+
+    /// Returns the members that the operator has named, if they are exactly the unreachable ones. A node that is
+    /// already removed may be named again.
+    pub fn lost_nodes(&self, names: &[String]) -> Result<BTreeSet<u64>, RecoveryError> {
+        let mut lost = BTreeSet::new();
+        for name in names {
+            // The last node with a name is the present one.
+            let found = self.nodes.iter().rfind(|node| node.name == *name);
+            let found =
+                found.or_else(|| self.nodes.iter().find(|node| node.id.to_string() == *name));
+            let unknown = || {
+                format!(
+                    "the cluster has no node {name}: `janua cluster recover` lists the unreachable ones"
+                )
+            };
+            let node = found.ok_or_else(|| RecoveryError::Rejected(unknown()))?;
+            if self.answers.values().any(|answer| answer.reaches.contains(&node.id))
+                || self.answers.contains_key(&node.id)
+            {
+                return Err(RecoveryError::Rejected(format!(
+                    "{name} still responds: stop it, or omit it from --lost"
+                )));
+            }
+            lost.extend((node.state != NodeState::Removed).then_some(node.id));
+        }
+        let others: Vec<_> = self
+            .unreachable()
+            .filter(|node| !lost.contains(&node.id))
+            .map(|node| node.name.as_str())
+            .collect();
+        if !others.is_empty() {
+            let others = others.join(", ");
+            return Err(RecoveryError::Rejected(format!(
+                "no answer from {others}: start each, or add it to --lost"
+            )));
+        }
+        let stopped =
+            self.answers.iter().find_map(|(node, answer)| Some((*node, answer.problem.as_ref()?)));
+        match stopped {
+            Some((node, problem)) => Err(RecoveryError::Interrupted(format!(
+                "{}: {problem}; restart that node, or stop it and add it to --lost",
+                self.name_of(node)
+            ))),
+            None => Ok(lost),
+        }
+    }
+
+    fn newest(&self) -> Option<&NodeSurvey> {
+        self.answers.values().max_by_key(|answer| answer.position)
+    }
+
+    fn members(&self) -> impl Iterator<Item = &Node> {
+        self.nodes.iter().filter(|node| node.state != NodeState::Removed)
+    }
+
+    fn unreachable(&self) -> impl Iterator<Item = &Node> {
+        self.members().filter(|node| !self.answers.contains_key(&node.id))
+    }
+
+    fn name_of(&self, id: u64) -> String {
+        let node = self.nodes.iter().find(|node| node.id == id);
+        node.map_or_else(|| format!("node {id}"), |node| node.name.clone())
+    }
+}
+
+impl Inner {
+    /// Surveys all members. Another node may have records of members that this one lacks.
+    pub(super) async fn survey_cluster(&self) -> Result<ClusterSurvey, RecoveryError> {
+        let shards = self.shards.iter().count() as u16;
+        let mut cluster = ClusterSurvey { nodes: Vec::new(), answers: BTreeMap::new(), shards };
+        let mut asked = BTreeSet::new();
+        let mut next: BTreeSet<u64> =
+            self.identity.lock().peers.keys().copied().chain([self.me()]).collect();
+        while !next.is_empty() {
+            let calls: Vec<_> =
+                next.iter().map(|node| self.ask(*node, ControlRequest::Survey)).collect();
+            for (node, response) in next.iter().zip(join_all(calls).await) {
+                if let Ok(ControlResponse::Survey(answer)) = response {
+                    cluster.answers.insert(*node, answer);
+                }
+            }
+            asked.append(&mut next);
+            cluster.nodes = cluster.newest().map(|answer| answer.nodes.clone()).unwrap_or_default();
+            for node in cluster.members().filter(|node| !asked.contains(&node.id)) {
+                self.link.learn(node.id, &node.cluster_address);
+                next.insert(node.id);
+            }
+        }
+        let members: BTreeSet<u64> = cluster.members().map(|node| node.id).collect();
+        cluster.answers.retain(|node, _| members.contains(node));
+        if !members.contains(&self.me()) {
+            return Err(RecoveryError::Rejected(
+                "no remaining record names this node as a member: run the command on another node, or restore a backup".into(),
+            ));
+        }
+        Ok(cluster)
+    }
+
+    pub(super) async fn survey_node(&self) -> NodeSurvey {
+        let (mut replicas, mut problem) = (BTreeMap::new(), None);
+        let view = self.observe();
+        let mut is_serving = view.without_quorum.is_empty();
+        for shard in self.shards.iter() {
+            let is_resetting = || {
+                shard
+                    .follow()
+                    .is_ok_and(|records| !matches!(PendingReset::load(&records), Ok(None)))
+            };
+            is_serving &= shard.is_served() && !(shard.is_leader() && is_resetting());
+            match shard.replica_state().await {
+                _ if shard.quarantine_reason().is_some() => {}
+                Ok(state) => drop(replicas.insert(shard.id(), state)),
+                Err(_) => {
+                    problem = Some(format!("its replica of shard {} does not run", shard.id()))
+                }
+            }
+        }
+        let position =
+            self.shards.shard(ShardId(0)).follow().map_or(0, |records| records.next_index());
+        let rebuild = read_registry(&self.shards, |records| {
+            View::new(records, TenantNumber::CLUSTER).contains::<RegistryRebuild>(())
+        });
+        NodeSurvey {
+            position,
+            nodes: self.all_nodes().unwrap_or_default(),
+            is_registry_incomplete: rebuild.unwrap_or(false),
+            reaches: view
+                .nodes
+                .iter()
+                .filter(|one| one.is_reachable)
+                .map(|one| one.node.id)
+                .collect(),
+            replicas,
+            problem,
+            is_serving,
+        }
+    }
+
+    pub(super) fn recovery_report(
+        &self,
+        cluster: &ClusterSurvey,
+    ) -> Result<RecoveryReport, StorageError> {
+        let registered = self.registered_tenants()?;
+        let loss = |(shard, survey): (ShardId, Survey)| {
+            let best = survey.ranking().first().and_then(|(node, state)| {
+                let time = Some(state.time).filter(|time| *time > Timestamp::default());
+                Some(BestReplica { node: cluster.name_of(*node), last: state.last()?, time })
+            });
+            let tenants =
+                registered.iter().filter(|tenant| tenant.number.shard(cluster.shards) == shard);
+            let named = tenants.clone().take(MAX_TENANTS / usize::from(cluster.shards));
+            let (tenants, tenant_count) =
+                (named.map(|tenant| tenant.id.to_string()).collect(), tenants.count());
+            ShardLoss { shard, best, tenants, tenant_count }
+        };
+        let unreachable: Vec<_> = cluster.unreachable().cloned().collect();
+        let shards: Vec<_> = cluster.without_quorum().map(loss).collect();
+        let is_finished = unreachable.is_empty()
+            && shards.is_empty()
+            && !cluster.is_registry_incomplete()
+            && cluster.answers.values().all(|answer| answer.is_serving);
+        Ok(RecoveryReport { unreachable, shards, is_finished })
+    }
+}

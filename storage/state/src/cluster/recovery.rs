@@ -1,0 +1,184 @@
+//! Recovery from a lost quorum: the first command of a recovered shard, the removal of the lost nodes, and the rebuild
+//! of the tenant registry.
+//!
+//! Invariant: a tenant's shard is the truth, and the registry is an index.
+//!
+//! Decision: a recovered shard 0 skips numbers of nodes and tenants. Its lost entries may have assigned them.
+
+use janua_base::error::StorageError;
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::records::Records;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::events::{RECOVERED, event};
+use super::tenant_registry::{IncompleteTenant, LastTenantNumber, SlugOwner, TenantRegistryEntry};
+use super::{Cluster, Node, NodeState, last_node_number, nodes, remove_node};
+use crate::frame::command::{ApplyError, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::event::Detail;
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+use crate::identity::tenants::{Cause, LostTenant, PendingReset};
+
+/// Numbers of nodes that a recovery of shard 0 skips.
+const SKIPPED_NODES: u64 = 100;
+/// Numbers of tenants that it skips.
+const SKIPPED_TENANTS: u32 = 10_000;
+
+/// The last number of a node that a recovery has skipped. Up to it, a node without a record counts as removed.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct SkippedNodes(pub(super) u64);
+
+impl Record for SkippedNodes {
+    const KIND: u16 = 193;
+    const BOUND: Bound = Bound::Single;
+    type Key<'a> = ();
+}
+
+/// The unfinished rebuild of the tenant registry. The record exists only while it lasts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RegistryRebuild {
+    /// Time of the last recovery.
+    since: Timestamp,
+}
+
+impl Record for RegistryRebuild {
+    const KIND: u16 = 194;
+    const BOUND: Bound = Bound::Single;
+    type Key<'a> = ();
+}
+
+/// Starts the reset of all tenants of a shard that may lack its last changes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BeginReset {
+    cause: Cause,
+    /// Tenants that the registry lists for the shard. Those that the shard lacks are lost.
+    registered: Vec<TenantNumber>,
+}
+
+/// Removes the lost nodes of a recovery, and starts the rebuild of the registry.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordRecovery {
+    pub lost: Vec<u64>,
+    /// The shards without a quorum.
+    pub shards: Vec<ShardId>,
+}
+
+/// Copies a tenant from its shard into the registry, unless it is being deleted.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IndexTenant(pub TenantRegistryEntry);
+
+/// Ends this rebuild of the registry. A later recovery needs another one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EndRebuild(pub RegistryRebuild);
+
+/// True if a node has left the cluster for good.
+pub fn is_removed(records: &dyn Records, node: u64) -> Result<bool, StorageError> {
+    let view = View::new(records, TenantNumber::CLUSTER);
+    // Read first: a replica with this record has the nodes before it.
+    let skipped = view.get::<SkippedNodes>(())?.map_or(0, |SkippedNodes(last)| last);
+    let state = view.get::<Node>(node)?.map(|node| node.state);
+    Ok(state.map_or((1..=skipped).contains(&node), |state| state == NodeState::Removed))
+}
+
+impl BeginReset {
+    /// Creates the command for one of `shards` shards, from the records of shard 0.
+    pub fn new(
+        cause: Cause,
+        registry: &dyn Records,
+        shard: ShardId,
+        shards: u16,
+    ) -> Result<Self, StorageError> {
+        let mut registered = View::new(registry, TenantNumber::CLUSTER).tenant_numbers()?;
+        // A backup reads its shards at different times, so a restore finds incomplete tenants and no lost ones.
+        registered.retain(|number| cause == Cause::Recovered && number.shard(shards) == shard);
+        Ok(Self { cause, registered })
+    }
+}
+
+impl Command for BeginReset {
+    const NAME: &'static str = "cluster.begin_reset";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        for number in self.registered {
+            if !context.has_tenant(number)? && !context.is_tenant_erased(number)? {
+                context.put::<LostTenant>(number, &LostTenant { number, since: context.now })?;
+            }
+        }
+        if self.cause == Cause::Recovered && context.contains::<Cluster>(())? {
+            skip_numbers(context)?;
+            context.put::<RegistryRebuild>((), &RegistryRebuild { since: context.now })?;
+        }
+        Ok(PendingReset::continue_at(context, Some(TenantNumber::CLUSTER), self.cause)?)
+    }
+}
+
+fn skip_numbers(context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+    let last = LastTenantNumber::load(context)?.0.saturating_add(SKIPPED_TENANTS);
+    context.put::<LastTenantNumber>((), &LastTenantNumber(TenantNumber(last)))?;
+    // Without nodes, this is a new cluster that no former node can join.
+    if !nodes(context.records())?.is_empty() {
+        context
+            .put::<SkippedNodes>((), &SkippedNodes(last_node_number(context)? + SKIPPED_NODES))?;
+    }
+    Ok(())
+}
+
+impl Command for RecordRecovery {
+    const NAME: &'static str = "cluster.record_recovery";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let mut names = Vec::new();
+        for node in nodes(context.records())? {
+            if self.lost.contains(&node.id) && node.state != NodeState::Removed {
+                names.push(node.name.clone());
+                remove_node(context, node)?;
+            }
+        }
+        context.put::<RegistryRebuild>((), &RegistryRebuild { since: context.now })?;
+        let shards = self.shards.iter().map(ShardId::to_string).collect();
+        let recovered = event(context, RECOVERED)?.with("lostNodes", Detail::List(names));
+        context.record(recovered.with("shards", Detail::List(shards)));
+        Ok(())
+    }
+}
+
+impl Command for IndexTenant {
+    const NAME: &'static str = "tenants.index";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let Self(entry) = self;
+        if context.get::<IncompleteTenant>(entry.number)?.is_some_and(|one| one.leaving) {
+            return Ok(());
+        }
+        match context.get::<TenantRegistryEntry>(entry.id.as_str())? {
+            Some(known) if known.number != entry.number => return Err(Rejection::SlugTaken.into()),
+            Some(_) => context.put::<TenantRegistryEntry>(entry.id.as_str(), &entry)?,
+            None => {
+                entry.add(context)?;
+                context.put::<SlugOwner>(&entry.slug, &SlugOwner(entry.number))?;
+            }
+        }
+        context.delete::<IncompleteTenant>(entry.number);
+        let last = LastTenantNumber::load(context)?.max(entry.number);
+        context.put::<LastTenantNumber>((), &LastTenantNumber(last))?;
+        context.tenant_changed();
+        Ok(())
+    }
+}
+
+impl Command for EndRebuild {
+    const NAME: &'static str = "tenants.end_rebuild";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        if context.get::<RegistryRebuild>(())? == Some(self.0) {
+            context.delete::<RegistryRebuild>(());
+        }
+        Ok(())
+    }
+}
