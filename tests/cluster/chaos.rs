@@ -28,7 +28,7 @@ async fn disk_clock_and_membership_faults_violate_no_guarantee() {
 
 #[tokio::test]
 #[ignore = "needs root"]
-async fn mistakes_of_operators_violate_no_guarantee() {
+async fn mistakes_of_operators_and_damage_violate_no_guarantee() {
     run_faults(10, async |_, cluster, step| {
         let leader = cluster.leader_of_the_default_tenant().await;
         match step {
@@ -36,6 +36,8 @@ async fn mistakes_of_operators_violate_no_guarantee() {
             1 => Some(Fault::Copied(leader)),
             2 => Some(Fault::Moved),
             3 => Some(Fault::Replaced(1)),
+            4 => Some(Fault::Differs(leader)),
+            5 => Some(Fault::DamagedLog(leader)),
             _ => None,
         }
     })

@@ -120,3 +120,17 @@ async fn a_cluster_starts_again_after_all_its_nodes_were_killed() {
     tokio::join!(first.restart(), second.restart(), third.restart());
     alice.session.at(cluster.node(3)).expect_active().await;
 }
+
+#[tokio::test]
+#[ignore = "needs to run alone"]
+async fn without_read_leases_a_leader_answers_only_with_its_quorum() {
+    let cluster = Cluster::with(3, &[("cluster.read_leases", "false")]).await;
+    let number = cluster.leader_of_the_default_tenant().await;
+    let alice = cluster.node(number).register("alice").await;
+    let followers = || (1..=3).filter(|other| *other != number).map(|other| cluster.node(other));
+    alice.session.expect_active().await;
+    followers().for_each(|follower| follower.signal("STOP"));
+    alice.session.me().await.expect_error(503, "service_unavailable");
+    followers().for_each(|follower| follower.signal("CONT"));
+    alice.session.wait_until_accepted().await;
+}

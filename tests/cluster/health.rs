@@ -2,10 +2,6 @@
 
 use std::time::{Duration, Instant};
 
-use janua_base::error::StorageError;
-use janua_base::transaction::Transaction;
-use janua_engine::{Components, Logic, Options, Payload, Shards};
-use janua_storage::replication::StateMachine;
 use janua_tests::cluster::{Cluster, is_ready};
 use janua_tests::command::Janua;
 use janua_tests::relay::LinkQuality;
@@ -183,58 +179,6 @@ async fn a_leader_with_a_slow_disk_gives_way() {
     wait::until("it leads no shard", async || {
         alice.log_in().await;
         (cluster.status().await?.led_by(slow) == 0).then_some(())
-    })
-    .await;
-}
-
-/// A state machine whose rules write one more record than those of the other nodes.
-struct ChangedRules;
-
-impl Logic for ChangedRules {
-    fn apply(
-        &self,
-        transaction: &mut Transaction<'_>,
-        entry: &Payload,
-    ) -> Result<Vec<u8>, StorageError> {
-        transaction.put(vec![0x7f; 16], vec![1]);
-        transaction.accept();
-        StateMachine.apply(transaction, entry)
-    }
-}
-
-#[tokio::test]
-#[ignore = "needs to run alone"]
-async fn a_replica_that_differs_is_reported_until_its_node_is_replaced() {
-    let mut cluster = Cluster::of(3).await;
-    let (first, third) = (cluster.node(1), cluster.node(3));
-    first.register("alice").await;
-    status_when(first, "all have caught up", |status| status["health"] == "healthy").await;
-    assert_eq!(third.stop().await, Some(0));
-    // The state is built again from the log, so all its checksums are valid.
-    std::fs::remove_dir_all(third.data_dir().join("state")).unwrap();
-    janua::register_extensions();
-    let shards = cluster.shards().try_into().unwrap();
-    let options = Options { node: 3, shards, founds: false, ..Options::new(third.data_dir()) };
-    Shards::open(options, Components::new(ChangedRules)).await.unwrap().close().await;
-    third.restart().await;
-
-    let error = |node| format!("error: the replicas of node-{node} and node-3 differ in shard");
-    let has_errors =
-        |status: &Value| (1..=2).all(|node| status["warnings"].to_string().contains(&error(node)));
-    let status = status_when(first, "the difference is reported", has_errors).await;
-    assert_eq!(status["health"], "degraded");
-    assert!(!status["warnings"].to_string().contains("node-1 and node-2"), "{status}");
-    let printed = Janua::command(["cluster", "status"]).against(first).run().await;
-    assert!(printed.stdout.lines().any(|line| line.starts_with(&error(1))), "{}", printed.stdout);
-    first.log.wait_for("the replica differs from that of another node").await;
-    assert!(first.metric("janua_replicas_differing").await > Some(0.0));
-
-    third.kill_9();
-    cluster.replace_node(3).await;
-    let first = cluster.node(1);
-    status_when(first, "the cluster is healthy", |status| status["health"] == "healthy").await;
-    wait::until("no replica differs", async || {
-        (first.metric("janua_replicas_differing").await? == 0.0).then_some(())
     })
     .await;
 }

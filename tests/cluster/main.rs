@@ -17,6 +17,7 @@ mod mistakes;
 mod openid;
 mod organizations;
 mod partitions;
+mod recovery;
 mod removals;
 mod replica_reads;
 mod replicas;

@@ -1,59 +1,18 @@
 //! A full disk stops growth, and the node continues to serve.
 
-use std::path::Path;
-use std::process::Command;
+use std::fs;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::{fs, io};
 
 use janua_tests::cluster::Cluster;
 use janua_tests::command::Backup;
 use janua_tests::node::answer;
 use janua_tests::oauth_client::OAuthClient;
-use janua_tests::requirements::{Requirement, require};
+use janua_tests::small_disk::SmallDisk;
 use janua_tests::users::{PASSWORD, User};
 use janua_tests::write_records::{self, Writers};
 use janua_tests::{Node, Response, wait};
 use reqwest::Method;
 use serde_json::{Value, json};
-
-/// A separate file system, unmounted when dropped.
-struct SmallDisk(tempfile::TempDir);
-
-impl SmallDisk {
-    fn of(megabytes: u32) -> Self {
-        require(Requirement::Mount);
-        let directory = tempfile::tempdir().expect("a temporary directory");
-        let size = format!("size={megabytes}m");
-        let mount = Command::new("mount")
-            .args(["-t", "tmpfs", "-o", &size, "tmpfs"])
-            .arg(directory.path())
-            .status();
-        assert!(mount.expect("mount runs").success());
-        Self(directory)
-    }
-
-    fn path(&self) -> &Path {
-        self.0.path()
-    }
-
-    /// Fills the file system to the last byte.
-    fn fill(&self) {
-        let filler = fs::File::options().append(true).create(true).open(self.path().join("filler"));
-        let mut zeros = fs::File::open("/dev/zero").expect("a device");
-        let filled = io::copy(&mut zeros, &mut filler.expect("a file"));
-        assert!(filled.is_err_and(|error| error.kind() == io::ErrorKind::StorageFull));
-    }
-
-    fn remove_filler(&self) {
-        fs::remove_file(self.path().join("filler")).expect("a filler");
-    }
-}
-
-impl Drop for SmallDisk {
-    fn drop(&mut self) {
-        let _ = Command::new("umount").arg("-l").arg(self.path()).status();
-    }
-}
 
 async fn as_operator(node: &Node, path: &str) -> Response {
     answer(node.api.request(Method::GET, path).bearer_auth(node.keys().operator))

@@ -14,6 +14,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use crate::command::Janua;
 use crate::network::Network;
 use crate::node::{Api, Node, Setup, send};
 use crate::response::Response;
@@ -277,6 +278,28 @@ impl Cluster {
         send(request).await.expect("an answer")
     }
 
+    /// Waits until the status at a node meets a condition.
+    pub async fn status_when(
+        &self,
+        number: usize,
+        what: &str,
+        holds: impl Fn(&Status) -> bool,
+    ) -> Status {
+        wait::until(what, async || self.status_from(number).await.filter(&holds)).await
+    }
+
+    /// Prepares `janua cluster recover` at a node. With lost nodes, it recovers; otherwise it only reports.
+    pub fn recover(&self, number: usize, lost: &[usize]) -> Janua {
+        let command = Janua::command(["cluster", "recover", "--data-dir"]);
+        let command =
+            command.and(self.node(number).data_dir()).with("JANUA_CLUSTER__SECRET", SECRET);
+        if lost.is_empty() {
+            return command;
+        }
+        let names: Vec<_> = lost.iter().map(|number| format!("node-{number}")).collect();
+        command.and("--yes").and("--lost").and(names.join(","))
+    }
+
     /// Removes the node with the id `of` from the cluster.
     pub async fn remove_node(&self, number: usize, of: usize) {
         let api = &self.node(number).api;
@@ -308,6 +331,18 @@ pub struct Status(pub Value);
 impl Status {
     fn list(value: &Value) -> impl Iterator<Item = &Value> {
         value.as_array().into_iter().flatten()
+    }
+
+    /// Checks whether the cluster is healthy.
+    pub fn is_healthy(&self) -> bool {
+        self.0["health"] == "healthy"
+    }
+
+    /// Checks whether a warning contains a text.
+    pub fn warns(&self, text: &str) -> bool {
+        Self::list(&self.0["warnings"])
+            .filter_map(Value::as_str)
+            .any(|warning| warning.contains(text))
     }
 
     /// Returns the ids of the nodes in a state.

@@ -127,14 +127,19 @@ impl Outcome {
         self.registered.len() + self.users.iter().map(answers).sum::<usize>()
     }
 
-    /// Checks a recovered cluster against all responses.
-    pub async fn verify(&self, nodes: &[Api]) {
-        assert!(self.violations.is_empty(), "{:#?}", self.violations);
+    /// Checks that the user of each acknowledged registration can log in.
+    pub async fn verify_registrations(&self, nodes: &[Api]) {
         for (number, email) in self.registered.iter().enumerate() {
             let node = &nodes[number % nodes.len()];
             let login = node.login(email, PASSWORD).await;
             assert_eq!(login.status, 200, "{email} was registered and is lost: {}", login.text);
         }
+    }
+
+    /// Checks a recovered cluster against all responses.
+    pub async fn verify(&self, nodes: &[Api]) {
+        assert!(self.violations.is_empty(), "{:#?}", self.violations);
+        self.verify_registrations(nodes).await;
         for user_state in &self.users {
             for node in nodes {
                 user_state.read_profile(node).await;

@@ -15,6 +15,7 @@ async fn nodes_are_removed_one_after_the_other() {
     for number in [3, 2] {
         let name = format!("node-{number}");
         let remove = Janua::command(["cluster", "remove", &name]).against(cluster.node(1));
+        let remove = if number == 2 { remove.and("--force") } else { remove };
         let removed = remove.run().await.expect_success();
         assert!(removed.stdout.contains("has left the cluster"), "{removed:?}");
         assert_eq!(cluster.node(number).stop().await, Some(0));
@@ -30,7 +31,7 @@ async fn a_node_can_remove_itself() {
     let remove = Janua::command(["cluster", "remove", "node-2"]).against(cluster.node(2));
     remove.run().await.expect_success();
     assert!(!cluster.status_from(1).await.unwrap().nodes("member").contains(&2));
-    let remove = Janua::command(["cluster", "remove", "node-3", "--no-wait"]);
+    let remove = Janua::command(["cluster", "remove", "node-3", "--no-wait", "--force"]);
     let requested = remove.against(cluster.node(1)).run().await.expect_success();
     assert!(!requested.stdout.contains("has left"), "{requested:?}");
     has_members(&cluster, 1, &[1]).await;

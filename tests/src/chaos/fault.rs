@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use super::{mistakes, pause};
+use super::{damage, mistakes, pause};
 use crate::cluster::{Cluster, is_ready};
 use crate::random::SeededRandom;
 use crate::wait;
@@ -32,6 +32,10 @@ pub enum Fault {
     Copied(usize),
     /// All nodes get new addresses at once.
     Moved,
+    /// Eight bytes of an applied log entry change; the node replaces the file.
+    DamagedLog(usize),
+    /// The replicas of the node differ from the others, and are rebuilt.
+    Differs(usize),
     /// The node is disconnected from all others.
     Isolated(usize),
     /// The node can send, but receives nothing.
@@ -50,7 +54,7 @@ impl Fault {
         let leader = cluster.leader_of_the_default_tenant().await;
         let any = 1 + random.below(3) as usize;
         let node = if random.below(3) == 0 { any } else { leader };
-        match random.below(16) {
+        match random.below(18) {
             0 => Self::Killed(node),
             1 => Self::Stopped(node),
             2 => Self::Replaced(node),
@@ -70,6 +74,8 @@ impl Fault {
             12 => Self::Deaf(node),
             13 => Self::Mute(node),
             14 => Self::Bridge(node),
+            15 => Self::DamagedLog(node),
+            16 => Self::Differs(node),
             _ => Self::Loss(5 + random.below(26)),
         }
     }
@@ -97,6 +103,8 @@ impl Fault {
             Self::OldImage(node) => mistakes::restore_old_image(cluster, *node, random).await,
             Self::Copied(node) => mistakes::start_copy(cluster, *node).await,
             Self::Moved => mistakes::move_all(cluster, random).await,
+            Self::DamagedLog(node) => damage::change_log(cluster, *node).await,
+            Self::Differs(node) => damage::change_replicas(cluster, *node).await,
             Self::Rolled => {
                 for node in cluster.nodes() {
                     node.stop().await;
@@ -245,6 +253,8 @@ impl fmt::Display for Fault {
             Self::OldImage(node) => write!(f, "{node} with an old disk image"),
             Self::Copied(node) => write!(f, "{node} copied"),
             Self::Moved => f.write_str("all at new addresses"),
+            Self::DamagedLog(node) => write!(f, "{node} with a damaged log"),
+            Self::Differs(node) => write!(f, "{node} with other records"),
             Self::Isolated(node) => write!(f, "{node} isolated"),
             Self::Deaf(node) => write!(f, "{node} deaf"),
             Self::Mute(node) => write!(f, "{node} mute"),

@@ -1,6 +1,7 @@
 //! A chaos test: random faults from a seed, while users send requests. All responses must be
-//! linearizable.
+//! linearizable. At its end, the cluster loses its quorum for good, and is recovered.
 
+mod damage;
 mod fault;
 mod mistakes;
 
@@ -49,10 +50,12 @@ pub async fn run_faults(
     cluster.wait_until_balanced().await;
     assert!(outcome.response_count() > 100, "only {} answers", outcome.response_count());
     outcome.verify(&nodes).await;
+    let remaining = damage::lose_quorum(&cluster, seed, &mut random).await;
+    outcome.verify_registrations(&nodes).await;
     let voters = cluster.agreed_voters().await;
     let events = verify_chains(&cluster).await;
     println!(
-        "seed {seed}: {}; {} answers, linearizable; voters {voters:?}, {events} events",
+        "seed {seed}: {}; {} answers, linearizable; recovered from {remaining}; voters {voters:?}, {events} events",
         injected.join(", "),
         outcome.response_count()
     );

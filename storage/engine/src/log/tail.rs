@@ -11,7 +11,7 @@ use crate::files::{Disk, DiskFile};
 /// Length of a batch's header: length and compression, then the offset of the footer.
 const HEAD: usize = 16;
 /// Length of a file's header: magic, version, alignment.
-const FILE_HEAD: u64 = 53 + 8 + 8;
+pub const FILE_HEAD: u64 = 53 + 8 + 8;
 /// Minimum length of a footer: a count, an item, a checksum.
 const FOOTER_MIN: usize = 6;
 
@@ -45,7 +45,8 @@ pub fn find_damage(disk: &dyn Disk, dir: &Path) -> Option<PathBuf> {
     log_files(disk, dir).into_iter().find(|path| is_damaged(path).unwrap_or(false))
 }
 
-fn log_files(disk: &dyn Disk, dir: &Path) -> Vec<PathBuf> {
+/// Returns the files with appended entries, the oldest first.
+pub fn log_files(disk: &dyn Disk, dir: &Path) -> Vec<PathBuf> {
     let mut files = disk.list(dir).unwrap_or_default();
     files.retain(|path| signature(path).is_some());
     files.sort();

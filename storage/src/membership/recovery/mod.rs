@@ -111,6 +111,7 @@ impl Inner {
             .map(|node| self.ask(node, ControlRequest::Ban(lost.clone())))
             .collect();
         try_join_all(bans).await?;
+        tracing::info!("the lost nodes are banned");
         let has_first = shards.contains(&ShardId(0));
         if has_first {
             self.force_election(cluster, ShardId(0)).await?;
@@ -120,6 +121,7 @@ impl Inner {
             let record =
                 RecordRecovery { lost: lost.into_iter().collect(), shards: shards.clone() };
             self.propose(&record).await.map_err(unavailable)?;
+            tracing::info!("the removal of the lost nodes is recorded");
         }
         for shard in shards.into_iter().filter(|shard| shard.0 != 0) {
             self.force_election(cluster, shard).await?;
@@ -141,7 +143,9 @@ impl Inner {
             };
             answered.boxed()
         };
-        cluster.of(shard).force_election(call).await
+        cluster.of(shard).force_election(call).await?;
+        tracing::info!(shard = shard.0, "a shard continues from its best replica");
+        Ok(())
     }
 
     /// Sends a request of a recovery to a node, which may be this one.

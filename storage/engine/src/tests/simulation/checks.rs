@@ -22,15 +22,24 @@ pub struct Checker {
     leaders: BTreeMap<u64, u64>,
     /// Entry applied at each index, and the digest of the tree after it.
     applied: BTreeMap<u64, (LogId, u128)>,
+    /// Nodes that are known to differ from the others.
+    pub ignored: BTreeSet<u64>,
 }
 
 impl Checker {
     /// Checks all running nodes: each term has one leader, and trees at the same index are equal.
     pub fn look(&mut self, running_nodes: &RunningNodes) {
         for (id, node) in running_nodes.lock().iter() {
-            self.look_at_leadership(*id, node.shard());
-            self.look_at_tree(*id, node.shard());
+            if !self.ignored.contains(id) {
+                self.look_at_leadership(*id, node.shard());
+                self.look_at_tree(*id, node.shard());
+            }
         }
+    }
+
+    /// Forgets the applied entries, some of which only lost nodes may have had.
+    pub fn forget_entries(&mut self) {
+        self.applied.clear();
     }
 
     fn look_at_leadership(&mut self, id: u64, shard: &Shard) {
@@ -46,7 +55,9 @@ impl Checker {
     /// Checks that a node has no lease once a later term has a leader. The clock of a suspended
     /// machine advances only when it resumes.
     pub fn look_at_lease(&self, machine: &Machine, now: u64) {
-        let node = machine.running_node().filter(|_| !machine.is_hung(now));
+        let node = machine
+            .running_node()
+            .filter(|_| !machine.is_hung(now) && !self.ignored.contains(&machine.node));
         let Some(term) = node.and_then(|node| node.lease_term()) else { return };
         let later = self.leaders.range(term + 1..).next();
         assert_eq!(later, None, "a lease has outlasted its term {term}");
@@ -59,7 +70,8 @@ impl Checker {
         let present = (applied, meta.digest.0);
         let seen = *self.applied.entry(applied.index).or_insert(present);
         assert_eq!(seen, present, "the tree of node {id} differs at {}", applied.index);
-        assert!(shard.differing_nodes().is_empty(), "node {id} reports a difference");
+        let is_known = shard.differing_nodes().iter().all(|other| self.ignored.contains(other));
+        assert!(is_known && !shard.is_contradicted(), "node {id} reports a difference");
     }
 
     /// Returns the number of terms with a leader.

@@ -1,5 +1,7 @@
 //! State machine of the simulation: registers, a counter for each operation, and the shard time.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use janua_base::codec;
 use janua_base::error::StorageError;
 use janua_base::records::Records;
@@ -12,6 +14,8 @@ use crate::{Logic, Payload};
 
 /// Prefix of all counters.
 pub const MARKS: &[u8] = b"mark/";
+/// Key that only a faulty machine writes.
+pub const STRAY: &[u8] = b"stray";
 /// Key of the latest time of an applied entry.
 const TIME: &[u8] = b"time";
 /// Size of an ordinary entry and of a register. A seed then writes enough for snapshots.
@@ -52,7 +56,11 @@ fn payload(command: Command, bytes: usize) -> Payload {
 }
 
 /// State machine that skips retried writes, and counts the applications of each operation.
-pub struct Registers;
+#[derive(Default)]
+pub struct Registers {
+    /// A defect of one machine: the next entry also writes [`STRAY`].
+    pub is_faulty: AtomicBool,
+}
 
 impl Logic for Registers {
     fn apply(
@@ -72,6 +80,9 @@ impl Logic for Registers {
             transaction.put(key_of(b"done/", operation), codec::encode(&time)?);
             transaction.put(key_of(b"register/", key), register);
             transaction.put(mark(operation), codec::encode(&(times + 1))?);
+        }
+        if self.is_faulty.swap(false, Ordering::Relaxed) {
+            transaction.put(STRAY.to_vec(), vec![1]);
         }
         transaction.accept();
         Ok(Vec::new())

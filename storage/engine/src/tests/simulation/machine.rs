@@ -2,9 +2,10 @@
 //! and advances only when the simulation runs the machine. So a machine can be suspended as by
 //! SIGSTOP, and killed at any time.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::net::TcpListener;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
@@ -88,6 +89,8 @@ pub struct Environment {
     pub running_nodes: RunningNodes,
     /// Address of each node, as known by the operator.
     pub addresses: Arc<Mutex<BTreeMap<u64, u64>>>,
+    /// Nodes that a recovery has removed.
+    pub lost: Arc<Mutex<BTreeSet<u64>>>,
     /// Milliseconds since the start.
     pub time: Arc<AtomicU64>,
 }
@@ -99,6 +102,7 @@ impl Environment {
             network: Network::new(seed),
             running_nodes: RunningNodes::default(),
             addresses: Arc::default(),
+            lost: Arc::default(),
             time: Arc::default(),
         }
     }
@@ -120,6 +124,7 @@ pub struct Machine {
     /// Addresses that the node has stored, if they are outdated.
     pub stored_addresses: Option<BTreeMap<u64, u64>>,
     pub disk: MemoryDisk,
+    pub logic: Arc<Registers>,
     /// Environment of its node.
     pub host: Arc<Host>,
     /// Offset of its clock in milliseconds.
@@ -157,6 +162,7 @@ impl Machine {
             is_mistaken: false,
             stored_addresses: None,
             disk: MemoryDisk::default(),
+            logic: Arc::default(),
             host: Arc::new(Host {
                 machine: id,
                 network: environment.network.clone(),
@@ -196,6 +202,11 @@ impl Machine {
             Some(Some(Err(_))) => true,
             _ => false,
         }
+    }
+
+    /// Returns the directory of its log.
+    pub fn log_dir(&self) -> PathBuf {
+        self.dir.path().join("log")
     }
 
     /// Copies the data directory.
@@ -245,7 +256,7 @@ impl Machine {
             Options { node: self.node, founds: self.founds, ..options(self.dir.path(), 1) };
         let disk: Arc<dyn Disk> = Arc::new(self.disk.clone());
         let components =
-            Components { claim: None, disk, logic: Arc::new(Registers), cluster: Some(cluster) };
+            Components { claim: None, disk, logic: self.logic.clone(), cluster: Some(cluster) };
         runtime.spawn(async move {
             let shards = Shards::open(options, components).await;
             *opening.lock() = Some(shards.map(Arc::new).map_err(|error| error.to_string()));
@@ -258,7 +269,10 @@ impl Machine {
         let present = self.environment.addresses.lock().clone();
         let seeds = present.values().copied().map(url).collect();
         let stored = self.stored_addresses.take().unwrap_or(present);
-        let others = stored.into_iter().filter(|(node, _)| *node != self.node);
+        let lost = self.environment.lost.lock().clone();
+        let removed = if lost.contains(&self.node) { BTreeSet::new() } else { lost };
+        let others =
+            stored.into_iter().filter(|(node, _)| *node != self.node && !removed.contains(node));
         let peers = others.map(|(node, address)| (node, url(address))).collect();
         ClusterListener {
             // This port receives no connections.
@@ -272,7 +286,7 @@ impl Machine {
             clock: clock.clone(),
             cluster: Some([1; 16]),
             peers,
-            removed: Default::default(),
+            removed,
             seeds,
         }
     }

@@ -1,5 +1,5 @@
 //! Mistakes of the operator: an old disk image, a lost disk, a copied data directory, and new addresses
-//! for all nodes. Each begins in a healthy cluster, since two lost disks can contain the only copies of
+//! for all nodes; and damage of one machine. Each begins in a healthy cluster, since two lost disks can contain the only copies of
 //! a write. Clients continue meanwhile.
 
 use std::collections::BTreeMap;
@@ -33,7 +33,7 @@ impl World {
         let voters: Vec<u64> = faults.voters.iter().copied().collect();
         let victim = voters[self.dice.roll(voters.len() as u64) as usize];
         let victim = self.machine_of(victim);
-        let kind = self.dice.roll(5);
+        let kind = self.dice.roll(7);
         trace::print(format_args!("- mistake {kind} hits {victim}"));
         match kind {
             0 => self.use_old_image(victim, &[victim]),
@@ -49,7 +49,9 @@ impl World {
                 self.replace_node(victim, faults);
             }
             3 => self.run_copy(victim, faults),
-            _ => self.change_addresses(),
+            4 => self.change_addresses(),
+            5 => self.damage_log(victim),
+            _ => self.change_replica(victim),
         }
         if kind < 2 {
             self.replace_node(victim, faults);
@@ -59,13 +61,18 @@ impl World {
         trace::print("- the mistake is corrected");
     }
 
+    /// Waits until the operator has attempted all orders.
+    pub fn await_orders(&mut self) {
+        let done = Arc::new(Notify::new());
+        drop(self.orders.send(Order::Report(done.clone())));
+        self.finish("no order is left", async move { done.notified().await });
+    }
+
     fn settle(&mut self, faults: &Faults) {
         let (running_nodes, voters) =
             (self.environment.running_nodes.clone(), faults.voters.clone());
-        let done = Arc::new(Notify::new());
-        drop(self.orders.send(Order::Report(done.clone())));
+        self.await_orders();
         self.finish("the members are right", async move {
-            done.notified().await;
             operator::settle(&running_nodes, &voters).await;
         });
     }
@@ -89,15 +96,16 @@ impl World {
         }
     }
 
-    /// Boots a machine whose node the others have to reject, and waits until they do.
-    fn boot_mistaken(&mut self, victim: u64) {
+    /// Boots a machine whose node the others have to reject.
+    pub fn boot_mistaken(&mut self, victim: u64) {
         let now = self.now;
         let machine = self.machine(victim);
         machine.is_mistaken = true;
         machine.boot(now);
     }
 
-    fn await_rejection(&mut self, victim: u64) {
+    /// Waits until the other nodes reject the node of a machine.
+    pub fn await_rejection(&mut self, victim: u64) {
         self.step_until("the other nodes reject a node", |world| {
             world.machines[victim as usize - 1].is_rejected()
         });

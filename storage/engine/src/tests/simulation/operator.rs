@@ -1,5 +1,5 @@
 //! Operator of the simulated cluster: creates it, changes its members, transfers leadership, and
-//! deletes removed replicas.
+//! deletes removed and bad replicas.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -66,6 +66,30 @@ pub async fn delete_removed_replicas(running_nodes: RunningNodes) {
             // The replica's runtime waits for the answer of the leader.
             run_on(node, |shard| async move { shard.remove_replica(confirmed.boxed()).await })
                 .await;
+        }
+    }
+}
+
+/// Stops each replica that a majority contradicts, and deletes bad replicas if their leader allows it.
+pub async fn rebuild_bad_replicas(running_nodes: RunningNodes) {
+    loop {
+        sleep(GLANCE * 10).await;
+        let ids: Vec<u64> = running_nodes.lock().keys().copied().collect();
+        for id in ids {
+            let Some(node) = running_nodes.lock().get(&id).cloned() else { continue };
+            if node.shard().is_contradicted() {
+                node.shard().quarantine("a majority has other records".into());
+            } else if node.shard().quarantine_reason().is_none() {
+                continue;
+            }
+            let others = running_nodes.clone();
+            let allowed = async move {
+                let Some(leader) = leader(&others) else { return false };
+                let said =
+                    run_on(leader, |shard| async move { shard.allow_rebuild(id).await }).await;
+                matches!(said, Some(Ok(())))
+            };
+            run_on(node, |shard| async move { shard.remove_replica(allowed.boxed()).await }).await;
         }
     }
 }

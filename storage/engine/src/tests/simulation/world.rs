@@ -71,9 +71,10 @@ pub struct World {
     pub environment: Environment,
     /// Machine with a copy of another one's data directory, if there is one.
     pub copy: Option<Machine>,
-    outside: Runtime,
-    shared: Shared,
-    checker: Checker,
+    /// Runtime of the clients and the operator.
+    pub outside: Runtime,
+    pub shared: Shared,
+    pub checker: Checker,
 }
 
 impl World {
@@ -94,6 +95,7 @@ impl World {
         let (orders, ordered) = mpsc::unbounded_channel();
         outside.spawn(operator::carry_out(running_nodes.clone(), ordered));
         outside.spawn(operator::delete_removed_replicas(running_nodes.clone()));
+        outside.spawn(operator::rebuild_bad_replicas(running_nodes.clone()));
         let shared = Shared {
             running_nodes,
             history: History::default(),
@@ -124,7 +126,7 @@ impl World {
     }
 
     /// Creates the cluster, runs clients during faults and a mistake of the operator, repairs the
-    /// faults, and verifies the result.
+    /// faults, and verifies the result. Every third cluster then loses its quorum for good.
     pub fn run(mut self) -> Report {
         let large = young::write_large_entries(self.environment.running_nodes.clone());
         self.finish("the founder has large entries", large);
@@ -132,12 +134,7 @@ impl World {
         if self.dice.roll(3) == 0 {
             self.vary_latency(1);
         }
-        let clients: Vec<JoinHandle<()>> = (0..CLIENTS)
-            .map(|_| {
-                let client = self.client();
-                self.outside.spawn(client.work())
-            })
-            .collect();
+        let clients = self.start_clients();
         let mut left = FAULT_DURATION.0 + self.dice.roll(FAULT_DURATION.1);
         let mistake = self.dice.roll(left);
         let mut faults = Faults::new(founders);
@@ -151,27 +148,53 @@ impl World {
         }
         trace::print("- all is made good again");
         faults.end(&mut self);
-        self.shared.over.store(true, Ordering::Relaxed);
-        let (running_nodes, mut client) = (self.environment.running_nodes.clone(), self.client());
-        let voters = faults.voters.clone();
-        self.finish("all is well again", async move {
-            for client in clients {
-                client.await.expect("a client");
-            }
-            operator::settle(&running_nodes, &voters).await;
-            client.write_all().await;
-            client.read_all().await;
-        });
-        self.converge(&faults.voters);
-        clocks::check(&self.nodes(&faults.voters), self.now);
-        checks::check_end(&self.nodes(&faults.voters), &self.shared.history);
+        self.stop_clients(clients);
+        self.verify(&faults.voters);
+        let (digest, answers) = (self.shared.history.digest(), self.shared.history.answers());
+        if self.dice.roll(3) == 0 {
+            self.lose_nodes(&mut faults);
+        }
         Report {
-            digest: self.shared.history.digest(),
-            answers: self.shared.history.answers(),
+            digest,
+            answers,
             terms: self.checker.terms(),
             faults: faults.count,
             time: self.now,
         }
+    }
+
+    /// Starts the clients.
+    pub fn start_clients(&mut self) -> Vec<JoinHandle<()>> {
+        self.shared.over.store(false, Ordering::Relaxed);
+        let start = |_| {
+            let client = self.client();
+            self.outside.spawn(client.work())
+        };
+        (0..CLIENTS).map(start).collect()
+    }
+
+    /// Waits until the clients have finished their requests.
+    pub fn stop_clients(&mut self, clients: Vec<JoinHandle<()>>) {
+        self.shared.over.store(true, Ordering::Relaxed);
+        self.finish("the clients have their answers", async move {
+            for client in clients {
+                client.await.expect("a client");
+            }
+        });
+    }
+
+    /// Makes these nodes the voters, writes and reads each register, and verifies replicas and history.
+    pub fn verify(&mut self, voters: &BTreeSet<u64>) {
+        let (running_nodes, mut client) = (self.environment.running_nodes.clone(), self.client());
+        let wanted = voters.clone();
+        self.finish("all is well again", async move {
+            operator::settle(&running_nodes, &wanted).await;
+            client.write_all().await;
+            client.read_all().await;
+        });
+        self.converge(voters);
+        clocks::check(&self.nodes(voters), self.now);
+        checks::check_end(&self.nodes(voters), &self.shared.history);
     }
 
     /// Creates the cluster, and returns its voters.
@@ -207,7 +230,8 @@ impl World {
         Client::new(&self.shared, Dice(self.dice.roll(u64::MAX)))
     }
 
-    fn nodes(&self, ids: &BTreeSet<u64>) -> Vec<RunningNode> {
+    /// Returns those of these nodes that run.
+    pub fn nodes(&self, ids: &BTreeSet<u64>) -> Vec<RunningNode> {
         let nodes = self.environment.running_nodes.lock();
         ids.iter().filter_map(|id| nodes.get(id).cloned()).collect()
     }

@@ -1,0 +1,53 @@
+//! Damage in the data directory of a node.
+
+use std::fs;
+use std::os::unix::fs::FileExt;
+use std::path::PathBuf;
+
+use janua_base::error::StorageError;
+use janua_base::transaction::Transaction;
+use janua_engine::{Components, Logic, Options, Payload, Shards};
+use janua_storage::replication::StateMachine;
+
+use crate::node::Node;
+
+/// A state machine whose rules write one more record than those of the other nodes.
+struct ChangedRules;
+
+impl Logic for ChangedRules {
+    fn apply(
+        &self,
+        transaction: &mut Transaction<'_>,
+        entry: &Payload,
+    ) -> Result<Vec<u8>, StorageError> {
+        transaction.put(vec![0x7f; 16], vec![1]);
+        transaction.accept();
+        StateMachine.apply(transaction, entry)
+    }
+}
+
+/// Changes the replicas of a stopped node with this id. They are built again from the log, so all their checksums are
+/// valid.
+pub async fn change_replicas(node: &Node, id: u64, shards: u64) {
+    fs::remove_dir_all(node.data_dir().join("state")).expect("a state");
+    janua::register_extensions();
+    let shards = shards.try_into().expect("few shards");
+    let options = Options { node: id, shards, founds: false, ..Options::new(node.data_dir()) };
+    Shards::open(options, Components::new(ChangedRules)).await.expect("a node").close().await;
+}
+
+/// Changes eight bytes of a node's log, at the last place where `text` appears. Returns the file, if there is one.
+pub fn change_log_entry(node: &Node, text: &str) -> Option<PathBuf> {
+    let entries = fs::read_dir(node.data_dir().join("log")).expect("a log").flatten();
+    let find = |path: PathBuf| {
+        let at = fs::read(&path)
+            .ok()?
+            .windows(text.len())
+            .rposition(|bytes| bytes == text.as_bytes())?;
+        (path.extension()? == "raftlog").then_some((path, at))
+    };
+    let (path, at) = entries.filter_map(|entry| find(entry.path())).max()?;
+    let file = fs::File::options().write(true).open(&path).expect("a log file");
+    file.write_all_at(b"damaged!", at as u64).expect("a write");
+    Some(path)
+}
