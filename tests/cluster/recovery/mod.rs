@@ -32,10 +32,12 @@ impl Tenant {
         let created = node
             .operator(Method::POST, "/admin/tenants", Some(json!({ "id": id, "slug": id })))
             .await;
-        let shard = created.expect_ok(201).data()["shard"].as_u64().unwrap();
+        created.expect_ok(201);
+        let shown = node.operator(Method::GET, &format!("/admin/tenants/{id}"), None).await;
+        let shard = shown.data()["shard"].as_u64().unwrap();
         let tenant = Self { id: id.into(), shard, access_token: String::new() };
         let registered = tenant.post(node, "/auth/register", "alice").await.expect_ok(201);
-        Self { access_token: registered.text_of("accessToken"), ..tenant }
+        Self { access_token: registered.text_of("session.accessToken"), ..tenant }
     }
 
     /// Sends the address and the password of a user.

@@ -108,7 +108,10 @@ async fn survives_the_loss_of_two(nodes: usize, has_first_shard: bool) {
         }
     };
     let the_operator_recovers = async {
-        affected[0].me(cluster.node(coordinator)).await.expect_error(503, "service_unavailable");
+        wait::until("the leases have ended", async || {
+            (affected[0].me(cluster.node(coordinator)).await.status == 503).then_some(())
+        })
+        .await;
         for number in remaining.iter().filter(|_| !intact.is_empty()) {
             cluster.node(*number).wait_until_ready().await;
         }
@@ -255,17 +258,17 @@ async fn a_recovery_is_completed_although_its_node_is_killed_at_each_step() {
 async fn tenants_without_any_replica_are_lost_and_keep_their_names() {
     let scene = Scene::of(4).await;
     let cluster = &scene.cluster;
-    let shard = (1..SHARDS).find(|shard| scene.voters_of(*shard) != scene.voters_of(0)).unwrap();
-    let lost = scene.voters_of(shard);
+    // The last node never had the replicas that stay on the first three, except that of shard 0.
+    let lost = vec![1, 2, 3];
+    let shard = (1..SHARDS).find(|shard| scene.voters_of(*shard) == lost).unwrap();
     let number = scene.kill(&lost)[0];
     let node = cluster.node(number);
     let recovered = cluster.recover(number, &lost).run().await.expect_success();
-    assert!(
-        recovered.stdout.contains(&format!("shard {shard}: NO REPLICA REMAINS")),
-        "{recovered:?}"
-    );
-    let (gone, kept): (Vec<_>, Vec<_>) =
-        scene.tenants.iter().partition(|tenant| scene.voters_of(tenant.shard) == lost);
+    assert!(recovered.stdout.contains(&format!("shard {shard}: NO DATA REMAINS")), "{recovered:?}");
+    let (gone, kept): (Vec<_>, Vec<_>) = scene
+        .tenants
+        .iter()
+        .partition(|tenant| tenant.shard != 0 && scene.voters_of(tenant.shard) == lost);
     for tenant in kept {
         tenant.log_in(node).await.expect_ok(200);
     }

@@ -2348,7 +2348,7 @@ class ClusterView(Model):
     nodes: list[ObservedNode]
     """Nodes of the cluster, as the answering node observes them."""
     shards_without_quorum: list[int] = Field(..., alias="shardsWithoutQuorum")
-    """Shards of which the node reaches no majority of voters."""
+    """Shards of which the node reaches no majority of voters, or that have had no leader for 15 seconds."""
 
 
 class CompletedLogIn(LoginProgress):
@@ -3045,7 +3045,7 @@ class Tenant(Model):
     """A tenant with its settings."""
 
     created_at: AwareDatetime = Field(..., alias="createdAt")
-    """Time at which the tenant was created."""
+    """Time at which the tenant was created; for a lost one, the time of the recovery."""
     etag: str
     """Version of name and settings, as in the header `ETag`. With it as `If-Match`, an update overwrites no other one."""
     id: str
@@ -3059,6 +3059,8 @@ class Tenant(Model):
     """The shard that contains its data."""
     slug: str
     """Short name of the tenant, which requests can use in place of the id."""
+    status: Literal["active", "lost"] | str
+    """`lost` if a recovery has found none of its data. Its requests then receive 503."""
     storage_quota: int | None = Field(..., alias="storageQuota")
     """The `storageUsed` from which changes are rejected; `null` for none."""
     storage_state: str = Field(..., alias="storageState")
@@ -3184,6 +3186,8 @@ class Cluster(Model):
     """Nodes of the cluster, with their state and disk usage."""
     read_replicas: int | Literal["all"] = Field(..., alias="readReplicas")
     """Further replicas of each shard, which answer session checks and do not vote"""
+    repair_after: int | None = Field(..., alias="repairAfter")
+    """Seconds after which other nodes receive the replicas of an unreachable node; `null` for never."""
     replicas: int
     """
     Target number of replicas for each shard. A cluster with fewer nodes has one replica on

@@ -156,6 +156,8 @@ class ChangeClusterRequest(TypedDict):
     """
     read_replicas: NotRequired[int | Literal["all"]]
     """Further replicas of each shard, which answer session checks and do not vote"""
+    repair_after: NotRequired[int | None]
+    """Seconds after which other nodes receive the replicas of an unreachable node; `null` for never."""
     replicas: NotRequired[Literal[1, 3, 5] | int | None]
     """Target number of replicas for each shard"""
 

@@ -5,6 +5,7 @@ import type * as types from './types.gen.js';
 export interface Operations {
   'DELETE /admin/administrators/{administratorId}': { input: types.DeleteAdminAdministratorsAdministratorIdData; output: types.DeleteAdminAdministratorsAdministratorIdResponse };
   'DELETE /admin/cluster/nodes/{id}': { input: types.DeleteAdminClusterNodesIdData; output: types.DeleteAdminClusterNodesIdResponse };
+  'DELETE /admin/cluster/nodes/{id}/removal': { input: types.DeleteAdminClusterNodesIdRemovalData; output: types.DeleteAdminClusterNodesIdRemovalResponse };
   'DELETE /admin/me/passkeys/{credentialId}': { input: types.DeleteAdminMePasskeysCredentialIdData; output: types.DeleteAdminMePasskeysCredentialIdResponse };
   'DELETE /admin/me/session': { input: types.DeleteAdminMeSessionData; output: types.DeleteAdminMeSessionResponse };
   'DELETE /admin/me/sessions/{sessionId}': { input: types.DeleteAdminMeSessionsSessionIdData; output: types.DeleteAdminMeSessionsSessionIdResponse };

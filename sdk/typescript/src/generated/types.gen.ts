@@ -779,6 +779,10 @@ export type ChangeClusterRequest = {
      */
     readReplicas?: number | 'all';
     /**
+     * Seconds after which other nodes receive the replicas of an unreachable node; `null` for never.
+     */
+    repairAfter?: number | null;
+    /**
      * Target number of replicas for each shard
      */
     replicas?: 1 | 3 | 5 | null;
@@ -1338,6 +1342,10 @@ export type Cluster = {
      */
     readReplicas: number | 'all';
     /**
+     * Seconds after which other nodes receive the replicas of an unreachable node; `null` for never.
+     */
+    repairAfter: number | null;
+    /**
      * Target number of replicas for each shard. A cluster with fewer nodes has one replica on
      * each.
      */
@@ -1620,7 +1628,7 @@ export type ClusterView = {
      */
     nodes: Array<ObservedNode>;
     /**
-     * Shards of which the node reaches no majority of voters.
+     * Shards of which the node reaches no majority of voters, or that have had no leader for 15 seconds.
      */
     shardsWithoutQuorum: Array<number>;
 };
@@ -7794,7 +7802,7 @@ export type SyncLdapRequest = {
  */
 export type Tenant = {
     /**
-     * Time at which the tenant was created.
+     * Time at which the tenant was created; for a lost one, the time of the recovery.
      */
     createdAt: string;
     /**
@@ -8172,6 +8180,10 @@ export type Tenant = {
      */
     slug: string;
     /**
+     * `lost` if a recovery has found none of its data. Its requests then receive 503.
+     */
+    status: TenantStatus;
+    /**
      * The `storageUsed` from which changes are rejected; `null` for none.
      */
     storageQuota: number | null;
@@ -8232,6 +8244,11 @@ export type TenantStats = {
      */
     users: number;
 };
+
+/**
+ * Status of a tenant.
+ */
+export type TenantStatus = 'active' | 'lost';
 
 /**
  * A newly created tenant with its first API keys.
@@ -10718,7 +10735,12 @@ export type DeleteAdminClusterNodesIdData = {
     path: {
         id: number;
     };
-    query?: never;
+    query?: {
+        /**
+         * Removes a working node although fewer than two working copies of the data remain.
+         */
+        force?: boolean;
+    };
     url: '/admin/cluster/nodes/{id}';
 };
 
@@ -10739,6 +10761,33 @@ export type DeleteAdminClusterNodesIdResponses = {
 };
 
 export type DeleteAdminClusterNodesIdResponse = DeleteAdminClusterNodesIdResponses[keyof DeleteAdminClusterNodesIdResponses];
+
+export type DeleteAdminClusterNodesIdRemovalData = {
+    body?: never;
+    path: {
+        id: number;
+    };
+    query?: never;
+    url: '/admin/cluster/nodes/{id}/removal';
+};
+
+export type DeleteAdminClusterNodesIdRemovalResponses = {
+    /**
+     * Success
+     */
+    200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
+        message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type DeleteAdminClusterNodesIdRemovalResponse = DeleteAdminClusterNodesIdRemovalResponses[keyof DeleteAdminClusterNodesIdRemovalResponses];
 
 export type PostAdminClusterRebalanceData = {
     body?: never;

@@ -8,7 +8,9 @@ use janua::serve::membership::{NO_SECRET, known_secrets};
 use janua_engine::link::Secrets;
 use janua_services::clock::{Clock, SystemClock};
 use janua_storage::membership::node_identity::NodeIdentity;
-use janua_storage::membership::recovery::{self, RecoveryError, RecoveryReport, ShardLoss};
+use janua_storage::membership::recovery::{
+    self, BestReplica, RecoveryError, RecoveryReport, ShardLoss,
+};
 use janua_storage::secret_file::WrappingKeys;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
@@ -153,11 +155,11 @@ fn shard_as_text(loss: &ShardLoss) -> String {
     let mut text = format!("  shard {}: ", loss.shard);
     // Writing to a string cannot fail.
     let _ = match &loss.best {
-        Some(best) => match best.time {
-            Some(time) => writeln!(text, "best replica on {}, last entry at {time}", best.node),
-            None => writeln!(text, "best replica on {}, nothing written yet", best.node),
-        },
-        None => writeln!(text, "NO REPLICA REMAINS; it starts empty, and its tenants are lost"),
+        Some(BestReplica { node, time: Some(time), .. }) => {
+            writeln!(text, "best replica on {node}, last entry at {time}")
+        }
+        _ if loss.tenant_count == 0 => writeln!(text, "no data and no tenants; it starts empty"),
+        _ => writeln!(text, "NO DATA REMAINS; it starts empty, and its tenants are lost"),
     };
     let named = &loss.tenants[..loss.tenants.len().min(NAMED_TENANTS)];
     let _ = match loss.tenant_count - named.len() {

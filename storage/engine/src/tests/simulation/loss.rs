@@ -57,9 +57,13 @@ impl World {
         self.shared.history = History::default();
         self.verify(&remaining);
 
-        self.checker.ignored = lost;
+        self.checker.ignored.clone_from(&lost);
         machines.iter().for_each(|machine| self.boot_mistaken(*machine));
-        machines.iter().for_each(|machine| self.await_rejection(*machine));
+        self.step_until("the lost nodes have stopped", |world| {
+            let has_stopped =
+                |node: &&RunningNode| node.health().reasons.concat().contains("removed");
+            world.nodes(&lost).iter().filter(has_stopped).count() == lost.len()
+        });
         machines.iter().for_each(|machine| self.kill(*machine, false));
         self.verify(&remaining);
         for node in self.nodes(&remaining) {

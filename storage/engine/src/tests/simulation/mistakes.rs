@@ -104,8 +104,7 @@ impl World {
         machine.boot(now);
     }
 
-    /// Waits until the other nodes reject the node of a machine.
-    pub fn await_rejection(&mut self, victim: u64) {
+    fn await_rejection(&mut self, victim: u64) {
         self.step_until("the other nodes reject a node", |world| {
             world.machines[victim as usize - 1].is_rejected()
         });
