@@ -11,6 +11,7 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use futures::future::join_all;
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -261,7 +262,9 @@ impl Cluster {
     /// Returns the term of the default tenant's shard.
     pub async fn term_of_the_default_tenant(&self) -> u64 {
         wait::until("the default tenant has a leader", async || {
-            self.status().await?.term_of(DEFAULT_TENANT_SHARD)
+            // An isolated node knows no term.
+            let statuses = join_all((1..=self.nodes.len()).map(|number| self.status_from(number))).await;
+            statuses.iter().filter_map(|status| status.as_ref()?.term_of(DEFAULT_TENANT_SHARD)).max()
         })
         .await
     }

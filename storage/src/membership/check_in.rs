@@ -48,7 +48,7 @@ pub enum CheckInError {
     Refused(Refusal),
     /// The node has left the cluster for good.
     #[error(
-        "node {0} has been removed from the cluster. To join again it needs an empty data directory: this \
+        "this node (number {0}) has been removed from the cluster. To join again it needs an empty data directory: this \
          one contains an old copy of the cluster's data"
     )]
     Removed(u64),

@@ -114,7 +114,7 @@ fn progress(status: &Value, node: u64) -> Option<String> {
     };
     Some(match (held.len(), leaderless) {
         (_, 1..) => format!(
-            "{leaderless} of {} shards have no leader; if this lasts, start the other nodes",
+            "{leaderless} of {} shards have no leader; start the unreachable nodes, or run `janua cluster recover` if they are lost for good",
             shards.len()
         ),
         (0, _) => "all replicas are moved".into(),

@@ -165,7 +165,9 @@ impl FileSystem for LogFiles {
         if let Some(failure) = self.failed_sync() {
             return Err(std::io::Error::other(failure));
         }
-        self.disk.remove(path.as_ref())
+        self.disk.remove(path.as_ref())?;
+        // A damaged file that returned after a power failure would prevent the start.
+        self.sync_parent(path.as_ref())
     }
 
     fn rename<P: AsRef<Path>>(&self, from: P, to: P) -> Result<()> {

@@ -1,7 +1,7 @@
 //! Comparison of a tree with the other replicas of its shard. At the same log position, all have the same digest.
 //!
-//! Idle replicas are at the same position. Busy ones may never be, so each keeps its digests at checkpoints: fixed
-//! positions at which every replica ends a batch.
+//! Each replica keeps the digests of its last batches, which end at the same positions under light load. Busy replicas
+//! also keep their digests at checkpoints: fixed positions at which every replica ends a batch.
 //!
 //! Invariant: digests and results belong to one tree. A tree that replaces it starts without them.
 
@@ -15,6 +15,8 @@ use super::Meta;
 pub const CHECKPOINT_INTERVAL: u64 = 512;
 /// Maximum number of checkpoints that a replica keeps.
 const MAX_CHECKPOINTS: usize = 256;
+/// Number of batches whose digests it keeps.
+const MAX_RECENT: usize = 64;
 
 /// Checks whether the position after this number of entries is a checkpoint.
 pub fn is_checkpoint(position: u64) -> bool {
@@ -58,6 +60,7 @@ struct OtherReplica {
 #[derive(Default)]
 pub struct Comparison {
     latest: Fingerprint,
+    recent: VecDeque<Fingerprint>,
     checkpoints: VecDeque<Fingerprint>,
     others: BTreeMap<u64, OtherReplica>,
 }
@@ -70,6 +73,8 @@ impl Comparison {
 
     fn push(&mut self, latest: Fingerprint) {
         self.latest = latest;
+        self.recent.truncate(MAX_RECENT - 1);
+        self.recent.push_front(latest);
         if is_checkpoint(latest.position) {
             if self.checkpoints.len() == MAX_CHECKPOINTS {
                 self.checkpoints.pop_front();
@@ -96,7 +101,7 @@ impl Comparison {
         let before = other.verdict;
         for theirs in [other.awaited, report.checkpoint, Some(report.latest)].into_iter().flatten()
         {
-            let mut own = std::iter::once(&self.latest).chain(self.checkpoints.iter().rev());
+            let mut own = self.recent.iter().chain(self.checkpoints.iter().rev());
             if theirs.position >= other.verdict.position
                 && let Some(own) = own.find(|own| own.position == theirs.position)
             {
@@ -168,6 +173,14 @@ mod tests {
             assert_eq!(found, [error > 0; 2]);
         }
         assert_eq!(ahead.checkpoints.len(), MAX_CHECKPOINTS);
+    }
+
+    #[test]
+    fn a_leader_that_is_a_few_batches_ahead_finds_a_difference_before_any_checkpoint() {
+        let (mut ahead, mut behind) = Default::default();
+        apply(&mut ahead, 20, 1);
+        apply(&mut behind, 17, 0);
+        assert!(differs(&mut ahead, &behind));
     }
 
     #[test]

@@ -219,7 +219,7 @@ impl Inner {
                 tenants.iter().take(20).map(|tenant| tenant.slug.as_str()).collect();
             problems.push(format!(
                 "a recovery has found no data of these tenants: {}{}; restore a backup, or delete each with \
-                 `DELETE /admin/tenants/ID`",
+                 `janua tenant delete SLUG`",
                 slugs.join(", "),
                 if tenants.len() > slugs.len() { ", and more that `janua tenant list` shows" } else { "" },
             ));

@@ -38,7 +38,7 @@ pub struct ShardLoss {
     pub shard: ShardId,
     /// `None` if no replica remains.
     pub best: Option<BestReplica>,
-    /// Ids of its tenants. With many thousands, only the first ones.
+    /// Slugs of its tenants. With many thousands, only the first ones.
     pub tenants: Vec<String>,
     pub tenant_count: usize,
 }
@@ -252,7 +252,7 @@ impl Inner {
                 registered.iter().filter(|tenant| tenant.number.shard(cluster.shards) == shard);
             let named = tenants.clone().take(MAX_TENANTS / usize::from(cluster.shards));
             let (tenants, tenant_count) =
-                (named.map(|tenant| tenant.id.to_string()).collect(), tenants.count());
+                (named.map(|tenant| tenant.slug.clone()).collect(), tenants.count());
             ShardLoss { shard, best, tenants, tenant_count }
         };
         let unreachable: Vec<_> = cluster.unreachable().cloned().collect();

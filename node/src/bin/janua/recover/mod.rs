@@ -8,7 +8,7 @@ use janua::serve::wiring;
 use janua_engine::is_in_use;
 
 use crate::cli::Settings;
-use crate::failure::Failure;
+use crate::failure::{Failure, failed};
 use crate::ownership::become_owner;
 
 const EXAMPLES: &str = "\
@@ -26,7 +26,7 @@ pub struct Recover {
     /// Recover; without it, only report the possible losses
     #[arg(long)]
     yes: bool,
-    /// Names of all unreachable nodes, separated by commas. Stop them first; they can never return
+    /// Names or numbers of all unreachable nodes, separated by commas. Stop them first; they can never return
     #[arg(long, value_name = "NODES", value_delimiter = ',')]
     lost: Vec<String>,
     /// Recover a stopped node although other nodes respond and could form a quorum with it
@@ -56,6 +56,10 @@ pub fn run(command: &Recover) -> Result<(), Failure> {
     let config = command.settings.load()?;
     let (directory, wrapping) = (&config.node.data_dir, wiring::wrapping_keys(&config)?);
     become_owner(directory)?;
+    if !directory.exists() {
+        let problem = format!("the directory {} does not exist: give this command the --config of a node", directory.display());
+        return Err(failed(problem));
+    }
     let (is_running, directory) =
         (directory.join("lock").exists() && is_in_use(directory), directory.display());
     if is_running && command.force {

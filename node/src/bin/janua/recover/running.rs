@@ -30,7 +30,7 @@ const PROGRESS: Duration = Duration::from_secs(5);
 const NAMED_TENANTS: usize = 10;
 
 const CONSEQUENCES: &str = "\
-Each of these shards continues from that replica. Changes after its time are lost, also revocations:
+Each shard continues from its best replica. Changes after its time are lost, also revocations:
 a revoked key, a changed password or a deleted user may return. Their tenants' sessions, single-use
 tokens and signing keys end. Other tenants keep theirs.
 ";
@@ -92,7 +92,7 @@ pub fn run(command: &Recover, config: &Config, wrapping: &WrappingKeys) -> Resul
     let address = address
         .ok_or_else(|| failed("this node is no member yet: run the command on a remaining node"))?;
     let secrets =
-        known_secrets(config, wrapping).map_err(failed)?.ok_or_else(|| failed(NO_SECRET))?;
+        known_secrets(config, wrapping).map_err(failed)?.ok_or_else(|| failed(format!("{NO_SECRET}: give this command the --config of the node")))?;
     let coordinator = Coordinator { address, secrets };
     block_on(async {
         let report = coordinator.request(None).await.map_err(failed)?;
@@ -113,7 +113,7 @@ pub fn run(command: &Recover, config: &Config, wrapping: &WrappingKeys) -> Resul
             "Every shard serves. Nothing is left to recover.\n"
         } else {
             "Recovered: every shard serves, and the lost nodes are removed. Add nodes with empty data\n\
-             directories, watch `janua cluster status`, and take a new backup.\n"
+             directories, and take a new backup. `janua cluster status` names any lost tenants.\n"
         };
         print_result(
             command.json,

@@ -83,7 +83,7 @@ async fn inspect_shards(
         let found = source.inspect(shard).await.map_err(failed)?;
         let absent = || {
             failed(format!(
-                "this node has no replica of shard {shard}: start all remaining nodes, and run `janua cluster recover` while they run"
+                "this node is stopped, and has no replica of shard {shard}: keep all remaining nodes running, and give this command the --config of one"
             ))
         };
         survived.push(found.ok_or_else(absent)?);

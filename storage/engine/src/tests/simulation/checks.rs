@@ -9,6 +9,7 @@ use janua_base::records::Records;
 use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver;
 
+use super::damage::has_stray_record;
 use super::history::History;
 use super::logic::{MARKS, mark};
 use super::machine::{Machine, RunningNode, RunningNodes};
@@ -22,17 +23,25 @@ pub struct Checker {
     leaders: BTreeMap<u64, u64>,
     /// Entry applied at each index, and the digest of the tree after it.
     applied: BTreeMap<u64, (LogId, u128)>,
-    /// Nodes that are known to differ from the others.
+    /// Nodes that a recovery has removed.
     pub ignored: BTreeSet<u64>,
+    /// True once a machine has applied an entry differently.
+    pub expects_differences: bool,
 }
 
 impl Checker {
     /// Checks all running nodes: each term has one leader, and trees at the same index are equal.
     pub fn look(&mut self, running_nodes: &RunningNodes) {
-        for (id, node) in running_nodes.lock().iter() {
-            if !self.ignored.contains(id) {
-                self.look_at_leadership(*id, node.shard());
+        let nodes = running_nodes.lock();
+        let bad_copies = nodes.values().filter(|node| has_stray_record(node)).count();
+        for (id, node) in nodes.iter() {
+            if self.ignored.contains(id) {
+                continue;
+            }
+            self.look_at_leadership(*id, node.shard());
+            if !has_stray_record(node) {
                 self.look_at_tree(*id, node.shard());
+                assert!(bad_copies > 1 || !node.shard().is_contradicted(), "sound node {id} is contradicted");
             }
         }
     }
@@ -71,7 +80,7 @@ impl Checker {
         let seen = *self.applied.entry(applied.index).or_insert(present);
         assert_eq!(seen, present, "the tree of node {id} differs at {}", applied.index);
         let is_known = shard.differing_nodes().iter().all(|other| self.ignored.contains(other));
-        assert!(is_known && !shard.is_contradicted(), "node {id} reports a difference");
+        assert!(is_known || self.expects_differences, "node {id} reports a difference");
     }
 
     /// Returns the number of terms with a leader.

@@ -1,6 +1,7 @@
 //! Damage of one machine, which the cluster has to repair by itself: a changed byte in its log, or a replica that
 //! differs from the others.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
 use janua_base::records::Records;
@@ -13,7 +14,7 @@ use crate::log::tail::{self, FILE_HEAD};
 
 impl World {
     /// Changes one byte of a log file, and waits until the node has replaced that file.
-    pub fn damage_log(&mut self, victim: u64) {
+    pub fn damage_log(&mut self, victim: u64, voters: &BTreeSet<u64>) {
         let (disk, dir) = (self.machine(victim).disk.clone(), self.machine(victim).log_dir());
         let used = |path| {
             let file = disk.open(path).expect("a file");
@@ -28,34 +29,32 @@ impl World {
         self.step_until("a damaged log file is gone", |_| {
             !tail::log_files(&disk, &dir).contains(path)
         });
-        self.await_sound_replica(victim);
+        self.await_equal_replicas(voters);
     }
 
-    /// Lets a replica apply one entry differently, and waits until it is rebuilt.
-    pub fn change_replica(&mut self, victim: u64) {
-        let node = self.machine(victim).node;
-        self.checker.ignored.insert(node);
+    /// Lets a replica apply one entry differently, and waits until the voters are equal again. A leader may send its
+    /// copy as a snapshot before the difference is found, and then has the majority.
+    pub fn change_replica(&mut self, victim: u64, voters: &BTreeSet<u64>) {
+        self.checker.expects_differences = true;
         self.machine(victim).logic.is_faulty.store(true, Ordering::Relaxed);
-        self.step_until("a replica differs", |world| {
-            world.nodes(&[node].into()).iter().any(has_stray_record)
-        });
-        self.await_sound_replica(victim);
-        self.checker.ignored.clear();
+        self.step_until("a replica differs", |world| world.nodes(voters).iter().any(has_stray_record));
+        self.await_equal_replicas(voters);
     }
 
-    fn await_sound_replica(&mut self, victim: u64) {
-        let node = self.machine(victim).node;
-        self.step_until("a replica is sound again", |world| {
-            let is_sound = |(id, one): (&u64, &RunningNode)| {
-                !has_stray_record(one)
-                    && one.shard().differing_nodes().is_empty()
-                    && (*id != node || !one.shard().is_outdated())
+    fn await_equal_replicas(&mut self, voters: &BTreeSet<u64>) {
+        self.step_until("the replicas are equal again", |world| {
+            let nodes = world.nodes(voters);
+            let is_sound = |node: &RunningNode| {
+                has_stray_record(node) == has_stray_record(&nodes[0])
+                    && node.shard().differing_nodes().is_empty()
+                    && !node.shard().is_outdated()
             };
-            world.environment.running_nodes.lock().iter().all(is_sound)
+            nodes.iter().all(is_sound)
         });
     }
 }
 
-fn has_stray_record(node: &RunningNode) -> bool {
+/// Checks whether a replica descends from that of a faulty machine.
+pub fn has_stray_record(node: &RunningNode) -> bool {
     node.shard().core.tree().is_ok_and(|tree| tree.get(STRAY).is_ok_and(|value| value.is_some()))
 }

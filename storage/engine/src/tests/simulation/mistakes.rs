@@ -50,8 +50,8 @@ impl World {
             }
             3 => self.run_copy(victim, faults),
             4 => self.change_addresses(),
-            5 => self.damage_log(victim),
-            _ => self.change_replica(victim),
+            5 => self.damage_log(victim, &faults.voters),
+            _ => self.change_replica(victim, &faults.voters),
         }
         if kind < 2 {
             self.replace_node(victim, faults);
