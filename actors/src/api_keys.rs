@@ -91,7 +91,7 @@ impl Runtime {
         // Look up the key before the tenant. An invalid key then costs the same for existing and
         // unknown tenants.
         self.require_leadership(number)?;
-        let records = self.node().shards.of(number).read().await?;
+        let records = self.node().shards.read(number).await?;
         let found = View::new(&records, number).get::<ApiKey>(secret.hash())?;
         let now = self.node().clock.now();
         let found = found.filter(|key| key.expires.is_none_or(|expires| expires > now));

@@ -136,6 +136,7 @@ impl Runtime {
                 slug: secrets.tenant.to_string(),
                 name: DEFAULT_NAME.into(),
                 revision: 0,
+                shard: node.shards.shard_of(TenantNumber::DEFAULT),
             }],
             keys: keys.map(|key| (key.hash(), TenantNumber::DEFAULT)).to_vec(),
         };

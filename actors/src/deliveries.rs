@@ -1,4 +1,4 @@
-//! The pause of deliveries after a restore.
+//! The pause of deliveries: of the cluster after a restore, and of a suspended tenant.
 //!
 //! Invariant: every sender that acts for a tenant checks the pause before each request. These are the senders of mails
 //! and text messages, and those of extensions. Their work waits, and no attempt is counted.
@@ -9,6 +9,7 @@ use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_state::cluster::{Cluster, DeliveryPause, ResumeDeliveries};
 use janua_state::frame::view::View;
+use janua_state::identity::tenants::Suspension;
 
 use crate::context::Context;
 use crate::error::RequestError;
@@ -22,14 +23,18 @@ const PAUSED: &str = "webhooks, mail and other deliveries are paused since a res
     this cluster replaces the original one";
 
 impl LocalNode {
-    /// True while this node must send nothing. This includes a node whose replica cannot rule out a pause.
-    pub fn are_deliveries_paused(&self) -> bool {
-        self.may_deliver() != Ok(true)
+    /// True while this node must send nothing for a tenant. This includes a node whose replica cannot rule out a pause.
+    pub fn are_deliveries_paused(&self, tenant: TenantNumber) -> bool {
+        self.may_deliver() != Ok(true) || self.is_suspended(tenant) != Ok(false)
     }
 
-    /// Returns once this node may send; at once, unless the cluster was restored.
-    pub async fn wait_until_deliveries_resume(&self) {
-        while self.are_deliveries_paused() {
+    fn is_suspended(&self, tenant: TenantNumber) -> Result<bool, RequestError> {
+        Ok(View::new(&self.shards.follow(tenant)?, tenant).contains::<Suspension>(())?)
+    }
+
+    /// Returns once this node may send for a tenant.
+    pub async fn wait_until_deliveries_resume(&self, tenant: TenantNumber) {
+        while self.are_deliveries_paused(tenant) {
             tokio::time::sleep(CHECK_INTERVAL).await;
         }
     }

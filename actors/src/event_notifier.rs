@@ -77,8 +77,11 @@ impl EventNotifier {
             match *effect {
                 Effect::Events(tenant, topic) => self.wake(Key::Events(tenant, topic)),
                 Effect::Tenant(tenant) => self.wake(Key::Configuration(tenant)),
-                Effect::Everything => self.senders.iter().for_each(|one| one.send_replace(())),
+                Effect::Everything | Effect::Route { .. } | Effect::Suspension(_) => {
+                    self.senders.iter().for_each(|one| one.send_replace(()))
+                }
                 Effect::Message(_)
+                | Effect::Changed(..)
                 | Effect::Login { .. }
                 | Effect::Records { .. }
                 | Effect::SessionEnded(_) => {}
@@ -162,7 +165,8 @@ mod tests {
             (events(Topic::User(user)), (false, true)),
             (Effect::Tenant(TENANT), (false, true)),
         ] {
-            let woken = [&mut subscriber, &mut stream].map(|one| wakes(&notifier, one, effect));
+            let woken =
+                [&mut subscriber, &mut stream].map(|one| wakes(&notifier, one, effect.clone()));
             assert_eq!(woken, <[bool; 2]>::from(expected), "{effect:?}");
         }
     }

@@ -14,7 +14,7 @@ use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::event::{Event, EventType};
 use janua_state::frame::view::View;
-use janua_state::identity::tenants::SigningKey;
+use janua_state::identity::tenants::{SigningKey, Suspension};
 use serde::{Deserialize, Serialize};
 use tokio::time::{sleep, timeout};
 
@@ -37,6 +37,8 @@ const CATCH_UP_POLL: Duration = Duration::from_millis(10);
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StreamRequest {
     pub tenant: TenantNumber,
+    /// The tenant's shard. The stream ends if the tenant leaves it.
+    pub shard: ShardId,
     pub authorization: Authorization,
     pub address: Option<IpAddr>,
     /// Audit names of the types.
@@ -120,6 +122,9 @@ impl EventStream {
         self.catch_up().await?;
         loop {
             self.changes.mark_unchanged();
+            if self.has_moved() {
+                return Ok(None);
+            }
             let batch = self.read()?;
             if !batch.events.is_empty() {
                 return Ok(Some(batch.events));
@@ -145,11 +150,15 @@ impl EventStream {
         }
     }
 
+    fn has_moved(&self) -> bool {
+        self.node.shards.shard_of(self.request.tenant) != self.request.shard
+    }
+
     /// Waits until the replica has the state in which the leader accepted the request. An earlier state may lack the
     /// session or the key.
     async fn catch_up(&mut self) -> Result<(), RequestError> {
         let shard = self.node.shards.of(self.request.tenant);
-        while shard.follow()?.next_index() < self.request.next_index {
+        while !self.has_moved() && shard.follow()?.next_index() < self.request.next_index {
             if !shard.has_current_replica() {
                 return Err(shard.not_leader());
             }
@@ -171,6 +180,11 @@ impl EventStream {
             self.node.clock.now(),
             self.request.address,
         )?;
+        if !self.request.authorization.principal.ignores_suspension()
+            && view.contains::<Suspension>(())?
+        {
+            return Err(Rejection::TenantSuspended.into());
+        }
         if let Some(key) = self.request.signing_key {
             view.get::<SigningKey>(key)?.ok_or(Rejection::InvalidToken)?;
         }

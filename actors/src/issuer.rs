@@ -29,7 +29,7 @@ impl Runtime {
         let number = token.as_ref().map(|token| token.tenant).or_else(|| secret.tenant(purpose));
         let Some(number) = number else { return Ok(None) };
         self.require_leadership(number)?;
-        let records = self.node().shards.of(number).read().await?;
+        let records = self.node().shards.read(number).await?;
         let view = View::new(&records, number);
         let is_issued = match token.map(|token| view.session_of_token(&token.presented())) {
             Some(Err(ApplyError::Rejected(Rejection::InvalidToken))) => false,

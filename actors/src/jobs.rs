@@ -39,7 +39,7 @@ impl TenantRef {
     pub async fn complete_job<J: Job>(&self, key: J::Key) -> Result<(), RequestError> {
         let id = JobId::of::<J>(key);
         loop {
-            let queued = self.view(&self.shard().read().await?).queued_job(&id)?;
+            let queued = self.view(&self.read().await?).queued_job(&id)?;
             let Some(job) = queued else { return Ok(()) };
             self.node().run_jobs(self.shard(), &[job]).await?;
         }

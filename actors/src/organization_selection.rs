@@ -24,7 +24,7 @@ impl SessionCaller {
         address: Option<IpAddr>,
         permission: Option<&Permission>,
     ) -> Result<OrganizationId, RequestError> {
-        let records = self.tenant.0.shard.read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.0.view(&records);
         let id = match named.or(self.active.restriction) {
             Some(id) => id,
@@ -56,7 +56,7 @@ impl TenantRef {
         named: Option<OrganizationId>,
     ) -> Result<OrganizationId, RequestError> {
         let id = named.ok_or_else(|| RequestError::missing(SELECTOR))?;
-        let records = self.0.shard.read().await?;
+        let records = self.read().await?;
         let found = self.0.view(&records).get::<Organization>(id)?;
         found.map(|organization| organization.id).ok_or(Rejection::OrganizationNotFound.into())
     }

@@ -1,6 +1,7 @@
 //! Work after a restore or a recovery: the reset of the tenants of each shard, and the rebuild of the tenant registry.
 //! The records contain the progress of both, so any later leader continues them.
 
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -8,10 +9,12 @@ use futures::future::join_all;
 use janua_base::codec;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::records::Records;
+use janua_state::cluster::moves::Advance;
 use janua_state::cluster::recovery::{EndRebuild, IndexTenant, RegistryRebuild};
-use janua_state::cluster::tenant_registry::{TenantRegistryEntry, Unpublish};
+use janua_state::cluster::tenant_registry::{Locate, Location, TenantRegistryEntry, Unpublish};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::expiry::PartialErasure;
+use janua_state::frame::residence::{Residence, ResidenceState};
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::{LostTenant, PendingReset, ResetTenant, Tenant};
 use serde::{Deserialize, Serialize};
@@ -109,6 +112,8 @@ struct ShardTenants {
     present: Vec<TenantRegistryEntry>,
     /// Tenants whose erasure has started.
     erased: Vec<TenantNumber>,
+    /// The residences of both.
+    residences: Vec<Residence>,
 }
 
 impl ShardTenants {
@@ -122,10 +127,20 @@ impl ShardTenants {
             if let Some(Tenant { id, slug, name, revision, .. }) =
                 View::new(&records, number).tenant()?
             {
-                present.push(TenantRegistryEntry { id, number, slug, name, revision });
+                present.push(TenantRegistryEntry {
+                    id,
+                    number,
+                    slug,
+                    name,
+                    revision,
+                    shard: shard.id(),
+                });
             }
         }
-        Ok(Self { present, erased })
+        let numbers = present.iter().map(|entry| entry.number).chain(erased.iter().copied());
+        let residences =
+            numbers.map(|number| Residence::load(&records, number)).collect::<Result<_, _>>()?;
+        Ok(Self { present, erased, residences })
     }
 
     async fn read_anywhere(node: &LocalNode, shard: &ShardHandle) -> Result<Self, RequestError> {
@@ -147,11 +162,35 @@ pub(crate) async fn list_tenants(node: &LocalNode, question: &[u8]) -> Option<Ve
     codec::encode(&ShardTenants::read(shard).await.ok()).ok()
 }
 
+/// Retires each copy of a tenant that another one outranks, and records the shards of moved tenants. Shards that were
+/// read at different times, or have lost entries, may both have a tenant.
+pub async fn settle_copies(node: &Arc<LocalNode>) -> Result<(), RequestError> {
+    let mut copies = Vec::new();
+    for shard in node.shards.iter() {
+        let residences = ShardTenants::read_anywhere(node, shard).await?.residences;
+        copies
+            .extend(residences.into_iter().filter(|one| one.serves()).map(|one| (one, shard.id())));
+    }
+    copies.sort_by_key(|(one, _)| (one.tenant, Reverse(one.generation)));
+    let mut last = None;
+    for (residence @ Residence { tenant, generation, .. }, shard) in copies {
+        if last.replace(tenant) == Some(tenant) {
+            let retire = Advance { from: residence, generation, state: ResidenceState::Gone };
+            node.propose_to_any_shard(shard, &retire).await?;
+        } else if generation > 0 {
+            node.propose(TenantNumber::CLUSTER, &Locate(Location { tenant, generation, shard }))
+                .await?;
+        }
+    }
+    Ok(())
+}
+
 /// Brings the registry in line with the shards, if a recovery has requested that. This node must lead shard 0.
 pub async fn rebuild_registry(node: &Arc<LocalNode>) -> Result<(), RequestError> {
     let first = node.shards.of(TenantNumber::CLUSTER);
     let rebuild = View::new(&first.follow()?, TenantNumber::CLUSTER).get::<RegistryRebuild>(())?;
     let Some(rebuild) = rebuild else { return Ok(()) };
+    settle_copies(node).await?;
     let (mut present, mut erased) = (Vec::new(), Vec::new());
     for shard in node.shards.iter() {
         let tenants = ShardTenants::read_anywhere(node, shard).await?;

@@ -1,8 +1,8 @@
 //! Shard handles for actors. They convert the errors of a shard: another node leads it, the outcome
 //! of a write is unknown, or the shard has failed.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -13,13 +13,28 @@ use janua_engine::backup::LocalPart;
 use janua_engine::backup::archive::Position;
 use janua_engine::{Cause, Leadership, Shard, Shards, Unavailable, View};
 use janua_state::frame::command::Proposal;
+use janua_state::frame::residence::Residence;
 use janua_state::identity::tenants::PendingReset;
 use janua_storage::replication;
+use metrics::Counter;
 use tokio::sync::watch;
+use tokio::time::{Instant, sleep};
 
 use crate::admission::{Capacity, Grant};
 use crate::error::{NotLeader, RequestError};
+use crate::moves::routes::Routes;
+use crate::recovery::require_not_lost;
 use crate::replica_reads::scope;
+
+/// Maximum time for which a read waits for the handover of its tenant, and the interval of its checks.
+const HANDOVER: Duration = Duration::from_secs(2);
+const HANDOVER_POLL: Duration = Duration::from_millis(5);
+
+/// True if a shard serves a tenant. Otherwise the tenant is lost, or it moves and another shard will.
+pub(crate) fn answers_for(records: &View, tenant: TenantNumber) -> Result<bool, RequestError> {
+    Ok(Residence::load(records, tenant)?.serves()
+        || require_not_lost(records, tenant).map(|()| false)?)
+}
 
 /// Handle of a shard. Clones refer to the same shard.
 #[derive(Clone)]
@@ -30,6 +45,9 @@ struct Shared {
     capacity: Arc<Capacity>,
     /// Last term in which the records had no unfinished reset.
     checked_term: AtomicU64,
+    /// Changes when a tenant arrives or leaves.
+    tenants: watch::Sender<()>,
+    requests: OnceLock<Counter>,
 }
 
 impl ShardHandle {
@@ -46,6 +64,38 @@ impl ShardHandle {
     /// Watches the leadership of the shard.
     pub fn leadership(&self) -> watch::Receiver<Leadership> {
         self.0.leadership()
+    }
+
+    /// Calls `restart` whenever the background work of the shard has to be read again: its leader has changed, or a
+    /// tenant has arrived or left. It receives true if this node leads, and ends the watch by returning false.
+    pub fn watch_work<F: Fn(bool) -> bool>(&self, restart: F) -> impl Future<Output = ()> + use<F> {
+        let (leadership, mut tenants) = (self.leadership(), self.1.tenants.subscribe());
+        async move {
+            let moves = async {
+                while tenants.changed().await.is_ok() {
+                    let leads = leadership.borrow().leads;
+                    if !restart(leads) {
+                        return;
+                    }
+                }
+            };
+            tokio::select! {
+                () = watch_leadership(leadership.clone(), |_, now| restart(now.is_some())) => {}
+                () = moves => {}
+            }
+        }
+    }
+
+    /// Reports that a tenant has arrived or left.
+    pub(crate) fn tenants_changed(&self) {
+        self.1.tenants.send_replace(());
+    }
+
+    /// Counts a request of one of its tenants.
+    pub(crate) fn count_request(&self) {
+        let register =
+            || metrics::counter!("janua_shard_requests_total", "shard" => self.id().to_string());
+        self.1.requests.get_or_init(register).increment(1);
     }
 
     /// See [`Shard::quorum_changes`].
@@ -215,7 +265,7 @@ impl ShardHandle {
 
 /// Watches the term in which this node leads a shard. Calls `notify` with the previous term and the new one after each
 /// change, until it returns false.
-pub async fn watch_leadership(
+pub(crate) async fn watch_leadership(
     mut leadership: watch::Receiver<Leadership>,
     mut notify: impl FnMut(Option<u64>, Option<u64>) -> bool,
 ) {
@@ -239,6 +289,7 @@ pub async fn watch_leadership(
 pub struct ShardHandles {
     handles: Vec<ShardHandle>,
     shards: Arc<Shards>,
+    pub(crate) routes: Routes,
 }
 
 impl ShardHandles {
@@ -250,10 +301,15 @@ impl ShardHandles {
             let capacity = Capacity::new(backlog, commit_time);
             ShardHandle(
                 shard.clone(),
-                Arc::new(Shared { capacity, checked_term: AtomicU64::new(0) }),
+                Arc::new(Shared {
+                    capacity,
+                    checked_term: AtomicU64::new(0),
+                    tenants: watch::Sender::default(),
+                    requests: OnceLock::new(),
+                }),
             )
         });
-        Self { handles: handles.collect(), shards }
+        Self { handles: handles.collect(), shards, routes: Routes::default() }
     }
 
     /// The shard of a tenant.
@@ -263,7 +319,38 @@ impl ShardHandles {
 
     /// The id of the shard that contains a tenant.
     pub fn shard_of(&self, tenant: TenantNumber) -> ShardId {
-        tenant.shard(self.handles.len() as u16)
+        self.routes.shard_of(tenant).unwrap_or_else(|| tenant.shard(self.handles.len() as u16))
+    }
+
+    /// Returns a linearizable view of the shard that serves a tenant, like [`ShardHandle::read`]. It waits for the end of
+    /// a handover between two shards that this node leads.
+    pub async fn read(&self, tenant: TenantNumber) -> Result<View, RequestError> {
+        self.routes.watch(tenant);
+        let records = self.of(tenant).read().await?;
+        if answers_for(&records, tenant)? {
+            return Ok(records);
+        }
+        // Boxed to keep the futures of all reads small.
+        Box::pin(self.read_after_handover(tenant)).await
+    }
+
+    async fn read_after_handover(&self, tenant: TenantNumber) -> Result<View, RequestError> {
+        let deadline = Instant::now() + HANDOVER;
+        while Instant::now() < deadline && !scope::covers(self.shard_of(tenant)) {
+            sleep(HANDOVER_POLL).await;
+            let records = self.of(tenant).read().await?;
+            if answers_for(&records, tenant)? {
+                return Ok(records);
+            }
+        }
+        Err(self.of(tenant).not_leader())
+    }
+
+    /// Returns this node's replica of the shard that serves a tenant. It may be stale.
+    pub fn follow(&self, tenant: TenantNumber) -> Result<View, RequestError> {
+        self.routes.watch(tenant);
+        let records = self.of(tenant).follow()?;
+        if answers_for(&records, tenant)? { Ok(records) } else { Err(self.of(tenant).not_leader()) }
     }
 
     /// The shard with this id, if there is one.

@@ -170,7 +170,8 @@ impl Call {
             let issuer =
                 self.app.runtime()?.issuer(secret, purpose, self.idempotency.as_ref()).await?;
             self.named.set(issuer.clone()).ok();
-            issuer.ok_or_else(Error::invalid_token)
+            let issuer = issuer.ok_or_else(Error::invalid_token)?;
+            self.caller.require_active(&issuer).await.map(|()| issuer)
         })
     }
 
@@ -187,7 +188,7 @@ impl Call {
             }
             let found = self.app.tenant(&id).await?;
             self.named.set(Some(found.clone())).ok();
-            Ok(found)
+            self.caller.require_active(&found).await.map(|()| found)
         })
     }
 

@@ -108,7 +108,7 @@ pub fn observe(shard: &Shard, observer: impl Fn(&[Effect]) + Send + Sync + 'stat
     shard.observe(Arc::new(move |change| match change {
         Change::Applied(effects) => {
             let effects = effects.iter().filter_map(|effect| effect.downcast_ref::<Effect>());
-            observer(&effects.copied().collect::<Vec<_>>());
+            observer(&effects.cloned().collect::<Vec<_>>());
         }
         Change::Replaced => observer(&[Effect::Everything]),
     }));

@@ -172,7 +172,7 @@ async fn a_given_key_reaches_its_tenant_and_takes_no_other_key() {
     }
     assert_eq!(tenant_of(&node, KEY).await.expect_ok(200).text_of("id"), acme);
 
-    node.operator(Method::DELETE, "/admin/tenants/acme", None).await.expect_ok(200);
+    node.operator(Method::DELETE, "/admin/tenants/acme?purge=true", None).await.expect_ok(200);
     give("default", KEY).await.expect_error(400, "validation_error");
     tenant_of(&node, KEY).await.expect_error(401, "invalid_token");
     give("default", &format!("{KEY}-own")).await.expect_ok(200);

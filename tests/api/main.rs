@@ -49,6 +49,7 @@ mod sign_up;
 mod single_sign_on;
 mod statistics;
 mod strangers;
+mod tenant_lifecycle;
 mod tenant_quota;
 mod tenant_slugs;
 mod tenants;

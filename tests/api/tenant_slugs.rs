@@ -67,7 +67,7 @@ async fn the_slug_of_a_deleted_tenant_is_unknown_until_another_tenant_takes_it()
     for _ in 0..2 {
         node.create_tenant("acme").await;
         register_in(&node, "acme").await.expect_ok(201);
-        node.operator(Method::DELETE, "/admin/tenants/acme", None).await.expect_ok(200);
+        node.operator(Method::DELETE, "/admin/tenants/acme?purge=true", None).await.expect_ok(200);
         let unknown = register_in(&node, "acme").await.expect_error(404, "resource_not_found");
         assert!(
             unknown.text.contains(r#"No tenant has the id or slug \"acme\""#),

@@ -20,6 +20,7 @@ async fn disk_clock_and_membership_faults_violate_no_guarantee() {
             1 => Some(Fault::Full(leader)),
             2 => Some(Fault::Ahead(leader, 24 * 24 * 3_600_000)),
             3 => Some(Fault::Grown(leader)),
+            4 => Some(Fault::TenantMoved(leader)),
             _ => None,
         }
     })

@@ -14,6 +14,7 @@ mod health;
 mod hooks;
 mod joining;
 mod mistakes;
+mod moves;
 mod openid;
 mod organizations;
 mod partitions;

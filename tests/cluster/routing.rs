@@ -94,7 +94,8 @@ async fn a_reused_tenant_id_or_slug_is_resolved_correctly_at_every_node() {
             let body = json!({ "email": email, "password": PASSWORD });
             answer(register.header("X-Tenant-ID", "acme").json(&body)).await.expect_ok(201);
         }
-        let deleted = operator(cluster.node(2), Method::DELETE, "/admin/tenants/acme").await;
+        let deleted =
+            operator(cluster.node(2), Method::DELETE, "/admin/tenants/acme?purge=true").await;
         deleted.expect_ok(200);
     }
 }

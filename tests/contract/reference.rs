@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use janua_tests::endpoints;
-use janua_tests::reference;
+use janua_tests::{endpoints, reference};
 
 /// Returns the endpoints of this version from the reference and its completion.
 const SERVED: &[(&str, &str)] = &[
@@ -125,6 +124,10 @@ const SERVED: &[(&str, &str)] = &[
     ("GET", "/admin/tenants/{tenantId}"),
     ("PATCH", "/admin/tenants/{tenantId}"),
     ("DELETE", "/admin/tenants/{tenantId}"),
+    ("POST", "/admin/tenants/{tenantId}/suspend"),
+    ("POST", "/admin/tenants/{tenantId}/reactivate"),
+    ("POST", "/admin/tenants/{tenantId}/move"),
+    ("POST", "/admin/tenants/{tenantId}/users/export"),
     ("POST", "/audit/events"),
     ("GET", "/audit/verify"),
     ("GET", "/audit/head"),

@@ -263,8 +263,12 @@ impl Cluster {
     pub async fn term_of_the_default_tenant(&self) -> u64 {
         wait::until("the default tenant has a leader", async || {
             // An isolated node knows no term.
-            let statuses = join_all((1..=self.nodes.len()).map(|number| self.status_from(number))).await;
-            statuses.iter().filter_map(|status| status.as_ref()?.term_of(DEFAULT_TENANT_SHARD)).max()
+            let statuses =
+                join_all((1..=self.nodes.len()).map(|number| self.status_from(number))).await;
+            statuses
+                .iter()
+                .filter_map(|status| status.as_ref()?.term_of(DEFAULT_TENANT_SHARD))
+                .max()
         })
         .await
     }
@@ -289,6 +293,12 @@ impl Cluster {
         holds: impl Fn(&Status) -> bool,
     ) -> Status {
         wait::until(what, async || self.status_from(number).await.filter(&holds)).await
+    }
+
+    /// Moves the default tenant through a node, and waits for the end.
+    pub async fn move_default_tenant(&self, number: usize, shard: u64) {
+        let command = Janua::command(["tenant", "move", "default", "--shard", &shard.to_string()]);
+        command.against(self.node(number)).run().await.expect_success();
     }
 
     /// Prepares `janua cluster recover` at a node. With lost nodes, it recovers; otherwise it only reports.

@@ -85,7 +85,7 @@ impl<'a> AccessKeys<'a> {
 
     /// Lists the keys of an owner, oldest first.
     pub async fn list(self, owner: Owner) -> Result<Vec<AccessKey>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         if let Owner::User(user) = owner
             && !view.contains::<User>(user)?
@@ -104,7 +104,7 @@ impl<'a> AccessKeys<'a> {
         if !self.settings().await?.is_enabled {
             return Ok(None);
         }
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let (view, now) = (self.tenant.view(&records), self.tenant.node().clock.now());
         let Some(key) = AccessKey::live(&view, hash, now)? else { return Ok(None) };
         Ok(key.verify(&view, address, now)?.map(|permissions| (key, permissions)))

@@ -79,7 +79,7 @@ impl Console {
         signed: &AssertionResponse,
     ) -> Result<LoginResult, RequestError> {
         // The challenge may be one of the sign-in page, which accepts the passkey of every administrator.
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let passkey = self.tenant.view(&records).passkey_by_credential(&signed.credential)?;
         if passkey.is_none_or(|passkey| passkey.user != caller.id.user()) {
             return Err(Rejection::InvalidCredentials.into());

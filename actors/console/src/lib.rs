@@ -116,7 +116,7 @@ impl Console {
 
     /// Reads an account with all its grants.
     pub async fn account(&self, id: AdministratorId) -> Result<Account, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         Ok(Account::read(&self.tenant.view(&records), id)?)
     }
 
@@ -127,7 +127,7 @@ impl Console {
         email: Option<EmailAddress>,
         request: PageRequest,
     ) -> Result<Page<Account>, RequestError> {
-        let (tenant, records) = (self.tenant.clone(), self.tenant.shard().read().await?);
+        let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
         let principal = context.authorization.principal;
         let read = move || {
             let view = tenant.view(&records);

@@ -146,7 +146,7 @@ impl Console {
     /// Reads the account of a link that is still valid.
     pub async fn setup_target(&self, token: &Secret) -> Result<SetupTarget, RequestError> {
         let link: Link = self.tenant.unused_token(&token.hash()).await?;
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let id = link.target(&view, token.hash())?.id;
         let user = id.user();

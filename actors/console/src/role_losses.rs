@@ -32,7 +32,7 @@ impl Console {
         context: &Context,
         id: AdministratorId,
     ) -> Result<BTreeSet<RemainingAccess>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let mut losses = self.tenant.view(&records).list::<RoleLoss>(id)?;
         losses.retain(|loss| loss.actor == context.authorization.principal.name());
         let mut remaining = BTreeSet::new();

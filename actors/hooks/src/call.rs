@@ -160,9 +160,12 @@ impl Hooks<'_> {
         delivery: &mut Delivery,
     ) -> Result<Response, String> {
         let node = self.tenant.node();
-        if node.are_deliveries_paused() {
+        if node.are_deliveries_paused(self.tenant.number()) {
             *delivery = Delivery::NotSent;
-            return Err("hooks are paused after a restore, until the operator resumes them".into());
+            return Err(
+                "hooks are paused after a restore or a suspension, until the operator resumes them"
+                    .into(),
+            );
         }
         let response = node.outbound.send(request, UrlSource::Server).await;
         if matches!(response, Err(OutboundError::Forbidden(..) | OutboundError::NoConnection(..))) {

@@ -114,7 +114,7 @@ impl DecisionSource for Handlers {
             let target = match decider {
                 Decider::Embedded => self.target(point),
                 Decider::Tenant { .. } => {
-                    let records = tenant.shard().read().await?;
+                    let records = tenant.read().await?;
                     Hook::enabled(&tenant.view(&records), point)?.map(Target::Url)
                 }
             };

@@ -105,7 +105,7 @@ impl Hooks<'_> {
         self,
         read: impl FnOnce(&View<'_>) -> Result<T, ApplyError>,
     ) -> Result<T, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         Ok(read(&self.tenant.view(&records))?)
     }
 

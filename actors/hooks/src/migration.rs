@@ -22,7 +22,7 @@ impl Handlers {
         tenant: &TenantRef,
         name: &str,
     ) -> Result<Option<(Target, Option<users::User>)>, RequestError> {
-        let records = tenant.shard().read().await?;
+        let records = tenant.read().await?;
         let view = tenant.view(&records);
         let hook = Hook::enabled(&view, Point::Password)?;
         let has_moved = MigratedAddress::exists(&view, name)?;

@@ -212,7 +212,7 @@ impl<'a> ApiKeys<'a> {
 
     /// Finds an API key by its id.
     pub async fn get(self, id: ApiKeyId) -> Result<ApiKeyInfo, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let key = view.api_key_by_id(id)?.ok_or(Rejection::NotFound)?;
         let usage = view.get::<Usage>(id)?.unwrap_or_else(|| unknown(&key));
@@ -221,7 +221,7 @@ impl<'a> ApiKeys<'a> {
 
     /// Lists the API keys, oldest first.
     pub async fn list(self, request: &PageRequest) -> Result<Page<ApiKeyInfo>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         view.api_keys(request)?.try_filter_map(|key| {
             let usage = view.get::<Usage>(key.id)?.unwrap_or_else(|| unknown(&key));

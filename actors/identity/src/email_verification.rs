@@ -177,7 +177,7 @@ impl<'a> EmailVerification<'a> {
         let Some((user, verification)) = self.verification_of(token).await? else {
             return Ok(None);
         };
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         if context.account_proof.confirms(&self.tenant.view(&records), &user, &verification)? {
             return Ok(None);
         }
@@ -197,7 +197,7 @@ impl<'a> EmailVerification<'a> {
             Err(RequestError::Rejected(..)) => return Ok(None),
             found => found?,
         };
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let user = self.tenant.view(&records).get::<User>(verification.user)?;
         Ok(user.map(|user| (user, verification)))
     }

@@ -121,7 +121,7 @@ impl<'a> PasswordReset<'a> {
     /// password: `apply` checks again.
     async fn owner_of(self, token: &Secret) -> Result<User, RequestError> {
         let reset: Reset = self.tenant.unused_token(&token.hash()).await?;
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         Ok(reset
             .owner(&self.tenant.view(&records), self.tenant.node().clock.now())?
             .ok_or(Rejection::InvalidToken)?)

@@ -98,7 +98,7 @@ impl<'a> Reauthentication<'a> {
         if has_second_factor && self.has_just_logged_in(caller) {
             return Ok(());
         }
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let factors: Factors = self.tenant.view(&records).get(caller.user())?.unwrap_or_default();
         if factors.has_verified(session.id, self.tenant.node().clock.now()) {
             Ok(())

@@ -18,7 +18,7 @@ impl<'a> Statistics<'a> {
 
     /// Returns the totals, and the counts of the last days up to today.
     pub async fn read(self, days: u64) -> Result<(Totals, Vec<DayCounts>), RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         Ok((view.totals()?, view.last_days(self.tenant.node().clock.now(), days)?))
     }

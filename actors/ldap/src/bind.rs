@@ -92,7 +92,7 @@ impl Ldap<'_> {
         candidate: &Candidate,
     ) -> Result<(Option<UserId>, String), RequestError> {
         let (entry, connection) = (&candidate.found.entry, candidate.connection.id);
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let user = entry.account(&view, connection)?.map(|user| user.profile.id);
         let of_entry = entry.identity(connection).counter();

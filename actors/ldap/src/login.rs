@@ -59,7 +59,7 @@ impl Directory for Directories {
             let ldap = Ldap::of(tenant);
             let _slot = ldap.slot().await?;
             let connections = {
-                let records = tenant.shard().read().await?;
+                let records = tenant.read().await?;
                 enabled(&tenant.view(&records))?
             };
             let searches =
@@ -167,7 +167,7 @@ impl Ldap<'_> {
         entry: &Entry,
         connection: &LdapConnection,
     ) -> Result<bool, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         Ok(entry.account(&self.tenant.view(&records), connection.id)?.is_some())
     }
 
@@ -182,7 +182,7 @@ impl Ldap<'_> {
         self,
         identity: &LdapIdentity,
     ) -> Result<Option<LdapConnection>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         Ok(LdapConnection::enabled(&self.tenant.view(&records), identity.connection)?)
     }
 
@@ -206,7 +206,7 @@ impl Ldap<'_> {
     async fn has_recent_run(self, identity: &LdapIdentity) -> Result<bool, RequestError> {
         let Some(connection) = self.connection_of(identity).await? else { return Ok(false) };
         let max = Duration::from_secs(connection.settings.max_staleness.into());
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let last = runs::last_complete(&self.tenant.view(&records), connection.id)?;
         Ok(last.is_some_and(|last| self.tenant.node().clock.now().distance(last) < max))
     }

@@ -8,8 +8,7 @@ use janua_base::encryption::Encrypted;
 use janua_base::secret::SecretHash;
 use janua_ldap_state::{Create, Delete, LdapConnection, LdapConnectionId, Settings, Update};
 use janua_services::hashing::Plaintext;
-use janua_state::frame::command::ApplyError;
-use janua_state::frame::command::Rejection;
+use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::permission::Permission;
@@ -108,13 +107,13 @@ impl Ldap<'_> {
 
     /// Reads a connection.
     pub async fn get(self, id: LdapConnectionId) -> Result<LdapConnection, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         Ok(self.tenant.view(&records).get::<LdapConnection>(id)?.ok_or(Rejection::NotFound)?)
     }
 
     /// Lists the connections, oldest first.
     pub async fn list(self, request: &PageRequest) -> Result<Page<LdapConnection>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let all = self.tenant.view(&records).list::<LdapConnection>(())?;
         Ok(Page::of(all, request, |connection: &LdapConnection| connection.id))
     }
@@ -125,7 +124,7 @@ impl Ldap<'_> {
         context: &Context,
         read: impl FnOnce(&mut ApplyContext<'_, '_>) -> Result<T, ApplyError>,
     ) -> Result<T, RequestError> {
-        let (records, now) = (self.tenant.shard().read().await?, self.tenant.node().clock.now());
+        let (records, now) = (self.tenant.read().await?, self.tenant.node().clock.now());
         Ok(context.authorization.check_with(&self.tenant.view(&records), now, read)?)
     }
 

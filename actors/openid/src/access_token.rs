@@ -283,7 +283,7 @@ impl Provider {
     /// Reads the full list of groups. One that exceeds a token is a scan in the share of its user.
     async fn all_groups(&self, live: LiveFamily) -> Result<Verdict<Groups>, RequestError> {
         let (tenant, now) = (self.tenant.clone(), self.now());
-        let records = tenant.shard().read().await?;
+        let records = tenant.read().await?;
         let payer = Payer::of_user(tenant.number(), live.authorization.user);
         let read = move |limits| Verdict::of(live.groups(&tenant.view(&records), limits, now));
         let first = read(GroupLimits::TOKEN)?;

@@ -31,7 +31,7 @@ impl Provider {
         caller: &SessionCaller,
     ) -> Result<Vec<(String, String)>, RequestError> {
         let (tenant, user) = (self.tenant.clone(), caller.active.user.clone());
-        let records = tenant.shard().read().await?;
+        let records = tenant.read().await?;
         let payer = Payer::of_user(tenant.number(), caller.user());
         self.tenant.scan(payer, move || Ok(Client::homes_of(&tenant.view(&records), &user)?)).await
     }

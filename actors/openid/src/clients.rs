@@ -176,7 +176,7 @@ impl Provider {
         if chosen.client_id.as_deref().is_some_and(|id| id.starts_with("cli_")) {
             return Err(RequestError::field("clientId", "must not begin with cli_"));
         }
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         servers.resolve(&self.tenant.view(&records), &mut settings)?;
         chosen.check(&settings)?;
         self.create(context, settings, chosen, None).await
@@ -248,7 +248,7 @@ impl Provider {
     ) -> Result<(Client, Option<Secret>), RequestError> {
         for _ in 0..MAX_ATTEMPTS {
             let updated = self.tenant.propose_with(context, async {
-                let records = self.tenant.shard().read().await?;
+                let records = self.tenant.read().await?;
                 let view = self.tenant.view(&records);
                 let stored = view.get::<Client>(id)?.ok_or(Rejection::NotFound)?;
                 let Client { settings: before, revision, source, .. } =

@@ -99,7 +99,7 @@ impl Provider {
         let only = settings.and_then(|settings| settings.organization);
         let (organization, mut grants) = (preview.organization.or(only), None);
         if let Some(id) = organization {
-            let records = self.tenant.shard().read().await?;
+            let records = self.tenant.read().await?;
             let view = self.tenant.view(&records);
             view.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?;
             if let Some(member) = view.get::<Member>((id, preview.user))?

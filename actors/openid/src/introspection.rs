@@ -79,7 +79,7 @@ impl Provider {
         let Verdict::Accepted((mut claims, user)) = claims.await? else { return Ok(None) };
         let custom = self.custom_claims(TokenParties::of(&live, &user, granted), None).await?;
         if has(scopes::GROUPS) {
-            let records = self.tenant.shard().read().await?;
+            let records = self.tenant.read().await?;
             let groups = live.groups(&self.tenant.view(&records), GroupLimits::TOKEN, self.now());
             claims.add_groups(Verdict::of(groups)?.into_result().unwrap_or_default());
         }

@@ -160,7 +160,7 @@ impl Provider {
         &self,
         read: impl FnOnce(&View<'_>) -> Result<T, StorageError>,
     ) -> Result<T, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         Ok(read(&self.tenant.view(&records))?)
     }
 

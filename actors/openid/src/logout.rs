@@ -14,7 +14,6 @@ use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderValue};
 use janua_actors::error::RequestError;
 use janua_actors::runtime::LocalNode;
-use janua_actors::shard::watch_leadership;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::payer::Payer;
@@ -42,8 +41,8 @@ const RETRY_DELAY: Duration = Duration::from_millis(500);
 
 /// Message to the sender.
 pub(crate) enum LogoutMessage {
-    /// The leadership of a shard has changed.
-    LeadershipChanged(ShardId),
+    /// The leadership or the tenants of a shard have changed.
+    ShardChanged(ShardId),
     /// A tenant has new logouts.
     Added(TenantNumber),
     /// No attempt remains for the logout with this queue and sequence.
@@ -86,9 +85,9 @@ impl Actor for LogoutSender {
         let mut watchers = JoinSet::new();
         for shard in node.shards.iter() {
             let (id, sender) = (shard.id(), myself.clone());
-            watchers.spawn(watch_leadership(shard.leadership(), move |_, _| {
-                sender.cast(LogoutMessage::LeadershipChanged(id)).is_ok()
-            }));
+            watchers.spawn(
+                shard.watch_work(move |_| sender.cast(LogoutMessage::ShardChanged(id)).is_ok()),
+            );
         }
         Ok(State { node, shared, queues: HashMap::new(), _watchers: watchers })
     }
@@ -100,7 +99,7 @@ impl Actor for LogoutSender {
         state: &mut State,
     ) -> Result<(), ActorProcessingErr> {
         let started = match message {
-            LogoutMessage::LeadershipChanged(shard) => state.restart_shard(shard, &myself),
+            LogoutMessage::ShardChanged(shard) => state.restart_shard(shard, &myself),
             LogoutMessage::Added(tenant) => state.start_new(tenant, &myself),
             LogoutMessage::Finished(tenant, queue, sequence) => {
                 if let Some(running) = state.queues.get_mut(&(tenant, queue)) {
@@ -208,7 +207,7 @@ impl Provider {
         logout: &Logout,
         mut delivery: LogoutDelivery,
     ) -> Result<Option<LogoutDelivery>, RequestError> {
-        self.tenant.node().wait_until_deliveries_resume().await;
+        self.tenant.node().wait_until_deliveries_resume(self.tenant.number()).await;
         let mut is_final = self.send_logout(logout, &delivery).await?;
         if !is_final {
             if delivery.failures == 0 {

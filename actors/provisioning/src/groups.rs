@@ -110,7 +110,7 @@ impl<'a> Groups<'a> {
 
     /// Finds a group by its id.
     pub async fn get(self, id: GroupId) -> Result<TenantGroup, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         Ok(TenantGroup::of(&view, find(&view, id)?)?)
     }
@@ -149,7 +149,7 @@ impl<'a> Groups<'a> {
 
     /// Reads a user with their groups, also if these do not count yet.
     pub async fn of_user(self, id: UserId) -> Result<(User, Vec<TenantGroup>), RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let user = view.get::<User>(id)?.ok_or(Rejection::NotFound)?;
         let groups = view.scim_groups_of(Scope::Tenant, id)?;
@@ -162,7 +162,7 @@ impl<'a> Groups<'a> {
         self,
         read: impl FnOnce(&View<'_>) -> Result<T, RequestError> + Send + 'static,
     ) -> Result<T, RequestError> {
-        let (records, number) = (self.tenant.shard().read().await?, self.tenant.number());
+        let (records, number) = (self.tenant.read().await?, self.tenant.number());
         self.tenant.scan(self.tenant.payer(None), move || read(&View::new(&records, number))).await
     }
 

@@ -126,7 +126,7 @@ impl<'a> SetupLinks<'a> {
     /// Returns the state of the setup that a link permits.
     pub async fn open(self, token: &Secret) -> Result<Setup, RequestError> {
         let payload: SetupToken = self.tenant.unused_token(&token.hash()).await?;
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let (id, connection_id) = (payload.organization, payload.connection);
         if !SetupLink::is_live(&view, id, token.hash(), self.tenant.node().clock.now())? {

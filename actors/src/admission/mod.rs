@@ -180,6 +180,7 @@ impl Mailbox {
                 return Ok(outcome);
             }
         }
+        node.meters.count_write(self.tenant);
         let (submitted, mut stopped) = (Instant::now(), None);
         loop {
             let actor = match self.actor() {

@@ -65,7 +65,7 @@ impl Fixture {
         let payer = tenant.payer(Some(OrganizationId::new(1, organization)));
         let ticket = Ticket { waits_if_full: false, ..Ticket::admitted(payer) };
         let write = async move {
-            tenant.0.mailbox.write(tenant.node(), proposal.into(), ticket).await?;
+            tenant.mailbox().write(tenant.node(), proposal.into(), ticket).await?;
             Ok(tenant.shard().applied_position())
         };
         let mut write: Write = tokio::task::coop::unconstrained(write).boxed();
@@ -82,7 +82,7 @@ impl Fixture {
 
     /// Kills the actor, and waits for the next one.
     async fn kill_actor(&self) {
-        let mailbox = &self.tenant.0.mailbox;
+        let mailbox = self.tenant.mailbox();
         let actor = mailbox.actor().expect("an actor");
         actor.kill_and_wait(None).await.expect("its end");
         mailbox.wait_for_actor(Some(actor.get_id())).await.expect("a new actor");
@@ -100,7 +100,7 @@ async fn jobs_and_streams_wait_at_the_actor_while_logins_and_revocations_pass() 
     let (before, blocked) = (fixture.position(), fixture.block(Bulk));
     let (import, sweep) = (Import { users: Vec::new() }, RemoveExpired { entries: Vec::new() });
     let detached = TenantRef::detached(tenant.id().clone(), tenant.number(), node.clone());
-    assert!(Arc::ptr_eq(&detached.0.mailbox, &tenant.0.mailbox));
+    assert!(Arc::ptr_eq(&detached.mailbox(), &tenant.mailbox()));
     let others = async {
         fixture.submit(Login, 1).await?;
         assert_eq!(fixture.submit(Removal, 1).await?, before + 2);

@@ -117,7 +117,7 @@ impl<'a> CustomClaims<'a> {
         claims: Vec<Arc<CompiledClaim>>,
         inputs: &ClaimInputs<'_>,
     ) -> Result<ClaimResults, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let expressions = claims.iter().flat_map(|claim| &claim.expression);
         let fields = expressions.fold(FieldSet::default(), |all, one| all | one.fields());
         let mut results: Vec<_> = claims.into_iter().map(|claim| (claim, Ok(Json::Null))).collect();

@@ -134,6 +134,7 @@ impl State {
                     | Kind::Read
                     | Kind::Position
                     | Kind::Tenants
+                    | Kind::Load
                     | Kind::BackUp
                     | Kind::Outbox
                     | Kind::Watch

@@ -65,6 +65,8 @@ pub enum Kind {
     Sign = 21,
     /// Requests the list of tenants in a shard that the receiver leads.
     Tenants = 22,
+    /// Requests the load of the tenants on the receiver.
+    Load = 23,
     /// A call type of a newer version. It is never sent.
     Unknown = 127,
 }
@@ -73,7 +75,7 @@ pub enum Kind {
 const ASIDES: u8 = 128;
 
 impl Kind {
-    const ALL: [Self; 23] = [
+    const ALL: [Self; 24] = [
         Self::Request,
         Self::Hash,
         Self::Write,
@@ -97,6 +99,7 @@ impl Kind {
         Self::MailStatus,
         Self::Sign,
         Self::Tenants,
+        Self::Load,
     ];
 }
 

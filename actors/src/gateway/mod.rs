@@ -34,6 +34,7 @@ use dashmap::DashMap;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
+use janua_base::codec;
 use janua_base::ids::ShardId;
 pub use link::{CallError, CallReply};
 pub use members::MemberLinks;
@@ -354,6 +355,7 @@ impl Gateway {
                 Kind::Tenants => {
                     whole(recovery::list_tenants(&*self.0.local.upgrade()?, &part.bytes).await)
                 }
+                Kind::Load => whole(codec::encode(&self.0.local.upgrade()?.meters.report()).ok()),
                 Kind::Outbox => {
                     whole(mail::stored::answer(&self.0.local.upgrade()?, &part.bytes).await)
                 }

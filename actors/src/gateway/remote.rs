@@ -10,17 +10,20 @@ use futures::future::BoxFuture;
 use janua_base::codec;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::records::Records;
-use janua_state::frame::command::{Outcome, Proposal};
+use janua_engine::View;
+use janua_state::frame::command::{Outcome, Proposal, Rejection};
 use janua_state::frame::record::{self, Record};
+use janua_state::frame::residence::Residence;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::CallError;
 use super::frame::Kind;
+use crate::admission::Ticket;
 use crate::error::RequestError;
 use crate::routing::Leader;
 use crate::runtime::LocalNode;
-use crate::shard::ShardHandle;
+use crate::shard::{ShardHandle, answers_for};
 
 /// Timeout for a leader's reply. Requests have their own deadlines, which may end the search
 /// earlier.
@@ -40,6 +43,8 @@ enum WriteReply {
 enum ReadReply {
     Value(Option<Vec<u8>>),
     NotLeader,
+    /// Another shard has the tenant, or will have it.
+    Moving,
 }
 
 impl LocalNode {
@@ -51,21 +56,66 @@ impl LocalNode {
         self: &Arc<Self>,
         proposal: Proposal,
     ) -> BoxFuture<'_, Result<Outcome, RequestError>> {
-        Box::pin(self.write_until_known(proposal))
+        let ticket = self.ticket(&proposal);
+        self.write_until_known(proposal, ticket)
     }
 
-    async fn write_until_known(
-        self: &Arc<Self>,
+    /// Does the same with a ticket. It waits while the tenant is frozen, and follows it to another shard.
+    pub(crate) fn write_until_known(
+        &self,
         proposal: Proposal,
+        ticket: Ticket,
+    ) -> BoxFuture<'_, Result<Outcome, RequestError>> {
+        Box::pin(self.follow_move(proposal.tenant, move |shard| {
+            let proposal = proposal.clone();
+            async move {
+                // A waiting write must not fill the log with rejected entries.
+                if shard.is_leader()
+                    && !Residence::load(&shard.follow()?, proposal.tenant)?.is_writable()
+                {
+                    return Err(Rejection::TenantMoving.into());
+                }
+                match self.write_to_leader(shard, &proposal, ticket).await? {
+                    Outcome { result: Err(Rejection::TenantMoving), .. } => {
+                        Err(Rejection::TenantMoving.into())
+                    }
+                    outcome => Ok(outcome),
+                }
+            }
+        }))
+    }
+
+    /// Repeats work in the shard of a tenant while it fails because the tenant moves.
+    async fn follow_move<'a, T, F: Future<Output = Result<T, RequestError>>>(
+        &'a self,
+        tenant: TenantNumber,
+        work: impl Fn(&'a ShardHandle) -> F,
+    ) -> Result<T, RequestError> {
+        let deadline = Instant::now() + TIMEOUT;
+        loop {
+            match work(self.shards.of(tenant)).await {
+                Err(RequestError::Rejected(Rejection::TenantMoving, _))
+                    if Instant::now() < deadline => {}
+                result => return result,
+            }
+            sleep(PAUSE).await;
+        }
+    }
+
+    /// Writes a proposal at the leader of a shard, until its outcome is known.
+    pub(crate) async fn write_to_leader(
+        &self,
+        shard: &ShardHandle,
+        proposal: &Proposal,
+        ticket: Ticket,
     ) -> Result<Outcome, RequestError> {
-        let shard = self.shards.of(proposal.tenant);
         let deadline = Instant::now() + TIMEOUT;
         let mut contacted = BTreeSet::new();
         loop {
             let written = match self.find_leader_before(deadline, shard, &mut contacted).await? {
-                Leader::Local => self.write(shard, proposal.clone(), self.ticket(&proposal)).await,
+                Leader::Local => self.write(shard, proposal.clone(), ticket).await,
                 Leader::Remote { node, .. } => {
-                    self.write_remotely(node, shard, &proposal, deadline).await
+                    self.write_remotely(node, shard, proposal, ticket, deadline).await
                 }
             };
             match written {
@@ -79,29 +129,40 @@ impl LocalNode {
 
     /// Reads a record of a tenant from the leader of its shard, on any node.
     pub async fn get_anywhere<R: Record>(
-        self: &Arc<Self>,
-        tenant: TenantNumber,
-        key: R::Key<'_>,
-    ) -> Result<Option<R>, RequestError> {
-        self.get_in_shard(self.shards.of(tenant), tenant, key).await
-    }
-
-    /// Reads a record from the leader of this shard. Each shard has records of [`TenantNumber::CLUSTER`].
-    pub async fn get_in_shard<R: Record>(
         &self,
-        shard: &ShardHandle,
         tenant: TenantNumber,
         key: R::Key<'_>,
     ) -> Result<Option<R>, RequestError> {
         let key = record::key::<R>(tenant, key);
-        let here = || async { Ok(shard.read().await?.get(&key)?) };
-        let question = codec::encode(&(shard.id(), &key))?;
-        let there = |found: Bytes| match codec::decode(&found)? {
+        let found = self.follow_move(tenant, |shard| self.read_at_leader(shard, &key)).await?;
+        Ok(found.map(|value| record::decode(&value)).transpose()?)
+    }
+
+    /// Reads one of a shard's own records from its leader.
+    pub async fn get_in_shard<R: Record>(
+        &self,
+        shard: &ShardHandle,
+        key: R::Key<'_>,
+    ) -> Result<Option<R>, RequestError> {
+        let key = record::key::<R>(TenantNumber::CLUSTER, key);
+        let found = self.read_at_leader(shard, &key).await?;
+        Ok(found.map(|value| record::decode(&value)).transpose()?)
+    }
+
+    async fn read_at_leader(
+        &self,
+        shard: &ShardHandle,
+        key: &[u8],
+    ) -> Result<Option<Vec<u8>>, RequestError> {
+        let result = |reply| match reply {
             ReadReply::Value(value) => Ok(value),
             ReadReply::NotLeader => Err(shard.not_leader()),
+            ReadReply::Moving => Err(Rejection::TenantMoving.into()),
         };
-        let found = self.query_leader(shard, (Kind::Read, question), here, there).await?;
-        Ok(found.map(|value| record::decode(&value)).transpose()?)
+        let here = || async { result(read_key(&shard.read().await?, key)?) };
+        let question = codec::encode(&(shard.id(), key.to_vec()))?;
+        let there = |reply: Bytes| result(codec::decode(&reply)?);
+        self.query_leader(shard, (Kind::Read, question), here, there).await
     }
 
     /// Sends a read-only request to the leader of a shard. If another node leads it, `there`
@@ -175,9 +236,10 @@ impl LocalNode {
         peer: u64,
         shard: &ShardHandle,
         proposal: &Proposal,
+        ticket: Ticket,
         deadline: Instant,
     ) -> Result<Outcome, RequestError> {
-        let question = codec::encode(&(shard.id(), proposal, self.ticket(proposal)))?;
+        let question = codec::encode(&(shard.id(), proposal, ticket))?;
         match self.call_peer(peer, Kind::Write, question, deadline).await {
             Ok(written) => match codec::decode(&written)? {
                 WriteReply::Done(outcome) => Ok(outcome),
@@ -188,6 +250,16 @@ impl LocalNode {
             Err(CallError::Busy) => Err(busy()),
             Err(CallError::Unknown) => Err(shard.outcome_unknown(CallError::Unknown.to_string())),
         }
+    }
+}
+
+fn read_key(records: &View, key: &[u8]) -> Result<ReadReply, RequestError> {
+    let tenant = record::type_of(key).map_or(TenantNumber::CLUSTER, |(tenant, _)| tenant);
+    match answers_for(records, tenant) {
+        Ok(true) => Ok(ReadReply::Value(records.get(key)?)),
+        Ok(false) => Ok(ReadReply::Moving),
+        Err(RequestError::TenantLost) => Ok(ReadReply::Value(None)),
+        Err(error) => Err(error),
     }
 }
 
@@ -211,7 +283,7 @@ pub(super) async fn write(node: &Arc<LocalNode>, question: &[u8]) -> Option<Vec<
 pub(super) async fn read(node: &Arc<LocalNode>, question: &[u8]) -> Option<Vec<u8>> {
     let (shard, key): (ShardId, Vec<u8>) = codec::decode(question).ok()?;
     let found = match node.shards.get(shard)?.read().await {
-        Ok(records) => ReadReply::Value(records.get(&key).ok()?),
+        Ok(records) => read_key(&records, &key).ok()?,
         Err(_) => ReadReply::NotLeader,
     };
     codec::encode(&found).ok()

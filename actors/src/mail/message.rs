@@ -4,8 +4,7 @@ use std::time::Duration;
 
 use janua_base::email::EmailAddress;
 use janua_base::pkce::Challenge;
-use janua_base::secret::SecretHash;
-use janua_base::secret::{Purpose, Secret};
+use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_state::frame::outbox::{OutgoingMessage, TokenMail};
 use janua_state::identity::email_verification::Requester;
 use serde::{Deserialize, Serialize};
@@ -295,7 +294,7 @@ impl TenantRef {
     /// Returns the first name of the user with this address. The work is the same if there is no
     /// such user.
     pub async fn first_name(&self, email: &EmailAddress) -> Result<Option<String>, RequestError> {
-        let records = self.0.shard.read().await?;
+        let records = self.read().await?;
         let user = self.0.view(&records).user_by_email(email.as_str())?;
         Ok(user.and_then(|user| user.profile.first_name))
     }

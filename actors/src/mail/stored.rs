@@ -200,7 +200,7 @@ impl TenantRef {
             Content::Notice(notice) => (self.notice_content(notice), Some(notice)),
             Content::Encrypted(_) => (outbox::decrypt::<MailContent>(&cached.key, mail)?, None),
         };
-        let records = self.0.shard.read().await?;
+        let records = self.read().await?;
         let view = self.0.view(&records);
         let user = match (&content.kind, mail.payer) {
             // The account has another address than these mails.

@@ -90,7 +90,7 @@ impl Deliveries {
 
     /// Sends one message, if it is still in the outbox.
     pub async fn send(&self, address: MessageAddress) -> DeliveryResult {
-        self.node.wait_until_deliveries_resume().await;
+        self.node.wait_until_deliveries_resume(TenantNumber::CLUSTER).await;
         let (tenant, message) = match self.read(address).await {
             Ok(Some(found)) => found,
             Ok(None) => return DeliveryResult::Gone,
@@ -102,6 +102,8 @@ impl Deliveries {
         // Invariant: the same settings select the receiver and the sender. The shared server never receives a sender
         // that was chosen for the tenant's own one.
         let cached = match tenant.cached().await {
+            // It must not occupy a place in the queue. The reactivation adds it again.
+            Ok(cached) if cached.suspension.is_some() => return DeliveryResult::Gone,
             Ok(cached) => cached,
             Err(error) => return DeliveryResult::Failed(error.to_string()),
         };
@@ -194,7 +196,7 @@ impl Deliveries {
         address: MessageAddress,
     ) -> Result<Option<(TenantRef, Message)>, RequestError> {
         let MessageAddress { tenant: number, channel, id, .. } = address;
-        let records = self.node.shards.of(number).read().await?;
+        let records = self.node.shards.read(number).await?;
         let view = View::new(&records, number);
         let Some(message) = view.get::<Message>((channel, id))? else { return Ok(None) };
         if let Some(tenant) = self.tenants.get(&number) {
@@ -228,7 +230,7 @@ fn count(channel: Channel, outcome: &'static str) {
 /// another node leads the shard. That node may send the message a second time.
 async fn remove(tenant: &TenantRef, address: MessageAddress) -> DeliveryResult {
     let MessageAddress { channel, id, .. } = address;
-    while tenant.0.shard.is_leader() {
+    while tenant.shard().is_leader() {
         match tenant.propose(&Context::system(), Remove { channel, id }).await {
             Ok(()) => return DeliveryResult::Sent,
             Err(error) => {

@@ -20,7 +20,6 @@ use super::delivery::{Deliveries, DeliveryResult};
 use super::queue::{Queue, Receiver};
 use crate::mail::Rendered;
 use crate::runtime::LocalNode;
-use crate::shard::watch_leadership;
 
 /// Delay before an outbox is read again after an error.
 const LOOK_AGAIN: Duration = Duration::from_secs(1);
@@ -29,8 +28,9 @@ const LOOK_AGAIN: Duration = Duration::from_secs(1);
 pub(crate) enum OutboxSenderMessage {
     /// A message was committed to the outbox of a shard that this node may lead.
     Added(MessageAddress),
-    /// This node has become leader of a shard. Its outboxes may contain messages from earlier leaders.
-    BecameLeader(ShardId),
+    /// The outboxes of a shard may contain unknown messages: of earlier leaders, or of a tenant that has arrived or is
+    /// reactivated.
+    ReadOutboxes(ShardId),
     /// Messages that were found in the outboxes of a shard.
     OutboxRead(Vec<MessageAddress>),
     /// A message may be due.
@@ -69,8 +69,8 @@ impl Actor for OutboxSender {
         let mut watches = JoinSet::new();
         for shard in node.shards.iter() {
             let (id, sender) = (shard.id(), myself.clone());
-            watches.spawn(watch_leadership(shard.leadership(), move |_, now| {
-                now.is_none() || sender.cast(OutboxSenderMessage::BecameLeader(id)).is_ok()
+            watches.spawn(shard.watch_work(move |leads| {
+                !leads || sender.cast(OutboxSenderMessage::ReadOutboxes(id)).is_ok()
             }));
         }
         *node.outbox_sender.write() = Some(myself);
@@ -90,7 +90,7 @@ impl Actor for OutboxSender {
                 state.log_stored_mail(message).await;
             }
             OutboxSenderMessage::Added(message) => state.add(message),
-            OutboxSenderMessage::BecameLeader(shard) => state.scan_outboxes(shard, &myself),
+            OutboxSenderMessage::ReadOutboxes(shard) => state.scan_outboxes(shard, &myself),
             OutboxSenderMessage::OutboxRead(messages) => {
                 messages.into_iter().for_each(|message| state.add(message));
             }
@@ -137,7 +137,7 @@ impl State {
                 }
                 Err(error) => {
                     tracing::debug!(%shard, %error, "an outbox could not be read");
-                    myself.send_after(LOOK_AGAIN, move || OutboxSenderMessage::BecameLeader(shard));
+                    myself.send_after(LOOK_AGAIN, move || OutboxSenderMessage::ReadOutboxes(shard));
                 }
             }
         });

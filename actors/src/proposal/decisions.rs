@@ -43,7 +43,11 @@ impl TenantRef {
     ) -> Result<Outcome, RequestError> {
         let node = &self.0.node;
         loop {
-            let outcome = self.0.mailbox.write(node, Box::new(proposal.clone()), ticket).await?;
+            let mut outcome =
+                self.mailbox().write(node, Box::new(proposal.clone()), ticket).await?;
+            if outcome.result == Err(Rejection::TenantMoving) {
+                outcome = node.write_until_known(proposal.clone(), ticket).await?;
+            }
             let Err(Rejection::DecisionRequired(question)) = outcome.result else {
                 return Ok(outcome);
             };

@@ -12,12 +12,14 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use janua_base::dependencies;
 use janua_base::encryption::Key;
-use janua_base::ids::TenantNumber;
+use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::payer::Payer;
 use janua_base::secret::Secret;
 use janua_base::space::SpaceState;
 use janua_state::frame::authorization::Principal;
-use janua_state::frame::command::{Class, Command, EncodedCommand, Outcome, Proposal, Reply};
+use janua_state::frame::command::{
+    Class, Command, EncodedCommand, Outcome, Proposal, Rejection, Reply,
+};
 use janua_state::frame::idempotency::{self, IdempotencyKey, Retention};
 
 use self::command::Request;
@@ -116,12 +118,12 @@ impl TenantRef {
     /// Rejects a request whose login a disk, a quota or a budget would refuse, before it tests a credential.
     pub async fn require_room_for_login(&self, context: &Context) -> Result<(), RequestError> {
         let (node, authorization) = (&self.0.node, &context.authorization);
-        let (records, now) = (self.0.shard.read().await?, node.clock.now());
+        let (records, now) = (self.read().await?, node.clock.now());
         authorization.check_with(
             &self.view(&records),
             now,
             |context| -> Result<(), RequestError> {
-                context.measure_space(self.0.shard.disk_state(now))?;
+                context.measure_space(self.shard().disk_state(now))?;
                 Ok(context.require_space(Class::Login)?)
             },
         )?;
@@ -155,7 +157,7 @@ impl TenantRef {
                 Retention::Client => Some(self.enter(LimitKey::Duplicates(first.digest), 1).await?),
                 Retention::Node => None,
             };
-            let records = self.0.shard.read().await?;
+            let records = self.read().await?;
             match idempotency::find(&self.0.view(&records), &idempotency_keys)? {
                 Some(outcome) => {
                     let key = &self.cached().await?.key;
@@ -171,7 +173,7 @@ impl TenantRef {
     /// True if the request was accepted before, and its outcome is recorded.
     pub async fn is_repeated(&self, context: &Context) -> Result<bool, RequestError> {
         let idempotency_keys = self.idempotency_keys(context).await?;
-        let records = self.0.shard.read().await?;
+        let records = self.read().await?;
         let outcome = idempotency::find(&self.0.view(&records), &idempotency_keys)?;
         Ok(outcome.is_some_and(|outcome| outcome.result.is_ok()))
     }
@@ -235,7 +237,7 @@ impl TenantRef {
                 {
                     node.write_anywhere(proposal).await?.result?;
                     // The node that leads the shard now has the outcome.
-                    return Err(self.0.shard.not_leader());
+                    return Err(self.shard().not_leader());
                 }
                 outcome => outcome?,
             };
@@ -267,7 +269,11 @@ impl LocalNode {
     ) -> Result<C::Reply, RequestError> {
         let proposal = self.proposal(tenant, &Context::system(), EncodedCommand::new(command)?);
         let ticket = self.ticket(&proposal);
-        Ok(self.write(self.shards.of(tenant), proposal, ticket).await?.reply()?)
+        let mut outcome = self.write(self.shards.of(tenant), proposal.clone(), ticket).await?;
+        if outcome.result == Err(Rejection::TenantMoving) {
+            outcome = self.write_until_known(proposal, ticket).await?;
+        }
+        Ok(outcome.reply()?)
     }
 
     /// Proposes a command of a background job that works for all tenants of a shard.
@@ -292,6 +298,19 @@ impl LocalNode {
     ) -> Result<C::Reply, RequestError> {
         let proposal = self.proposal(tenant, context, EncodedCommand::new(command)?);
         Ok(self.write_anywhere(proposal).await?.reply()?)
+    }
+
+    /// Proposes an idempotent command for the records of a shard itself, on any node.
+    pub(crate) async fn propose_to_any_shard<C: Command>(
+        &self,
+        shard: ShardId,
+        command: &C,
+    ) -> Result<C::Reply, RequestError> {
+        let proposal =
+            self.proposal(TenantNumber::CLUSTER, &Context::system(), EncodedCommand::new(command)?);
+        let (ticket, shard) =
+            (self.ticket(&proposal), self.shards.get(shard).ok_or(Rejection::NotFound)?);
+        Ok(self.write_to_leader(shard, &proposal, ticket).await?.reply()?)
     }
 
     /// A command with the time and randomness that `apply` needs.

@@ -98,8 +98,7 @@ impl<'a> ProofOfWork<'a> {
             None => return Ok(None),
         };
         let (digest, expires) = verified.ok_or(Rejection::ChallengeRequired(None))?;
-        let (solved, records) =
-            (SolvedChallenge { digest, expires }, self.tenant.shard().read().await?);
+        let (solved, records) = (SolvedChallenge { digest, expires }, self.tenant.read().await?);
         solved.require_unspent(&self.tenant.view(&records), now)?;
         Ok(Some(solved))
     }

@@ -37,7 +37,9 @@ use crate::error::RequestError;
 use crate::event_notifier::EventNotifier;
 use crate::extension::Extension;
 use crate::gateway::{Gateway, Links};
+use crate::load::Meters;
 use crate::mail::{self, MailHealth, MailLimits};
+use crate::moves::Moves;
 use crate::open_streams::OpenStreams;
 use crate::outbox::OutboxSenderMessage;
 use crate::recent_traces::RecentTraces;
@@ -93,6 +95,8 @@ pub struct LocalNode {
     pub(crate) budgets: Arc<Budgets>,
     /// The setting `tenancy.default_storage_quota`.
     pub default_storage_quota: Option<u64>,
+    /// The setting `tenancy.keep_deleted`.
+    pub keep_deleted: Duration,
     pub(crate) geoip: GeoIp,
     /// Name server for the verification of domains; `None` for those of the system.
     pub dns: Option<SocketAddr>,
@@ -104,6 +108,8 @@ pub struct LocalNode {
     pub(crate) open_streams: Arc<OpenStreams>,
     pub(crate) admission: AdmissionOptions,
     pub(crate) mailboxes: Mailboxes,
+    pub(crate) meters: Meters,
+    pub(crate) moves: Moves,
     pub(crate) session_actors: SessionActors,
     runtime: OnceLock<Weak<Inner>>,
     pub(crate) scans: Scans,
@@ -126,17 +132,34 @@ impl LocalNode {
     }
 
     /// Notifies the actors that depend on the records that a batch has changed.
-    fn apply_effects(&self, effects: &[Effect]) {
+    fn apply_effects(&self, shard: ShardId, effects: &[Effect]) {
+        for effect in effects {
+            match *effect {
+                Effect::Message(message) => self.notify_outbox(OutboxSenderMessage::Added(message)),
+                Effect::Suspension(tenant) if self.shards.of(tenant).is_leader() => {
+                    self.notify_outbox(OutboxSenderMessage::ReadOutboxes(shard));
+                }
+                Effect::Route { tenant, shard: named, .. } => {
+                    self.follow_route(shard, effect);
+                    // The source may have announced the route before the tenant has arrived.
+                    if named.is_none() {
+                        self.shards.of(tenant).tenants_changed();
+                    }
+                }
+                Effect::Changed(..) => self.moves.notify(shard, effect),
+                Effect::Everything => self.shards.routes.invalidate(),
+                _ => {}
+            }
+        }
         self.event_notifier.notify(effects);
         self.session_actors.notify(effects);
         self.extensions().iter().for_each(|extension| extension.notify(effects));
-        for effect in effects {
-            if let Effect::Message(message) = *effect
-                && let Some(sender) = &*self.outbox_sender.read()
-            {
-                // A stopped sender reads the outboxes when it restarts.
-                let _ = sender.cast(OutboxSenderMessage::Added(message));
-            }
+    }
+
+    fn notify_outbox(&self, message: OutboxSenderMessage) {
+        if let Some(sender) = &*self.outbox_sender.read() {
+            // A stopped sender reads the outboxes when it restarts.
+            let _ = sender.cast(message);
         }
     }
 }
@@ -225,6 +248,7 @@ impl Runtime {
             phone_rate: options.phone_rate,
             budgets: Budgets::new(options.account_changes, clock.clone()),
             default_storage_quota: options.default_storage_quota,
+            keep_deleted: options.keep_deleted,
             geoip: GeoIp::new(options.geoip),
             dns: options.dns,
             event_notifier: EventNotifier::default(),
@@ -232,6 +256,8 @@ impl Runtime {
             open_streams: OpenStreams::new(options.streams, options.streams_per_session),
             admission: options.admission,
             mailboxes: Mailboxes::default(),
+            meters: Meters::default(),
+            moves: Moves::default(),
             session_actors: SessionActors::new(options.session_actors, options.watched_sessions),
             runtime: OnceLock::new(),
             scans: Scans::new("scans"),
@@ -244,10 +270,11 @@ impl Runtime {
             let id = shard.id();
             replication::observe(shard, move |effects| {
                 let Some(node) = node.upgrade() else { return };
-                node.apply_effects(effects);
+                node.apply_effects(id, effects);
                 node.count_logins(id, effects);
             });
         }
+        node.load_routes();
         let supervisor = Supervisor::start(node.clone(), options.is_offline).await?;
         let inner = Inner { node, supervisor, tenants: DashMap::new(), numbers: DashMap::new() };
         let runtime = Self(caches::counted("tenants", inner, |inner| inner.tenants.len()));
@@ -323,15 +350,15 @@ impl Runtime {
             },
         };
         Supervisor::record_use(&self.0.supervisor, &tenant.0);
-        if tenant.0.mailbox.actor_id().is_none() && !scope::covers(tenant.shard().id()) {
+        if tenant.mailbox().actor_id().is_none() && !scope::covers(tenant.shard().id()) {
             // Requests that arrive while the actor starts wait for it as well.
-            Box::pin(Supervisor::watch(&self.0.supervisor, tenant.0.mailbox.clone())).await?;
+            Box::pin(Supervisor::watch(&self.0.supervisor, tenant.mailbox().into_owned())).await?;
         }
         Ok(Some(tenant))
     }
 
     async fn load(&self, number: TenantNumber) -> Result<Option<TenantRef>, RequestError> {
-        let records = self.0.node.shards.of(number).read().await?;
+        let records = self.0.node.shards.read(number).await?;
         let Some(record) = View::new(&records, number).tenant()? else {
             return require_not_lost(&records, number).map(|()| None);
         };
@@ -342,8 +369,13 @@ impl Runtime {
     pub fn forget_tenant(&self, number: TenantNumber) {
         self.0.numbers.retain(|_, known| *known != number);
         if let Some((_, tenant)) = self.0.tenants.remove(&number) {
-            tenant.0.mailbox.stop();
+            tenant.mailbox().stop();
         }
+    }
+
+    /// Removes the handle of a tenant that has moved. Its former actor completes its work, and stops when it is unused.
+    pub(crate) fn release_tenant(&self, number: TenantNumber) {
+        self.0.tenants.remove(&number);
     }
 
     /// Drops the cached state of the tenants of a shard.

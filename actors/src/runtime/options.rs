@@ -58,6 +58,8 @@ pub struct Options {
     pub account_changes: Rate,
     /// Quota of a new tenant, in bytes.
     pub default_storage_quota: Option<u64>,
+    /// Time from the deletion of a tenant to its erasure.
+    pub keep_deleted: Duration,
     /// The actors of extensions, with their own configuration.
     pub extensions: Vec<ExtensionFactory>,
     /// Path of a geolocation database in MaxMind's format.
@@ -92,6 +94,7 @@ impl Default for Options {
             outbound: OutboundSettings::default(),
             phone_rate: Rate::new(5, Duration::from_secs(3600)),
             default_storage_quota: None,
+            keep_deleted: Duration::from_secs(7 * 24 * 3600),
             account_changes: Rate::new(2000, Duration::from_secs(24 * 3600)),
             extensions: Vec::new(),
             geoip: None,

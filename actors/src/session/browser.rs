@@ -49,7 +49,7 @@ impl TenantRef {
         let visit = RecordVisit {
             sliding_ttl_ms: tokens.sliding_session.then_some(tokens.session_ttl * 1000),
         };
-        let records = self.0.shard.read().await?;
+        let records = self.read().await?;
         let view = self.0.view(&records);
         let found = view.get::<Session>((user, session))?;
         let found = found.filter(|found| found.cookie() == Some(hash));

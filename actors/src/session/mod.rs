@@ -67,7 +67,7 @@ impl TenantRef {
         usage: Usage,
     ) -> Result<Arc<ActiveSession>, RequestError> {
         let now = self.0.node.clock.now();
-        let records = self.0.shard.read().await?;
+        let records = self.read().await?;
         let mut active = self.load_session(&records, user, session)?;
         if active.timeouts.has_ended(&active.session, now) {
             // Boxed to keep the future small, because this is rare.
@@ -115,7 +115,7 @@ impl TenantRef {
     async fn commit_activity(&self, activity: Activity) -> Result<ActiveSession, RequestError> {
         let Activity { user, session, .. } = activity;
         self.propose(&Context::system(), RecordActivity { activity: vec![activity] }).await?;
-        self.load_session(&self.0.shard.read().await?, user, session)
+        self.load_session(&self.read().await?, user, session)
     }
 
     /// Ends a session that has expired.
@@ -130,7 +130,7 @@ impl TenantRef {
             Ok(()) => Err(Rejection::SessionExpired.into()),
             // A concurrent refresh has extended the session.
             Err(RequestError::Rejected(Rejection::Stale, _)) => {
-                let records = self.0.shard.read().await?;
+                let records = self.read().await?;
                 self.load_session(&records, user, session)
             }
             Err(error) => Err(error),

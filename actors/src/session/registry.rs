@@ -128,7 +128,7 @@ impl TenantRef {
             Entry::Vacant(vacant) => vacant,
         };
         let permit = actors.permit(demand)?;
-        let supervisor = self.0.mailbox.actor()?.get_cell();
+        let supervisor = self.mailbox().actor()?.get_cell();
         let arguments = Arguments { tenant: self.clone(), user, session, permit };
         let (actor, _) =
             ActorRuntime::spawn_linked_instant(None, SessionActor, arguments, supervisor).ok()?;
@@ -146,7 +146,7 @@ impl TenantRef {
 
     /// Adds an activity to the tenant's next write.
     pub(super) fn queue_activity(&self, activity: Activity) -> bool {
-        let actor = self.0.mailbox.actor();
+        let actor = self.mailbox().actor();
         actor.is_some_and(|actor| actor.cast(TenantMessage::RecordActivity(activity)).is_ok())
     }
 }

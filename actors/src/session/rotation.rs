@@ -46,8 +46,7 @@ impl TenantRef {
             let token = self.refresh_token(token)?;
             // A forged token starts no actor.
             let presented = token.presented();
-            let current =
-                self.view(&self.0.shard.read().await?).session_of_token(&presented)?.token;
+            let current = self.view(&self.read().await?).session_of_token(&presented)?.token;
             let request = || RefreshRequest {
                 context: context.for_step(),
                 token: token.clone(),
@@ -105,7 +104,7 @@ impl TenantRef {
             sliding_ttl_ms: settings.sliding_session.then_some(settings.session_ttl * 1000),
         };
         let repeated = if *may_be_repeated {
-            let records = self.0.shard.read().await?;
+            let records = self.read().await?;
             let view = self.view(&records);
             let session = view.session_of_token(&refresh.presented)?;
             // `apply` decides about a rejection.

@@ -63,7 +63,7 @@ fn actor_of(caller: &SessionCaller) -> ractor::ActorCell {
 }
 
 async fn next_index(caller: &SessionCaller) -> u64 {
-    caller.tenant.shard().read().await.expect("the records").next_index()
+    caller.tenant.read().await.expect("the records").next_index()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -110,7 +110,7 @@ async fn a_killed_actor_loses_no_activity_and_no_watcher() {
     assert_eq!((&mut ended).now_or_never(), None);
     tenant.refresh(&Context::system(), &tokens.refresh_token).await.expect("tokens");
     let last_active = async || {
-        let records = tenant.shard().read().await.expect("the records");
+        let records = tenant.read().await.expect("the records");
         tenant
             .view(&records)
             .get::<Session>((user, session))

@@ -145,7 +145,7 @@ impl TenantRef {
         repeatable: bool,
     ) -> Result<String, RequestError> {
         let cached = self.cached().await?;
-        let records = self.0.shard.read().await?;
+        let records = self.read().await?;
         let organization = OrganizationClaims::read(&self.0.view(&records), claims)?;
         let audience = &cached.settings.tokens.audience;
         let mut custom = serde_json::Map::new();

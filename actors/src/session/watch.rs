@@ -74,7 +74,7 @@ impl TenantRef {
         id: SessionId,
     ) -> Result<Lifetime, RequestError> {
         let end = {
-            let records = self.0.shard.read().await?;
+            let records = self.read().await?;
             let view = self.view(&records);
             let Some(session) = view.get::<Session>((user, id))? else {
                 // A marker is removed after the expiry of its session. The erasure of a tenant leaves none.
@@ -139,10 +139,9 @@ impl SessionWatch {
     /// Waits for the end of the session. Returns `None` if this node reaches no leader for a minute.
     pub async fn ended(self) -> Option<EndReason> {
         let Self { runtime, key, .. } = &self;
-        let shard = runtime.node().shards.of(key.tenant);
         let (mut contacted, mut pause) = (BTreeSet::new(), PAUSES.0);
         loop {
-            let started = Instant::now();
+            let (shard, started) = (runtime.node().shards.of(key.tenant), Instant::now());
             let leader =
                 runtime.node().find_leader_before(started + MAX_OUTAGE, shard, &mut contacted);
             let reason = match Box::pin(leader).await.ok()? {

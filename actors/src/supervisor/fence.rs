@@ -52,7 +52,7 @@ mod tests {
         let limit_key = || LimitKey::Registrations("user@example.com".into());
         let tenant = find().await.expect("the tenant");
         assert!(tenant.enter(limit_key(), 1).await.is_ok());
-        tenant.0.mailbox.stop();
+        tenant.mailbox().stop();
         let refused = tenant.enter(limit_key(), 1).await.err();
         assert!(matches!(refused, Some(RequestError::NotLeader(_))), "{refused:?}");
         assert!(find().await.expect("the tenant").enter(limit_key(), 1).await.is_ok());

@@ -17,7 +17,6 @@ use tokio::sync::oneshot;
 
 use self::sweeper::Sweeper;
 use crate::api_keys::KeyUses;
-use crate::backup;
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::extension::Extension;
@@ -25,6 +24,7 @@ use crate::outbox::OutboxSender;
 use crate::recovery::RecoveryJobs;
 use crate::runtime::LocalNode;
 use crate::tenant::{Mailbox, TenantActor, TenantInner, TenantRef, erasure};
+use crate::{backup, load};
 
 /// Interval of the housekeeping, such as the removal of expired records.
 const HOUSEKEEPING: Duration = Duration::from_secs(1);
@@ -185,6 +185,11 @@ impl Actor for Supervisor {
                 });
                 ractor::concurrency::spawn(state.recovery.clone().run(state.node.clone()));
                 ractor::concurrency::spawn(backup::run_background_jobs(state.node.clone()));
+                state.node.load_routes();
+                state.node.continue_moves();
+                if state.rounds.is_multiple_of(load::SAMPLE_SECONDS) {
+                    state.node.meters.sample();
+                }
                 if state.rounds.is_multiple_of(SLOW_ROUNDS) {
                     state.node.mailboxes.remove_unused();
                     state.node.budgets.counters.tidy(state.node.clock.now());
@@ -257,7 +262,7 @@ async fn maintain_tenants(node: Arc<LocalNode>, tenants: Vec<Weak<TenantInner>>)
     for extension in node.extensions() {
         extension.maintain(&node).await;
     }
-    for tenant in tenants.into_iter().filter(|tenant| tenant.shard.is_leader()) {
+    for tenant in tenants.into_iter().filter(|tenant| node.shards.of(tenant.number).is_leader()) {
         let tenant = TenantRef(tenant);
         if let Err(error) = tenant.renew_signing_key(&Context::system()).await {
             tracing::warn!(tenant = %tenant.id(), %error, "a signing key was not renewed");

@@ -6,16 +6,20 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use futures::FutureExt;
 use futures::future::try_join_all;
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::expiry::RemoveExpired;
 use janua_state::frame::idempotency::RecordedOutcome;
 use janua_state::frame::record::Record;
-use janua_state::frame::{expiry, job};
+use janua_state::frame::residence::Residence;
+use janua_state::frame::{expiry, job, record};
+use janua_state::identity::tenants::Suspension;
 
 use crate::error::RequestError;
 use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
+use crate::tenant::erasure;
 
 /// The number of records that one command removes.
 const AT_ONCE: usize = 100;
@@ -84,6 +88,13 @@ impl Sweeper {
             }
             let mut jobs = Vec::new();
             for (index, (_, key)) in entries.iter().enumerate() {
+                let Some((tenant, kind)) = record::type_of(key) else { continue };
+                if !Residence::load(&records, tenant)?.is_writable() {
+                    continue;
+                }
+                if kind == Suspension::KIND {
+                    jobs.push((index, erasure::purge(self.node.clone(), tenant).boxed()));
+                }
                 for extension in self.node.extensions() {
                     let job = extension.timer_job(&self.node, &records, key, now)?;
                     jobs.extend(job.map(|job| (index, job)));

@@ -5,9 +5,8 @@ use std::sync::Arc;
 use janua_base::dependencies::{self, Dependencies};
 use janua_base::encryption::{Encrypted, Key};
 use janua_base::ids::TenantNumber;
-use janua_engine::View as ShardView;
 use janua_state::frame::command::Rejection;
-use janua_state::identity::tenants::{SigningKey, Tenant};
+use janua_state::identity::tenants::{SigningKey, Suspension, Tenant};
 
 use super::TenantInner;
 use crate::error::RequestError;
@@ -24,6 +23,8 @@ pub struct CachedTenant {
     dependencies: Dependencies,
     /// The record.
     pub tenant: Tenant,
+    /// Present while the operator has suspended the tenant.
+    pub suspension: Option<Suspension>,
     /// The settings, merged with the deployment's defaults.
     pub settings: Arc<Settings>,
     /// Signing keys.
@@ -36,12 +37,10 @@ pub struct CachedTenant {
 }
 
 impl CachedTenant {
-    pub(super) fn load(
-        shared: &TenantInner,
-        records: &ShardView,
-    ) -> Result<Arc<Self>, RequestError> {
+    /// Reads the state from this node's replica.
+    pub(super) fn load(shared: &TenantInner) -> Result<Arc<Self>, RequestError> {
         let (read, dependencies) =
-            dependencies::record(shared.node.clock.now(), || Self::read(shared, records));
+            dependencies::record(shared.node.clock.now(), || Self::read(shared));
         dependencies.inherit();
         Ok(Arc::new(Self { dependencies, ..read? }))
     }
@@ -55,7 +54,8 @@ impl CachedTenant {
         is_current
     }
 
-    fn read(shared: &TenantInner, records: &ShardView) -> Result<Self, RequestError> {
+    fn read(shared: &TenantInner) -> Result<Self, RequestError> {
+        let records = &shared.node.shards.follow(shared.number)?;
         let view = shared.view(records);
         let Some(tenant) = view.tenant()? else {
             require_not_lost(records, shared.number)?;
@@ -81,6 +81,7 @@ impl CachedTenant {
         Ok(Self {
             dependencies: Dependencies::default(),
             tenant,
+            suspension: view.get(())?,
             settings,
             keys,
             signing,

@@ -151,7 +151,7 @@ impl TenantRef {
                 .send(|permit| TenantMessage::RequestPermit { key, max, sender, permit })
                 .await?;
             // Without a reply, the actor was stopped, and the request had no effect.
-            permit.unwrap_or_else(|| Err(self.0.shard.not_leader()))
+            permit.unwrap_or_else(|| Err(self.shard().not_leader()))
         })
     }
 }

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use janua_base::ids::TenantNumber;
 use janua_state::cluster::recovery::RegistryRebuild;
-use janua_state::cluster::tenant_registry::{IncompleteTenant, RemoveIncomplete};
+use janua_state::cluster::tenant_registry::{IncompleteTenant, RemoveIncomplete, Unpublish};
 use janua_state::frame::view::View;
-use janua_state::identity::tenants::Erase;
+use janua_state::identity::tenants::{Erase, Suspension, Tenant};
 
 use crate::context::Context;
 use crate::error::RequestError;
@@ -42,6 +42,25 @@ pub(crate) async fn remove_incomplete(node: &Arc<LocalNode>) -> Result<(), Reque
         remove(node, number).await?;
     }
     Ok(())
+}
+
+/// Erases a deleted tenant if its waiting time is over. After a failure, its timer starts the erasure again.
+pub(crate) async fn purge(node: Arc<LocalNode>, number: TenantNumber) {
+    let purged = async {
+        let records = node.shards.read(number).await?;
+        let view = View::new(&records, number);
+        let is_due = view.get(())?.is_some_and(Suspension::is_purging);
+        let Some(Tenant { id, slug, .. }) = view.tenant()?.filter(|_| is_due) else {
+            return Ok(());
+        };
+        node.propose_anywhere(TenantNumber::CLUSTER, &Context::system(), &Unpublish { id, slug })
+            .await?;
+        node.runtime().inspect(|runtime| runtime.forget_tenant(number));
+        remove(&node, number).await
+    };
+    if let Err(error) = purged.await {
+        tracing::warn!(tenant = %number, %error, "the erasure of a deleted tenant will be continued");
+    }
 }
 
 /// Erases a tenant's records, and releases its id and slug.

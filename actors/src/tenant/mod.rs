@@ -9,8 +9,9 @@ mod mailbox;
 mod reading;
 mod signing_keys;
 
+use std::borrow::Cow;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 pub(crate) use actor::{TenantActor, TenantMessage};
 pub use cached::CachedTenant;
@@ -29,6 +30,7 @@ use parking_lot::{Mutex, RwLock};
 pub use reading::Scans;
 
 use crate::error::RequestError;
+use crate::load::Meter;
 use crate::proposal::RecentRequests;
 use crate::runtime::LocalNode;
 use crate::settings::Settings;
@@ -43,8 +45,8 @@ pub(crate) struct TenantInner {
     pub id: TenantId,
     pub number: TenantNumber,
     pub node: Arc<LocalNode>,
-    pub shard: ShardHandle,
-    pub mailbox: Arc<Mailbox>,
+    mailbox: Arc<Mailbox>,
+    meter: Arc<Meter>,
     /// True if a request has used the tenant since its last maintenance.
     pub is_used: AtomicBool,
     pub protected_requests: Mutex<RecentRequests>,
@@ -64,7 +66,33 @@ impl TenantRef {
 
     /// The shard that contains the tenant.
     pub fn shard(&self) -> &ShardHandle {
-        &self.0.shard
+        self.0.node.shards.of(self.0.number)
+    }
+
+    /// Returns a linearizable view of the tenant's shard. See [`ShardHandles::read`](crate::shard::ShardHandles::read).
+    pub fn read(&self) -> impl Future<Output = Result<ShardView, RequestError>> {
+        self.0.node.shards.read(self.0.number)
+    }
+
+    /// The mailbox of the tenant's actor. A handle that has outlasted a move looks it up.
+    pub(crate) fn mailbox(&self) -> Cow<'_, Arc<Mailbox>> {
+        let (own, shard) = (&self.0.mailbox, self.shard());
+        if own.shard.id() == shard.id() {
+            Cow::Borrowed(own)
+        } else {
+            Cow::Owned(self.0.node.mailboxes.of(shard, self.0.number))
+        }
+    }
+
+    /// Rejects a request if the operator has suspended the tenant.
+    pub async fn require_active(&self) -> Result<(), RequestError> {
+        self.cached().await?.suspension.map_or(Ok(()), |_| Err(Rejection::TenantSuspended.into()))
+    }
+
+    /// Counts a request that this node has answered.
+    pub fn count_request(&self) {
+        self.0.meter.requests.fetch_add(1, Ordering::Relaxed);
+        self.shard().count_request();
     }
 
     /// Restricts the records of the shard to those of the tenant.
@@ -112,16 +140,13 @@ impl TenantRef {
     ///
     /// Invariant: the lease is checked first, and then the dependencies of the cached state.
     pub async fn cached(&self) -> Result<Arc<CachedTenant>, RequestError> {
-        self.cached_as_of(&self.0.shard.read().await?)
-    }
-
-    fn cached_as_of(&self, records: &ShardView) -> Result<Arc<CachedTenant>, RequestError> {
+        self.read().await?;
         if let Some(cached) = self.0.cached.read().clone()
             && cached.reuse()
         {
             return Ok(cached);
         }
-        let cached = CachedTenant::load(&self.0, records)?;
+        let cached = CachedTenant::load(&self.0)?;
         *self.0.cached.write() = Some(cached.clone());
         Ok(cached)
     }
@@ -131,7 +156,7 @@ impl TenantRef {
         &self,
         token: &SecretHash,
     ) -> Result<P, RequestError> {
-        let records = self.0.shard.read().await?;
+        let records = self.read().await?;
         let found = self.0.view(&records).get::<OneTimeToken>(*token)?;
         let found = found.ok_or(Rejection::InvalidToken)?.unused(self.0.node.clock.now())?;
         Ok(found.payload()?.ok_or(Rejection::InvalidToken)?)
@@ -143,22 +168,22 @@ impl TenantRef {
         message: impl FnOnce(tokio::sync::oneshot::Sender<T>) -> TenantMessage,
     ) -> Result<Option<T>, RequestError> {
         let (sender, answer) = tokio::sync::oneshot::channel();
-        let actor = self.0.mailbox.actor().ok_or_else(|| self.0.shard.not_leader())?;
-        actor.cast(message(sender)).map_err(|_| self.0.shard.not_leader())?;
+        let actor = self.mailbox().actor().ok_or_else(|| self.shard().not_leader())?;
+        actor.cast(message(sender)).map_err(|_| self.shard().not_leader())?;
         Ok(answer.await.ok())
     }
 }
 
 impl TenantInner {
     pub fn new(id: TenantId, number: TenantNumber, node: Arc<LocalNode>) -> Arc<Self> {
-        let shard = node.shards.of(number).clone();
-        let mailbox = node.mailboxes.of(&shard, number);
+        let (mailbox, meter) =
+            (node.mailboxes.of(node.shards.of(number), number), node.meters.of(number));
         Arc::new(Self {
             id,
             number,
             node,
-            shard,
             mailbox,
+            meter,
             is_used: AtomicBool::new(false),
             protected_requests: Mutex::default(),
             cached: RwLock::new(None),
@@ -179,7 +204,7 @@ impl TenantInner {
 
     /// The tenant's records in this node's replica, which may be stale.
     pub fn follow(&self) -> Result<Arc<CachedTenant>, RequestError> {
-        CachedTenant::load(self, &self.shard.follow()?)
+        CachedTenant::load(self)
     }
 
     /// Restricts the records of the shard to those of the tenant.

@@ -11,7 +11,6 @@ use std::time::Duration;
 
 use janua_actors::error::RequestError;
 use janua_actors::runtime::LocalNode;
-use janua_actors::shard::watch_leadership;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{OrganizationId, ShardId, TenantNumber};
 use janua_state::frame::view::View;
@@ -38,8 +37,8 @@ pub(crate) struct Owner {
 
 /// Message to the dispatcher.
 pub(crate) enum DispatcherMessage {
-    /// The leadership of a shard has changed.
-    LeadershipChanged(ShardId),
+    /// The leadership or the tenants of a shard have changed.
+    ShardChanged(ShardId),
     /// Webhooks of an owner were created, changed or deleted.
     WebhooksChanged(Owner),
     /// An owner has new events.
@@ -94,9 +93,11 @@ impl Actor for Dispatcher {
         let mut tasks = JoinSet::new();
         for shard in node.shards.iter() {
             let (id, dispatcher) = (shard.id(), myself.clone());
-            tasks.spawn(watch_leadership(shard.leadership(), move |_, _| {
-                dispatcher.cast(DispatcherMessage::LeadershipChanged(id)).is_ok()
-            }));
+            tasks.spawn(
+                shard.watch_work(move |_| {
+                    dispatcher.cast(DispatcherMessage::ShardChanged(id)).is_ok()
+                }),
+            );
         }
         tasks.spawn(Reports::flush_continually(node.clone(), deliveries.clone()));
         let changed = Arc::new(Notify::new());
@@ -112,11 +113,11 @@ impl Actor for Dispatcher {
         state: &mut State,
     ) -> Result<(), ActorProcessingErr> {
         match message {
-            DispatcherMessage::LeadershipChanged(shard) => {
+            DispatcherMessage::ShardChanged(shard) => {
                 state.stop_shard(shard);
                 if let Err(error) = state.start_shard(shard, &myself).await {
                     tracing::debug!(%shard, %error, "the webhooks of a shard could not be read");
-                    let again = move || DispatcherMessage::LeadershipChanged(shard);
+                    let again = move || DispatcherMessage::ShardChanged(shard);
                     myself.send_after(RETRY_DELAY, again);
                 }
             }

@@ -175,12 +175,12 @@ impl State {
     /// Performs the next action: at most one request.
     async fn act(&mut self) -> Result<Next, RequestError> {
         let tenant = self.arguments.webhooks.tenant.clone();
-        tenant.node().wait_until_deliveries_resume().await;
+        tenant.node().wait_until_deliveries_resume(tenant.number()).await;
         let mut progress = match self.progress.take() {
             Some(progress) => progress,
             None => self.load().await?,
         };
-        let records = tenant.shard().read().await?;
+        let records = tenant.read().await?;
         let webhook = tenant.view(&records).get::<Webhook>(self.arguments.webhook)?;
         let next = match webhook.filter(|webhook| webhook.is_active) {
             Some(webhook) => self.act_for(&webhook, &mut progress, &records).await,
@@ -200,7 +200,7 @@ impl State {
                 "the progress of the webhook is not written yet",
             ));
         }
-        let records = tenant.shard().read().await?;
+        let records = tenant.read().await?;
         let progress = Progress::load(&tenant.view(&records), *webhook)?;
         self.reported = progress.live.position();
         Ok(progress)

@@ -12,7 +12,7 @@ impl Webhooks {
     pub async fn with_health(&self, webhook: Webhook) -> Result<(Webhook, Health), RequestError> {
         // The last deliveries may not be recorded yet.
         self.flush().await;
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let health = webhook.health(&self.tenant.view(&records))?;
         Ok((webhook, health))
     }
@@ -24,7 +24,7 @@ impl Webhooks {
         page: Page<Webhook>,
     ) -> Result<Page<(Webhook, Health)>, RequestError> {
         self.flush().await;
-        let (tenant, records) = (self.tenant.clone(), self.tenant.shard().read().await?);
+        let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
         let read = move || {
             page.try_filter_map(|webhook| {
                 let health = webhook.health(&tenant.view(&records))?;

@@ -112,15 +112,14 @@ impl Webhooks {
         context: &Context,
         request: &PageRequest,
     ) -> Result<Page<(Webhook, Health)>, RequestError> {
-        let (records, selected) =
-            (self.tenant.shard().read().await?, context.authorization.organization);
+        let (records, selected) = (self.tenant.read().await?, context.authorization.organization);
         let page = Webhook::page(&self.tenant.view(&records), selected, request)?;
         self.page_with_health(context, page).await
     }
 
     /// Finds a webhook by its id.
     pub async fn get(&self, context: &Context, id: WebhookId) -> Result<Webhook, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let found = self.tenant.view(&records).get::<Webhook>(id)?;
         let selected = context.authorization.organization;
         Ok(found.filter(|webhook| webhook.is_visible_in(selected)).ok_or(Rejection::NotFound)?)
@@ -137,7 +136,7 @@ impl Webhooks {
         let webhook = self.get(context, id).await?;
         // The last ones may not be recorded yet.
         self.flush().await;
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         // Positions ascend, so those of newer deliveries are lower.
         let position = |delivery: &Delivery| delivery.id.as_bytes().map(|byte| !byte);
@@ -186,7 +185,7 @@ impl Webhooks {
         self.require_active(context, webhook).await?;
         self.flush().await;
         let sequences = {
-            let records = self.tenant.shard().read().await?;
+            let records = self.tenant.read().await?;
             self.tenant.view(&records).sequences_between(Some(from), Some(to))?
         };
         let (after, last) = (sequences.start.saturating_sub(1), sequences.end.saturating_sub(1));
@@ -200,7 +199,7 @@ impl Webhooks {
         id: WebhookId,
     ) -> Result<(Delivery, Value, Option<Level<&'static str>>), TestError> {
         let webhook = self.get(context, id).await?;
-        if self.tenant.node().are_deliveries_paused() {
+        if self.tenant.node().are_deliveries_paused(self.tenant.number()) {
             return Err(TestError::Paused);
         }
         let clock = &self.tenant.node().clock;

@@ -65,7 +65,7 @@ async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<LdapConn
     let list = ListId::new(&call, "ldap-connections", &());
     let found = Ldap::of(call.tenant()?).list(&list.request(page)?).await?;
     let (mut connections, page) = list.split::<_, LdapConnection>(found);
-    let records = call.tenant()?.shard().read().await?;
+    let records = call.tenant()?.read().await?;
     for one in &mut connections {
         one.managed_by = call.tenant()?.view(&records).managed_by(SECTION, &one.id)?;
     }

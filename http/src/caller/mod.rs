@@ -18,7 +18,7 @@ use http::HeaderMap;
 use http::header::AUTHORIZATION;
 use janua_actors::administrators::AdministratorCaller;
 use janua_actors::api_keys::ApiKeyCaller;
-use janua_actors::error::VerifiedCredentials;
+use janua_actors::error::{RequestError, VerifiedCredentials};
 use janua_actors::runtime::SessionCaller;
 use janua_actors::session::Usage;
 use janua_actors::settings::Settings;
@@ -27,6 +27,7 @@ use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::secret::Secret;
 use janua_state::frame::administrator::Role;
 use janua_state::frame::authorization::{Authorization, Principal};
+use janua_state::frame::command::Rejection;
 use janua_state::frame::permission::Permission;
 
 pub use self::claims::Claims;
@@ -44,8 +45,8 @@ use crate::limits::key::{Key, Network};
 pub struct Caller {
     /// The tenant of the request. `None` if the request names none and there is no default.
     pub tenant: Option<TenantRef>,
-    /// Set if another node leads the default tenant and the request may not need that tenant.
-    pub(crate) not_leader: Option<RetryReason>,
+    /// Set if the default tenant cannot serve here, and the request may not need that tenant.
+    pub(crate) obstacle: Option<Obstacle>,
     /// True if the request itself named the tenant.
     pub named_tenant: bool,
     /// The verified API key, if the request has one.
@@ -54,6 +55,13 @@ pub struct Caller {
     pub credential: Credential,
     /// True for a starting node that applies its configuration document.
     pub is_bootstrap: bool,
+}
+
+/// Reason why the default tenant cannot serve a request.
+#[derive(Clone, Copy)]
+pub(crate) enum Obstacle {
+    NotLeader(RetryReason),
+    Suspended,
 }
 
 /// A credential that the actors have verified.
@@ -75,7 +83,7 @@ impl Caller {
         let credential = Credential::Anonymous;
         Self {
             tenant: None,
-            not_leader: None,
+            obstacle: None,
             named_tenant: false,
             api_key: None,
             credential,
@@ -85,14 +93,44 @@ impl Caller {
 
     /// Returns the tenant of the request.
     pub fn tenant(&self) -> Result<&TenantRef, Error> {
+        if matches!(self.obstacle, Some(Obstacle::Suspended)) {
+            return Err(Code::TenantSuspended.into());
+        }
         self.tenant.as_ref().ok_or_else(|| {
-            if let Some(route) = self.not_leader {
+            if let Some(Obstacle::NotLeader(route)) = self.obstacle {
                 let message = "Temporarily unavailable; try again";
                 return Error::unavailable(message, Duration::from_secs(1)).on(route);
             }
             let message = "name your tenant by X-API-Key or X-Tenant-ID";
             Error::invalid(vec![Detail::new("X-Tenant-ID", message)])
         })
+    }
+
+    /// Rejects the caller of a suspended tenant. An anonymous request that has named no tenant fails only when it uses the
+    /// default one: its body may contain the token of another.
+    pub(crate) async fn check_suspension(&mut self) -> Result<(), Error> {
+        let Some(tenant) = &self.tenant else { return Ok(()) };
+        let is_open = !self.named_tenant && matches!(self.credential, Credential::Anonymous);
+        match self.require_active(tenant).await {
+            Err(error) if is_open && error.code() == Code::TenantSuspended => {
+                self.obstacle = Some(Obstacle::Suspended)
+            }
+            result => result?,
+        }
+        Ok(())
+    }
+
+    /// Rejects the request if a tenant is suspended, unless the caller is an operator.
+    pub async fn require_active(&self, tenant: &TenantRef) -> Result<(), Error> {
+        match &self.credential {
+            Credential::Operator => Ok(()),
+            Credential::Administrator(one) if one.roles().is_operator() => Ok(()),
+            _ => match tenant.require_active().await {
+                // The handler reports an erased tenant.
+                Err(RequestError::Rejected(Rejection::NotFound, _)) => Ok(()),
+                result => Ok(result?),
+            },
+        }
     }
 
     /// Returns the rate limits that apply to a request from this network.
@@ -356,7 +394,7 @@ async fn session(
     let credential = Credential::Session(session);
     Ok(Caller {
         tenant: Some(tenant),
-        not_leader: None,
+        obstacle: None,
         named_tenant: true,
         api_key,
         credential,
@@ -370,12 +408,12 @@ async fn anonymous(app: &App, claims: &Claims<'_>, admitted: bool) -> Result<Cal
     let api_key = api_key(app, claims).await?;
     let by_token = claims.tenant_of_token();
     let named_tenant = api_key.is_some() || by_token.is_some() || claims.tenant.is_some();
-    let mut not_leader = None;
+    let mut obstacle = None;
     let tenant = match &api_key {
         Some(caller) => Some(caller.tenant.clone()),
         None => match tenant(app, claims, by_token.as_ref()).await {
             Err(error) if admitted && !named_tenant && error.retry_reason().is_some() => {
-                not_leader = error.retry_reason();
+                obstacle = error.retry_reason().map(Obstacle::NotLeader);
                 None
             }
             found => found?,
@@ -385,7 +423,7 @@ async fn anonymous(app: &App, claims: &Claims<'_>, admitted: bool) -> Result<Cal
         require_same_tenant(tenant, [by_token.as_ref(), claims.tenant.as_ref()]).await?;
     }
     let credential = Credential::Anonymous;
-    Ok(Caller { tenant, not_leader, named_tenant, api_key, credential, is_bootstrap: false })
+    Ok(Caller { tenant, obstacle, named_tenant, api_key, credential, is_bootstrap: false })
 }
 
 async fn api_key(app: &App, claims: &Claims<'_>) -> Result<Option<ApiKeyCaller>, Error> {

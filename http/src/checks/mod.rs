@@ -135,7 +135,7 @@ pub(crate) async fn answer(
         }
         _ => return Ok(None),
     };
-    tenant.shard().read().await?;
+    tenant.read().await?;
     if !cached.dependencies.are_valid_at(runtime.clock().now()) {
         return Ok(None);
     }

@@ -157,7 +157,7 @@ impl Call {
     /// Returns `managedBy` of a resource: the source of the document that has applied it.
     pub async fn managed_by(&self, section: &str, id: &str) -> Result<Option<String>, Error> {
         let tenant = self.tenant()?;
-        let records = tenant.shard().read().await?;
+        let records = tenant.read().await?;
         Ok(tenant.view(&records).managed_by(section, id)?)
     }
 }

@@ -67,6 +67,12 @@ impl Endpoint {
                 Code::AccountSuspended,
             ]),
         }
+        if !matches!(
+            self.access,
+            Access::Service | Access::Operator | Access::OperatorOr(_) | Access::Administrator
+        ) {
+            codes.push(Code::TenantSuspended);
+        }
         if self.access.selects_organization() {
             codes.extend(IN_ORGANIZATION);
         }

@@ -102,6 +102,9 @@ catalogue! {
     AccountSuspended(AccountSuspended) = row(S::FORBIDDEN, "account_suspended",
         "The account is suspended; ask an administrator")
         .form(None);
+    /// The operator has suspended or deleted the tenant.
+    TenantSuspended(TenantSuspended) = row(S::FORBIDDEN, "tenant_suspended",
+        "The tenant is suspended; ask the operator");
     /// The account waits for approval.
     ApprovalRequired(ApprovalRequired) = row(S::FORBIDDEN, "approval_required",
         "The account waits for the approval of an administrator")
@@ -158,6 +161,9 @@ catalogue! {
     /// The LDAP connection has a run in progress.
     RunInProgress(RunInProgress) = row(S::CONFLICT, "run_in_progress",
         "Another run is in progress; wait for its end");
+    /// The tenant is already on its way to another shard.
+    MoveInProgress(MoveInProgress) = row(S::CONFLICT, "move_in_progress",
+        "The tenant is being moved; wait, or cancel that with a move to its present shard");
     /// The user is a member of the organization already.
     MemberAlreadyExists(MemberAlreadyExists) = row(S::CONFLICT, "member_already_exists",
         "The user is a member of the organization already")
@@ -255,7 +261,7 @@ catalogue! {
     InternalError() = row(S::INTERNAL_SERVER_ERROR, "internal_error",
         "Internal error; the request id helps the operator to find the cause");
     /// The node is overloaded, has no quorum, or is stopping.
-    ServiceUnavailable(Stale, WidensAccess, AlreadyExists, OutboxFull) = row(
+    ServiceUnavailable(Stale, WidensAccess, AlreadyExists, OutboxFull, TenantMoving) = row(
         S::SERVICE_UNAVAILABLE, "service_unavailable",
         "Temporarily unavailable; try again")
         .sample(Sample::RetryAfter(1));

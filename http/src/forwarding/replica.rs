@@ -92,7 +92,9 @@ impl<'a, B: Stream> LeaderForwarder<'_, 'a, B> {
     /// Runs the pipeline without a count, only to find the party that the handler names.
     async fn subject_in_response(&mut self, read: &ReplicaRead<'_>) -> Option<RateLimitSubject> {
         let counted = self.context.counted.replace(None);
+        self.context.is_trial = true;
         let response = self.accept(read).await;
+        self.context.is_trial = false;
         self.context.counted = counted;
         let is_in_shard = self.context.tenant.as_ref()?.shard().id() == read.shard();
         response.and(self.context.subject).filter(|_| is_in_shard)

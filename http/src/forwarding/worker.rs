@@ -15,6 +15,7 @@ use super::codec::{self, NotLeaderReply};
 use crate::app::App;
 use crate::pipeline::{self, RequestContext};
 use crate::request::body::{BodyError, CHUNK, END, RequestBody};
+use crate::response::response_headers;
 use crate::streams::event_stream;
 use crate::streams::stream::Body;
 use crate::telemetry::request_span::RequestSpan;
@@ -82,6 +83,9 @@ async fn answer(
             if !request.sender_has_replica {
                 event_stream::open(app, &mut response);
             }
+            let tenant =
+                context.served_tenant().and_then(|tenant| tenant.id().as_str().parse().ok());
+            response.headers_mut().extend(tenant.map(|id| (response_headers::TENANT, id)));
             let (head, body) = response.into_parts();
             match body {
                 Body::Whole(whole) => ReplyContent::Whole(codec::answer(&head, false), whole),

@@ -36,6 +36,8 @@ pub(crate) struct RequestContext<'a> {
     pub handled: bool,
     /// True if this node has a replica of the shard to whose leader it forwards the request.
     pub has_replica: bool,
+    /// True while a replica runs the request only to find the party that pays.
+    pub is_trial: bool,
     pub tenant: Option<TenantRef>,
     /// See `Call::named`.
     pub named: Arc<OnceLock<Option<TenantRef>>>,
@@ -75,6 +77,11 @@ impl RequestContext<'_> {
             }
             (result, _) => result,
         }
+    }
+
+    /// The tenant for which this node has processed the request.
+    pub fn served_tenant(&self) -> Option<&TenantRef> {
+        self.named.get().map_or(self.tenant.as_ref(), Option::as_ref)
     }
 
     /// True if the endpoint reads a body of lines as a stream.

@@ -115,7 +115,10 @@ where
         // HTTP/2 closes connections with GOAWAY and forbids this header (RFC 9113 §8.2.2).
         response.headers_mut().remove(CONNECTION);
     }
+    let remote_tenant = response.headers_mut().remove(response_headers::TENANT);
+    let remote_tenant = remote_tenant.as_ref().and_then(|id| id.to_str().ok());
     observe::record(&Finished {
+        tenant: remote_tenant.or_else(|| Some(context.served_tenant()?.id().as_str())),
         method: &request.method,
         route: context.endpoint.map(|endpoint| &endpoint.metrics),
         status: response.status(),
@@ -159,6 +162,9 @@ pub(crate) async fn attempt<'a, B: Stream>(
             Err(_) if context.handled => cors::apply_from_replica(app, request, &mut response),
             result => result?,
         }
+    }
+    if let Some(tenant) = context.served_tenant().filter(|_| !context.is_trial) {
+        tenant.count_request();
     }
     Ok(response)
 }

@@ -41,8 +41,9 @@ pub(super) async fn run<B: Stream>(
     let (resolved, client) = identify(app, endpoint, request, body, context).await;
     let counter = visitors::counter(app, endpoint, request, body, &resolved, context).await;
     count(app, endpoint, request, client, &resolved, counter, context)?;
-    let caller = resolved?;
+    let mut caller = resolved?;
     context.tenant = caller.tenant.clone();
+    caller.check_suspension().await?;
     context.credentials.operator |= matches!(caller.credential, Credential::Operator);
     if endpoint.is_token_check {
         context.subject = Some(caller.rate_limit_subject(Network::of(client)));

@@ -54,3 +54,6 @@ pub fn without_body(response: Response) -> Response {
     }
     response
 }
+
+/// Header of a response between nodes: the id of its tenant, for the log. No client receives it.
+pub(crate) const TENANT: HeaderName = HeaderName::from_static("x-janua-tenant");

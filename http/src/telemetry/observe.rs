@@ -68,6 +68,8 @@ pub struct Finished<'a> {
     pub status: StatusCode,
     /// The duration of the request.
     pub duration: Duration,
+    /// The id of the tenant, if the request has one.
+    pub tenant: Option<&'a str>,
     pub request_id: &'a HeaderValue,
     pub span: Option<&'a RequestSpan>,
     /// The node that produced the response.
@@ -90,12 +92,32 @@ pub fn record(finished: &Finished<'_>) {
     let status = finished.status.as_u16();
     let duration_ms = finished.duration.as_micros() as f64 / 1000.0;
     let request_id = finished.request_id.to_str().unwrap_or_default();
-    let (route, node) = (metrics.route, finished.node);
+    let (route, tenant, node) = (metrics.route, finished.tenant, finished.node);
     let trace_id = finished.span.map(RequestSpan::trace_id);
     if is_notable {
-        tracing::info!(method, route, status, duration_ms, request_id, trace_id, node, "request");
+        tracing::info!(
+            method,
+            route,
+            status,
+            duration_ms,
+            request_id,
+            trace_id,
+            tenant,
+            node,
+            "request"
+        );
     } else {
-        tracing::debug!(method, route, status, duration_ms, request_id, trace_id, node, "request");
+        tracing::debug!(
+            method,
+            route,
+            status,
+            duration_ms,
+            request_id,
+            trace_id,
+            tenant,
+            node,
+            "request"
+        );
     }
 }
 

@@ -120,7 +120,7 @@ async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Webhooks
     let list = ListId::new(&call, "webhooks", &());
     let found = webhooks_of(&call)?.list(&call.context(), &list.request(page)?).await?;
     let (mut webhooks, page) = list.split::<_, Webhook>(found);
-    let records = call.tenant()?.shard().read().await?;
+    let records = call.tenant()?.read().await?;
     for webhook in &mut webhooks {
         webhook.managed_by = call.tenant()?.view(&records).managed_by(SECTION, &webhook.id)?;
     }

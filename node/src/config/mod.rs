@@ -151,6 +151,7 @@ sections! {
     tenancy: Tenancy {
         default_tenant: Option<String>,
         default_storage_quota: Option<Number<1, MAX_QUOTA>>,
+        keep_deleted: Span,
         organization_self_service: Vec<Feature>,
     }
     /// Initial keys of a new cluster, and the document that each start applies.

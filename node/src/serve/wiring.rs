@@ -113,6 +113,7 @@ pub fn actor_options(config: &Config, hooks: Handlers) -> Result<Actors, Error> 
         outbound: outbound(config)?,
         phone_rate: config.limits.phone_verification,
         default_storage_quota: config.tenancy.default_storage_quota.map(|bytes| bytes.0),
+        keep_deleted: config.tenancy.keep_deleted.0,
         account_changes: config.limits.account_changes,
         extensions: crate::actors(extension_options(config, hooks)),
         geoip: config.geoip.database.clone(),

@@ -42,7 +42,7 @@ async function callEverything() {
     storage: memoryStorage(),
     fetch: async (url, { method }) => {
       requests.push(`${method} ${new URL(url).pathname}`);
-      const isStream = /stream|export$/.test(url);
+      const isStream = /stream|audit\/export$/.test(url);
       return isStream ? new Response('data: {}\n\n') : Response.json({ success: true, data: {} });
     },
   });

@@ -116,7 +116,8 @@ impl Command for EndAuthorship {
             let after = self.after.take();
             let mut next =
                 context.view().next::<Authorship>(self.administrator, after.as_deref(), 1)?;
-            if context.is_tenant_erased(tenant)? {
+            // The background job repeats the work for a tenant that moves.
+            if !context.is_tenant_writable(tenant)? {
                 next.clear();
             }
             let Some((key, entry)) = next.pop() else {

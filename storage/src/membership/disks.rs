@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::space::SpaceState;
+use janua_state::cluster::tenant_registry::TenantRegistryEntry;
 use janua_state::cluster::{LowDisk, ReportDisk};
 use janua_state::frame::view::View;
 use janua_state::space::TenantStorage;
@@ -127,8 +128,10 @@ impl Inner {
     pub(super) fn quota_problems(&self) -> Option<Vec<String>> {
         let registry = self.shards.shard(ShardId(0)).follow().ok()?;
         let mut problems = Vec::new();
-        for number in View::new(&registry, TenantNumber::CLUSTER).tenant_numbers().ok()? {
-            let shard = self.shards.of(number);
+        for TenantRegistryEntry { number, shard, .. } in
+            View::new(&registry, TenantNumber::CLUSTER).list(()).ok()?
+        {
+            let shard = self.shards.shard(shard);
             let Some(records) = shard.follow().ok().filter(|_| shard.is_leader()) else { continue };
             let view = View::new(&records, number);
             let storage = view.get::<TenantStorage>(()).ok()?.unwrap_or_default();

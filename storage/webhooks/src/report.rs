@@ -48,7 +48,7 @@ impl Command for ReportDeliveries {
             }
             recorded += 1;
             context.tenant = report.tenant;
-            if !context.is_tenant_erased(report.tenant)?
+            if context.is_tenant_writable(report.tenant)?
                 && let Some(webhook) = context.get::<Webhook>(report.webhook)?
             {
                 record(context, webhook, report)?;

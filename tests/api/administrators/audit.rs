@@ -29,7 +29,7 @@ async fn the_log_of_the_console_has_logins_administrators_and_tenants() {
     let mut ada = Administrator::with_role(&node, "operator").await;
     ada.sign_in().await;
     let acme = node.create_tenant("acme").await;
-    let deleted = ada.delete(&format!("/admin/tenants/{acme}")).await;
+    let deleted = ada.delete(&format!("/admin/tenants/{acme}?purge=true")).await;
     assert!(deleted.status < 300, "{}", deleted.text);
 
     let found = ada.send(Method::POST, "/admin/audit/events", json!({})).await.expect_ok(200);

@@ -17,7 +17,7 @@ async fn an_administrator_sees_only_the_granted_tenants() {
     ada.get(&format!("/admin/tenants/{acme}")).await.expect_error(403, "insufficient_permissions");
     ada.get("/users").await.expect_error(404, "resource_not_found");
 
-    node.operator(Method::DELETE, &format!("/admin/tenants/{acme}"), None).await;
+    node.operator(Method::DELETE, &format!("/admin/tenants/{acme}?purge=true"), None).await;
     assert_eq!(ada.me().await.expect_ok(200).data()["grants"], json!([]));
     assert_eq!(ada.get("/admin/tenants").await.expect_ok(200).data()["tenants"], json!([]));
 }

@@ -19,22 +19,24 @@ struct Tenant {
 }
 
 impl Tenant {
-    /// Creates a tenant in each shard.
+    /// Creates a tenant in each shard but the first, which has none.
     async fn in_each_shard(cluster: &Cluster) -> Vec<Self> {
         let mut all = Vec::new();
-        for number in 0..cluster.shards() {
-            all.push(Self::create(cluster.node(1), &format!("tenant-{number}")).await);
+        for number in 1..cluster.shards() {
+            all.push(Self::create(cluster.node(1), &format!("tenant-{number}"), number).await);
         }
         all
     }
 
-    async fn create(node: &Node, id: &str) -> Self {
+    async fn create(node: &Node, id: &str, shard: u64) -> Self {
         let created = node
-            .operator(Method::POST, "/admin/tenants", Some(json!({ "id": id, "slug": id })))
+            .operator(
+                Method::POST,
+                "/admin/tenants",
+                Some(json!({ "id": id, "slug": id, "shard": shard })),
+            )
             .await;
         created.expect_ok(201);
-        let shown = node.operator(Method::GET, &format!("/admin/tenants/{id}"), None).await;
-        let shard = shown.data()["shard"].as_u64().unwrap();
         let tenant = Self { id: id.into(), shard, access_token: String::new() };
         let registered = tenant.post(node, "/auth/register", "alice").await.expect_ok(201);
         Self { access_token: registered.text_of("session.accessToken"), ..tenant }

@@ -16,7 +16,7 @@ use super::{Tenant, listed};
 
 const SHARDS: u64 = 8;
 
-/// A cluster with a tenant in each shard. The ids of its nodes are their numbers.
+/// A cluster with a tenant in each shard but the first. The ids of its nodes are their numbers.
 struct Scene {
     cluster: Cluster,
     tenants: Vec<Tenant>,
@@ -53,7 +53,7 @@ impl Scene {
             (1..=count).flat_map(|one| (one + 1..=count).map(move |other| [one, other]));
         let fits = |lost: &[usize; 2]| {
             self.has_quorum(0, lost) != has_first_shard
-                && (0..SHARDS).any(|shard| !self.has_quorum(shard, lost))
+                && (1..SHARDS).any(|shard| !self.has_quorum(shard, lost))
         };
         pairs.find(fits).expect("a pair")
     }
@@ -93,7 +93,8 @@ async fn survives_the_loss_of_two(nodes: usize, has_first_shard: bool) {
     let coordinator = *remaining.last().unwrap();
     let (intact, affected): (Vec<_>, Vec<_>) =
         scene.tenants.iter().partition(|tenant| scene.has_quorum(tenant.shard, &lost));
-    let without_quorum: BTreeSet<u64> = affected.iter().map(|tenant| tenant.shard).collect();
+    let without_quorum: BTreeSet<u64> =
+        (0..SHARDS).filter(|shard| !scene.has_quorum(*shard, &lost)).collect();
 
     let is_over = Cell::new(false);
     let other_tenants_work = async {
@@ -144,7 +145,7 @@ async fn survives_the_loss_of_two(nodes: usize, has_first_shard: bool) {
     let repeated = cluster.recover(remaining[0], &lost).run().await.expect_success();
     assert!(repeated.stdout.contains("Nothing is left to recover"), "{repeated:?}");
     scene.expect_recovered(&remaining, &lost).await;
-    Tenant::create(cluster.node(coordinator), "later").await;
+    Tenant::create(cluster.node(coordinator), "later", affected[0].shard).await;
 }
 
 #[tokio::test]
@@ -258,17 +259,15 @@ async fn a_recovery_is_completed_although_its_node_is_killed_at_each_step() {
 async fn tenants_without_any_replica_are_lost_and_keep_their_names() {
     let scene = Scene::of(4).await;
     let cluster = &scene.cluster;
-    // The last node never had the replicas that stay on the first three, except that of shard 0.
+    // The last node never had the replicas that stay on the first three.
     let lost = vec![1, 2, 3];
     let shard = (1..SHARDS).find(|shard| scene.voters_of(*shard) == lost).unwrap();
     let number = scene.kill(&lost)[0];
     let node = cluster.node(number);
     let recovered = cluster.recover(number, &lost).run().await.expect_success();
     assert!(recovered.stdout.contains(&format!("shard {shard}: NO DATA REMAINS")), "{recovered:?}");
-    let (gone, kept): (Vec<_>, Vec<_>) = scene
-        .tenants
-        .iter()
-        .partition(|tenant| tenant.shard != 0 && scene.voters_of(tenant.shard) == lost);
+    let (gone, kept): (Vec<_>, Vec<_>) =
+        scene.tenants.iter().partition(|tenant| scene.voters_of(tenant.shard) == lost);
     for tenant in kept {
         tenant.log_in(node).await.expect_ok(200);
     }
@@ -286,8 +285,8 @@ async fn tenants_without_any_replica_are_lost_and_keep_their_names() {
     node.operator(Method::POST, "/admin/tenants", Some(json!({ "slug": id })))
         .await
         .expect_http(409);
-    node.operator(Method::DELETE, &path, None).await.expect_ok(200);
-    Tenant::create(node, id).await.log_in(node).await.expect_ok(200);
+    Janua::command(["tenant", "delete", id]).against(node).run().await.expect_success();
+    Tenant::create(node, id, shard).await.log_in(node).await.expect_ok(200);
 
     // A lost machine joins with an empty directory, and gets an id that no node ever had.
     let returning = cluster.node(*lost.last().unwrap());

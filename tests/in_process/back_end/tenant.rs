@@ -106,6 +106,6 @@ async fn the_operator_finds_tenants_by_their_present_names() {
     };
     assert_eq!(find("WIND").await, json!([["default", 2, 0], ["north", 0, 0]]));
     assert_eq!(find("sou").await, json!([["south", 0, 0]]));
-    product.by_operator("DELETE /admin/tenants/ten_north", Value::Null).await;
+    product.by_operator("DELETE /admin/tenants/ten_north?purge=true", Value::Null).await;
     assert_eq!(find("").await, json!([["default", 2, 0], ["south", 0, 0]]));
 }

@@ -366,7 +366,14 @@ test('tenants, cluster, backup and mail', async () => {
   await page.getByRole('button', { name: /Tenant: Staging/ }).waitFor();
   await page.getByRole('link', { name: 'Tenants' }).click();
   await act('Rename', { Name: 'Old staging' }, visitor.row('Staging'));
+  const staging = () => node.api('GET /admin/tenants/staging');
+  await act('Suspend', {}, visitor.row('Old staging'));
+  assert.equal((await staging()).status, 'suspended');
+  await act('Reactivate', {}, visitor.row('Old staging'));
+  await act('Move', { Shard: String((await staging()).shard) }, visitor.row('Old staging'));
   await act('Delete', { 'to confirm': 'Old staging' }, visitor.row('Old staging'));
+  assert.ok((await staging()).purgeAt);
+  await act('Erase now', { 'to confirm': 'Old staging' }, visitor.row('Old staging'));
 
   await open('cluster');
   await act('Rebalance');

@@ -1,5 +1,7 @@
 //! Faults of a cluster.
 
+use reqwest::Method;
+use serde_json::json;
 use std::fmt;
 use std::time::Duration;
 
@@ -36,6 +38,8 @@ pub enum Fault {
     DamagedLog(usize),
     /// The replicas of the node differ from the others, and are rebuilt.
     Differs(usize),
+    /// The tenant moves to another shard while the node is killed, and back while it is suspended.
+    TenantMoved(usize),
     /// The node is disconnected from all others.
     Isolated(usize),
     /// The node can send, but receives nothing.
@@ -54,7 +58,7 @@ impl Fault {
         let leader = cluster.leader_of_the_default_tenant().await;
         let any = 1 + random.below(3) as usize;
         let node = if random.below(3) == 0 { any } else { leader };
-        match random.below(18) {
+        match random.below(19) {
             0 => Self::Killed(node),
             1 => Self::Stopped(node),
             2 => Self::Replaced(node),
@@ -76,6 +80,7 @@ impl Fault {
             14 => Self::Bridge(node),
             15 => Self::DamagedLog(node),
             16 => Self::Differs(node),
+            17 => Self::TenantMoved(node),
             _ => Self::Loss(5 + random.below(26)),
         }
     }
@@ -105,6 +110,7 @@ impl Fault {
             Self::Moved => mistakes::move_all(cluster, random).await,
             Self::DamagedLog(node) => damage::change_log(cluster, *node).await,
             Self::Differs(node) => damage::change_replicas(cluster, *node).await,
+            Self::TenantMoved(node) => move_tenant(cluster, *node, random).await,
             Self::Rolled => {
                 for node in cluster.nodes() {
                     node.stop().await;
@@ -173,6 +179,25 @@ async fn add_and_remove_node(cluster: &mut Cluster, number: usize, random: &mut 
     .await;
     cluster.stop_last_node().await;
     cluster.wait_until_balanced().await;
+}
+
+/// Moves the tenant of the workload away and back, with a fault of a node during each move.
+async fn move_tenant(cluster: &Cluster, number: usize, random: &mut SeededRandom) {
+    let (node, other) = (cluster.node(number), cluster.other_than(&[number]));
+    for (shard, signal) in [(2, "KILL"), (1, "STOP")] {
+        let path = "/admin/tenants/default";
+        other
+            .operator(Method::POST, &format!("{path}/move"), Some(json!({ "shard": shard })))
+            .await
+            .expect_ok(202);
+        tokio::time::sleep(Duration::from_millis(random.below(150))).await;
+        node.signal(signal);
+        wait::until("the tenant has moved", async || {
+            (other.operator(Method::GET, path, None).await.data()["shard"] == shard).then_some(())
+        })
+        .await;
+        if signal == "KILL" { node.restart().await } else { node.signal("CONT") }
+    }
 }
 
 /// Checks a node with a full disk: it acknowledges nothing and reports the reason, and others take
@@ -255,6 +280,9 @@ impl fmt::Display for Fault {
             Self::Moved => f.write_str("all at new addresses"),
             Self::DamagedLog(node) => write!(f, "{node} with a damaged log"),
             Self::Differs(node) => write!(f, "{node} with other records"),
+            Self::TenantMoved(node) => {
+                write!(f, "the tenant moved twice, {node} killed and stopped")
+            }
             Self::Isolated(node) => write!(f, "{node} isolated"),
             Self::Deaf(node) => write!(f, "{node} deaf"),
             Self::Mute(node) => write!(f, "{node} mute"),

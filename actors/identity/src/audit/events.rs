@@ -21,7 +21,7 @@ impl Audit<'_> {
     ) -> Result<EventBatch, RequestError> {
         let organization = authorization.organization;
         let filter = EventFilter { types, organization, ..EventFilter::default() };
-        let (tenant, records) = (self.tenant.clone(), self.tenant.shard().read().await?);
+        let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
         self.check_position(&records, after)?;
         self.tenant
             .scan(self.tenant.payer(organization), move || {
@@ -38,13 +38,14 @@ impl Audit<'_> {
         after: Option<u64>,
         signing_key: Option<u32>,
     ) -> Result<StreamRequest, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let after = match after {
             Some(after) => self.check_position(&records, after)?,
             None => self.tenant.view(&records).audit_head()?.sequence,
         };
         Ok(StreamRequest {
             tenant: self.tenant.number(),
+            shard: self.tenant.shard().id(),
             authorization: context.authorization.clone(),
             address: context.ip,
             types: types.iter().map(|one| one.audit_name.to_owned()).collect(),

@@ -58,7 +58,7 @@ impl<'a> Audit<'a> {
         filter: EventFilter,
         request: PageRequest,
     ) -> Result<Page<(Event, bool)>, RequestError> {
-        let (tenant, records) = (self.tenant.clone(), self.tenant.shard().read().await?);
+        let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
         self.tenant
             .scan(self.tenant.payer(filter.organization), move || {
                 Ok(tenant.view(&records).find_events(&filter, &request)?)
@@ -68,21 +68,20 @@ impl<'a> Audit<'a> {
 
     /// Verifies the stored chain. Returns the signed head up to which it was verified.
     pub async fn verify(self) -> Result<(Verification, SignedHead), RequestError> {
-        let (tenant, records) = (self.tenant.clone(), self.tenant.shard().read().await?);
+        let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
         let permit = self.tenant.enter(LimitKey::AuditVerifications, 1).await?;
         let verify = move || {
             let _permit = permit;
             Ok(audit::verify(&records, tenant.number())?)
         };
         let verification = self.tenant.scan(self.tenant.payer(None), verify).await?;
-        let head =
-            self.sign_head(&self.tenant.shard().read().await?, verification.head.clone()).await?;
+        let head = self.sign_head(&self.tenant.read().await?, verification.head.clone()).await?;
         Ok((verification, head))
     }
 
     /// Returns the signed end of the audit log.
     pub async fn head(self) -> Result<SignedHead, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let head = self.tenant.view(&records).audit_head()?;
         self.sign_head(&records, head).await
     }
@@ -94,7 +93,7 @@ impl<'a> Audit<'a> {
 
     /// Proves that an event is in the audit log.
     pub async fn prove_event(self, id: EventId) -> Result<EventProof, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let event = view.event_by_id(id)?.ok_or(Rejection::NotFound)?;
         let head = view.audit_head()?;
@@ -110,7 +109,7 @@ impl<'a> Audit<'a> {
         from: u64,
         to: Option<u64>,
     ) -> Result<([u8; 32], Proof), RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let to = to.map_or_else(|| view.audit_head().map(|head| head.sequence), Ok)?;
         let proof = view.consistency_proof(from, to)?;
@@ -125,7 +124,7 @@ impl<'a> Audit<'a> {
 
     /// Starts an export of all events.
     pub async fn export(self) -> Result<AuditExport, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let (head, removed) = (view.audit_head()?, view.audit_checkpoint()?);
         let (last, reached) = (head.sequence, removed.sequence);

@@ -49,7 +49,7 @@ impl Audit<'_> {
             ids.extend(event.organization.map(|id| id.to_string()));
             ids.extend(event.text(ACTOR).map(str::to_owned));
         }
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let mut names = BTreeMap::new();
         for id in &ids {

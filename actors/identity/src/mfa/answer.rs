@@ -87,7 +87,7 @@ impl Mfa<'_> {
             }
             Err(error) => return Err(error),
         };
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let Some(user) = view.get::<User>(user)? else { return Ok(false) };
         Ok(Disown::is_possible(&view, &user)?)

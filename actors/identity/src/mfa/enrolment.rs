@@ -39,7 +39,7 @@ pub struct Enrolment {
 impl Mfa<'_> {
     /// Returns the caller's second factors.
     pub async fn factors(self, caller: &SessionCaller) -> Result<SecondFactors, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         Ok(SecondFactors::of(&self.tenant.view(&records), caller.user())?)
     }
 
@@ -102,7 +102,7 @@ impl Mfa<'_> {
         let (cookie, renewed) = self.tenant.new_cookie_for(caller, caller.session()).await?;
         let enabled = self.tenant.propose_with(context, async {
             Reauthentication::of(self.tenant).require_second_factor(caller).await?;
-            let records = self.tenant.shard().read().await?;
+            let records = self.tenant.read().await?;
             let factors = self.tenant.view(&records).get::<Factors>(caller.user())?;
             let app = factors.and_then(|factors| factors.pending).ok_or(Rejection::NotFound)?;
             let time_step = self.step_of(code, &app.seed).await?;
@@ -205,7 +205,7 @@ impl Mfa<'_> {
         user: UserId,
         code: &str,
     ) -> Result<Proof, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let factors = self.tenant.view(&records).get::<Factors>(user)?;
         match factors.and_then(|factors| factors.totp) {
             Some(app) => {
@@ -221,7 +221,7 @@ impl Mfa<'_> {
         Ok(self.decrypt_seed(seed).await?.step_of(code, self.tenant.node().clock.now()))
     }
 
-    pub(super) async fn decrypt_seed(self, seed: &Encrypted) -> Result<Seed, RequestError> {
+    pub(crate) async fn decrypt_seed(self, seed: &Encrypted) -> Result<Seed, RequestError> {
         Ok(Seed(Zeroizing::new(self.tenant.cached().await?.key.decrypt(SEED, seed)?)))
     }
 

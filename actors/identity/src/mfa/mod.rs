@@ -92,7 +92,7 @@ impl<'a> Mfa<'a> {
 
     /// The second factors that a user can present.
     pub async fn available_factors(self, user: UserId) -> Result<Vec<SecondFactor>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let factors = SecondFactors::of(&self.tenant.view(&records), user)?;
         let all = [
             (SecondFactor::Totp, factors.totp.is_some()),

@@ -36,7 +36,7 @@ impl Mfa<'_> {
     /// Reads the login of a temporary token, with its open steps.
     pub async fn open_login(self, token: &SecretHash) -> Result<OpenLogin, RequestError> {
         let login = self.first_factor(token).await?;
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let (view, now) = (self.tenant.view(&records), self.tenant.node().clock.now());
         let user = view.get::<User>(login.user)?.ok_or(Rejection::InvalidToken)?;
         let steps = login.progress(&view, &view.login_policy()?, &user, now)?.steps;

@@ -9,7 +9,7 @@ use super::Organizations;
 impl Organizations<'_> {
     /// Returns the features that the caller may set up in the organization of the request.
     pub async fn features(self, context: &Context) -> Result<Features, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let (caller, default) = (&context.authorization, self.tenant.node().default_self_service());
         Ok(self.tenant.view(&records).features(caller.principal, caller.organization, default)?)
     }

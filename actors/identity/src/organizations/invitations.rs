@@ -138,7 +138,7 @@ impl<'a> Invitations<'a> {
         filter: ListFilter,
         request: PageRequest,
     ) -> Result<Page<Invitation>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let tenant = self.tenant.clone();
         self.tenant
             .scan(self.tenant.payer(Some(organization)), move || {
@@ -200,7 +200,7 @@ impl<'a> Invitations<'a> {
         id: InvitationId,
     ) -> Result<Invitation, RequestError> {
         let sent = self.tenant.propose_with(context, async {
-            let records = self.tenant.shard().read().await?;
+            let records = self.tenant.read().await?;
             let known = self.tenant.view(&records).get::<Invitation>((organization, id))?;
             let Invitation { email, message, invited_by, .. } = known.ok_or(Rejection::NotFound)?;
             let mail = self.mail_to(organization, invited_by, &email, message.as_deref()).await?;
@@ -228,7 +228,7 @@ impl<'a> Invitations<'a> {
         organization: OrganizationId,
         id: InvitationId,
     ) -> Result<Option<Invitation>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         Ok(self.tenant.view(&records).invitation(organization, id)?)
     }
 
@@ -240,7 +240,7 @@ impl<'a> Invitations<'a> {
     /// Reads the invitation of a mailed token, which remains valid.
     pub async fn by_token(self, token: &Secret) -> Result<ReceivedInvitation, RequestError> {
         let payload: InvitationToken = self.tenant.unused_token(&token.hash()).await?;
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let invitation = view.invitation(payload.organization, payload.invitation)?;
         ReceivedInvitation::new(&view, invitation.ok_or(Rejection::InvalidToken)?)
@@ -252,7 +252,7 @@ impl<'a> Invitations<'a> {
         caller: &SessionCaller,
         request: PageRequest,
     ) -> Result<Page<ReceivedInvitation>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let found =
             view.invitations_for(&caller.active.user, &request, self.tenant.node().clock.now())?;
@@ -265,7 +265,7 @@ impl<'a> Invitations<'a> {
         caller: &SessionCaller,
         token: &Secret,
     ) -> Result<bool, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let found = self.tenant.view(&records).get::<OneTimeToken>(token.hash())?;
         let Some(used) = found.filter(|found| found.used.is_some()) else { return Ok(false) };
         let payload = used.payload::<InvitationToken>()?;
@@ -379,7 +379,7 @@ impl<'a> Invitations<'a> {
         email: &str,
         message: Option<&str>,
     ) -> Result<TokenMail, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let organization = view.get::<Organization>(organization)?;
         let organization = organization.ok_or(Rejection::OrganizationNotFound)?.name;

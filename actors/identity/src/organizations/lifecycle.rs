@@ -89,7 +89,7 @@ impl Organizations<'_> {
         };
         let create = Create { organization, has_derived_slug, owner: new.owner };
         let organization = self.tenant.propose(context, create).await?;
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let has_owner = view.member_counts(organization.id)?.total > 0;
         let role = RoleId::System(SystemRole::Owner);
@@ -100,7 +100,7 @@ impl Organizations<'_> {
 
     /// Reads an organization in which the caller may act.
     pub async fn get(self, id: OrganizationId) -> Result<OrganizationInfo, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let organization = view.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?;
         Ok(OrganizationInfo::new(&view, organization, None)?)
@@ -147,7 +147,7 @@ impl Organizations<'_> {
         self,
         organization: Organization,
     ) -> Result<OrganizationInfo, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         Ok(OrganizationInfo::new(&self.tenant.view(&records), organization, None)?)
     }
 }

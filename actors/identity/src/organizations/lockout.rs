@@ -30,7 +30,7 @@ impl Organizations<'_> {
         mut organization: Organization,
         changes: SettingsChanges,
     ) -> Result<Option<Lockout>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let member = view
             .get::<Member>((organization.id, caller.user()))?

@@ -46,7 +46,7 @@ impl<'a> Members<'a> {
         filter: &ListFilter,
         request: &PageRequest,
     ) -> Result<Page<MemberInfo>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let is_long = request.offset >= LARGE_OFFSET;
         let (tenant, filter, request) = (self.tenant.clone(), filter.clone(), request.clone());
         let read = move || -> Result<Page<MemberInfo>, RequestError> {
@@ -70,14 +70,14 @@ impl<'a> Members<'a> {
         organization: OrganizationId,
         user: UserId,
     ) -> Result<MemberInfo, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let member = self.tenant.view(&records).get::<Member>((organization, user))?;
         self.describe(member.ok_or(Rejection::NotFound)?).await
     }
 
     /// Returns the names of the credentials that end with a member.
     pub async fn credentials(self, member: &Member) -> Result<Vec<String>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         Ok(self.tenant.view(&records).credentials_of(member)?)
     }
 
@@ -114,7 +114,7 @@ impl<'a> Members<'a> {
     }
 
     pub(crate) async fn describe(self, mut member: Member) -> Result<MemberInfo, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         // The reply to a retried request has the earlier membership, which may be hidden or have ended since.
         let present = view.get::<Member>((member.organization, member.user))?;

@@ -61,7 +61,7 @@ impl Organizations<'_> {
         filter: &OrganizationFilter,
         request: &PageRequest,
     ) -> Result<Page<OrganizationInfo>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let known = view.known_permissions()?;
         let mut memberships = view.organizations_of(user)?;
@@ -78,7 +78,7 @@ impl Organizations<'_> {
         filter: OrganizationFilter,
         request: PageRequest,
     ) -> Result<Page<OrganizationInfo>, RequestError> {
-        let (tenant, records) = (self.tenant.clone(), self.tenant.shard().read().await?);
+        let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
         let is_scan = filter.external_id.is_none() && filter.id().is_none();
         let read = move || -> Result<Page<OrganizationInfo>, RequestError> {
             let view = tenant.view(&records);

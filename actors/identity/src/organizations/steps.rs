@@ -100,7 +100,7 @@ impl Organizations<'_> {
         address: IpAddr,
         named: Option<&str>,
     ) -> Result<Selection, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         if named.is_none() && view.rules_of(user)?.is_empty() {
             return Ok(Selection::Done(None));

@@ -66,7 +66,7 @@ impl Passkeys<'_> {
             PasskeyOwner::Address(email) => {
                 let key = self.tenant.cached().await?.key.derive("passkey decoys");
                 let decoy_credentials = decoy_credentials(&key, email.as_str())?;
-                let records = self.tenant.shard().read().await?;
+                let records = self.tenant.read().await?;
                 let view = self.tenant.view(&records);
                 let Some(user) = view.user_by_email(email.as_str())? else {
                     return Ok((CeremonyPurpose::LogIn(AllowedUser::None), decoy_credentials));
@@ -82,7 +82,7 @@ impl Passkeys<'_> {
             PasskeyOwner::SecondFactor(token) => {
                 let token = token.hash();
                 let first = Mfa::of(self.tenant).first_factor(&token).await?;
-                let records = self.tenant.shard().read().await?;
+                let records = self.tenant.read().await?;
                 match credentials(self.tenant.view(&records).list(first.user)?) {
                     none if none.is_empty() => Err(Rejection::NotFound.into()),
                     some => Ok((CeremonyPurpose::SecondFactor(token), some)),
@@ -117,7 +117,7 @@ impl Passkeys<'_> {
         assertion: &Assertion,
     ) -> Result<(), RequestError> {
         let user = {
-            let records = self.tenant.shard().read().await?;
+            let records = self.tenant.read().await?;
             self.tenant.view(&records).get::<User>(assertion.user)?
         };
         let Some(identity) = user.and_then(|user| user.ldap) else { return Ok(()) };
@@ -152,7 +152,7 @@ impl Passkeys<'_> {
         if !accepts(&ceremony.purpose) {
             return Err(Rejection::InvalidToken.into());
         }
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let passkey = self.tenant.view(&records).passkey_by_credential(&signed.credential)?;
         let Some(passkey) = passkey else {
             return Err(self.fail(context, ceremony.challenge, None, "unknown_passkey").await);

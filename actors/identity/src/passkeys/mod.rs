@@ -51,7 +51,7 @@ impl<'a> Passkeys<'a> {
 
     /// Lists the caller's passkeys, oldest first.
     pub async fn list(self, caller: &SessionCaller) -> Result<Vec<Passkey>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         Ok(self.tenant.view(&records).list(caller.user())?)
     }
 

@@ -144,7 +144,7 @@ impl<C: Command + Send + Sync + 'static> PasswordAttempt<C> {
                 Err(error) => return Err(error),
                 // A concurrent login may have stored the password.
                 Ok(ExternalPassword::Unknown) => {
-                    let records = tenant.shard().read().await?;
+                    let records = tenant.read().await?;
                     let account = tenant.view(&records).user_by_login_name(name)?;
                     user = account.as_ref().map(|account| account.profile.id);
                     self.stored = account.and_then(|account| account.login_password().cloned());
@@ -204,7 +204,7 @@ async fn acquire_permit(tenant: &TenantRef, counter: &str) -> Result<Option<Perm
         return Ok(None);
     }
     let permit = tenant.enter(LimitKey::LoginAttempts(counter.into()), attempts as usize).await?;
-    let records = tenant.shard().read().await?;
+    let records = tenant.read().await?;
     if let Some(lockout) = tenant.view(&records).lockout(counter)? {
         lockout.require_open(tenant.node().clock.now())?;
     }

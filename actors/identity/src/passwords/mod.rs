@@ -90,7 +90,7 @@ impl<'a> Passwords<'a> {
         password: Plaintext,
     ) -> Result<PasswordAttempt<RecordFailedLogin>, RequestError> {
         let policy = self.tenant.settings().await?.lockout_policy();
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let account = view.user_by_login_name(sent.as_str())?;
         // Invariant: both names of an account share one counter.

@@ -81,7 +81,7 @@ impl Roles<'_> {
             },
             None => organization,
         };
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         // The session of a suspended user has ended, so own permissions need no account.
         let account = if is_own { None } else { view.get::<User>(user)? };

@@ -116,7 +116,7 @@ impl<'a> Roles<'a> {
 
     /// Lists the roles of an organization: the system roles, then the custom ones in the order of their creation.
     pub async fn list(self, organization: OrganizationId) -> Result<Vec<RoleInfo>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let counts = view.member_counts(organization)?;
         let (mut roles, definitions) = (Vec::new(), view.definitions()?);
@@ -137,7 +137,7 @@ impl<'a> Roles<'a> {
         organization: OrganizationId,
         id: RoleId,
     ) -> Result<RoleInfo, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let count = view.member_counts(organization)?.with_role(id);
         match id {
@@ -174,7 +174,7 @@ impl<'a> Roles<'a> {
         let RoleChanges { name, description, permissions } = changes;
         let update = UpdateRole { id: custom(id)?, name, description, permissions };
         let role = self.tenant.propose(context, update).await?;
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let counts = self.tenant.view(&records).member_counts(organization)?;
         Ok(RoleInfo::of_custom(role, counts.with_role(id)))
     }
@@ -208,7 +208,7 @@ impl<'a> Roles<'a> {
 
     /// Lists the permissions that roles can grant.
     pub async fn permissions(self) -> Result<KnownPermissions, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let definitions = view.definitions()?;
         let known = permission::catalogue().iter().map(|entry| PermissionDefinition {

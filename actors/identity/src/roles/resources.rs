@@ -28,7 +28,7 @@ impl<'a> ResourceGrants<'a> {
         user: UserId,
         request: PageRequest,
     ) -> Result<Page<ResourceGrant>, RequestError> {
-        let (tenant, records) = (self.tenant.clone(), self.tenant.shard().read().await?);
+        let (tenant, records) = (self.tenant.clone(), self.tenant.read().await?);
         self.tenant
             .scan(self.tenant.payer(Some(organization)), move || {
                 let view = tenant.view(&records);

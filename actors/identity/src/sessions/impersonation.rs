@@ -59,7 +59,7 @@ impl<'a> Impersonations<'a> {
     /// Returns the user and the application of a link that still works.
     pub async fn open(self, token: &Secret) -> Result<(Profile, Option<ReturnUrl>), RequestError> {
         let link: ImpersonationLink = self.tenant.unused_token(&token.hash()).await?;
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let user = link.read_user(&self.tenant.view(&records))?;
         Ok((user.profile, self.target(&link).await.unwrap_or_default()))
     }

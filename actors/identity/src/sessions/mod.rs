@@ -61,8 +61,7 @@ impl<'a> Sessions<'a> {
         let token = self.tenant.refresh_token(token)?.presented();
         let logged_out = self.tenant.propose_with(context, async {
             // A forged token causes no log entry: beside a secret key, each one has its own rate limit.
-            let found =
-                self.tenant.view(&self.tenant.shard().read().await?).session_of_token(&token);
+            let found = self.tenant.view(&self.tenant.read().await?).session_of_token(&token);
             if let Err(ApplyError::Rejected(Rejection::InvalidToken)) = found {
                 return Err(Rejection::InvalidToken.into());
             }
@@ -86,7 +85,7 @@ impl<'a> Sessions<'a> {
         user: UserId,
         request: &PageRequest,
     ) -> Result<Page<Session>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let now = self.tenant.node().clock.now();
         let is_active = |session: &Session| ControlFlow::Continue(session.expires > now);
         Ok(self.tenant.view(&records).page(user, request, is_active)?)
@@ -94,7 +93,7 @@ impl<'a> Sessions<'a> {
 
     /// Lists the caller's devices, the most recent one first.
     pub async fn devices(self, caller: &SessionCaller) -> Result<Vec<KnownDevice>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let (policy, now) = (view.login_policy()?, self.tenant.node().clock.now());
         let DeviceTokens(tokens) = view.get(caller.user())?.unwrap_or_default();

@@ -39,7 +39,7 @@ impl<'a> Connections<'a> {
         organization: OrganizationId,
         request: &PageRequest,
     ) -> Result<Page<Connection>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let all = |_: &Connection| ControlFlow::Continue(true);
         Ok(self.tenant.view(&records).page(organization, request, all)?)
     }
@@ -50,7 +50,7 @@ impl<'a> Connections<'a> {
         organization: OrganizationId,
         id: ConnectionId,
     ) -> Result<Connection, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let found = self.tenant.view(&records).get::<Connection>((organization, id))?;
         found.ok_or(Rejection::NotFound.into())
     }
@@ -139,14 +139,14 @@ impl<'a> Connections<'a> {
         user: UserId,
     ) -> Result<(), RequestError> {
         let Ok(id) = provider.parse() else { return Ok(()) };
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         Ok(view.connection(id)?.ok_or(Rejection::NotFound)?.require_linkable(&view, user)?)
     }
 
     /// Finds a connection of any organization.
     pub(super) async fn find(self, id: ConnectionId) -> Result<Option<Connection>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         Ok(self.tenant.view(&records).connection(id)?)
     }
 

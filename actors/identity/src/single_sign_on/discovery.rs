@@ -23,7 +23,7 @@ impl Connections<'_> {
         self,
         caller: &SessionCaller,
     ) -> Result<Vec<(ConnectionId, String)>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let (view, mut found) = (self.tenant.view(&records), Vec::new());
         for (organization, member) in view.organizations_of(caller.user())? {
             if !member.is_suspended && !view.is_hidden(&member)? {
@@ -40,7 +40,7 @@ impl Connections<'_> {
         self,
         connection: &Connection,
     ) -> Result<Vec<String>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let domains = self.tenant.view(&records).domains_of(connection.organization)?.into_iter();
         Ok(domains.filter(|one| one.verified.is_some()).map(|one| one.domain).collect())
     }
@@ -56,13 +56,13 @@ impl Connections<'_> {
 
     /// True if an organization of the tenant has a connection.
     pub async fn has_any(self) -> Result<bool, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         Ok(!self.tenant.view(&records).first::<Connection>((), 1)?.is_empty())
     }
 
     /// Finds the connection for an address. The result depends only on the domain, so that it does not reveal accounts.
     pub async fn discover(self, email: &EmailAddress) -> Result<Option<Discovery>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let Some(id) = view.organization_by_address(Some(email.as_str()))? else { return Ok(None) };
         let Some(organization) = view.get::<Organization>(id)? else {

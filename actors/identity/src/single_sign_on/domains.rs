@@ -58,7 +58,7 @@ impl<'a> Domains<'a> {
         organization: OrganizationId,
         request: &PageRequest,
     ) -> Result<Page<Domain>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let all = |_: &Domain| ControlFlow::Continue(true);
         Ok(self.tenant.view(&records).page(organization, request, all)?)
     }
@@ -86,7 +86,7 @@ impl<'a> Domains<'a> {
                 .features(context)
                 .await?
                 .require(Features::WITH_DOMAINS)?;
-            let records = self.tenant.shard().read().await?;
+            let records = self.tenant.read().await?;
             let found = self.tenant.view(&records).get::<Domain>((organization, &domain))?;
             drop(records);
             let Domain { txt_value, verified, .. } = found.ok_or(Rejection::NotFound)?;

@@ -14,9 +14,10 @@ use janua_base::secret::Secret;
 use janua_services::texts::Catalogue;
 use janua_state::cluster::tenant_registry::{Rename, TenantRegistryEntry};
 use janua_state::frame::command::Rejection;
+use janua_state::frame::residence::Residence;
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::claims::SESSION_TOKENS;
-use janua_state::identity::tenants::{Algorithm, Configure, RevokeSigningKeys, Tenant};
+use janua_state::identity::tenants::{Algorithm, Configure, RevokeSigningKeys, Suspension, Tenant};
 use janua_state::space::TenantStorage;
 use serde_json::{Map, Value};
 
@@ -36,6 +37,10 @@ pub struct TenantInfo {
     pub users: u32,
     pub storage: TenantStorage,
     pub shard: ShardId,
+    /// The target of an unfinished move.
+    pub moving_to: Option<ShardId>,
+    /// Present while the tenant is suspended.
+    pub suspension: Option<Suspension>,
     /// The sources of its managed settings, by their paths. The list of tenants omits them.
     pub managed_by: BTreeMap<String, String>,
 }
@@ -85,7 +90,7 @@ impl<'a> TenantConfiguration<'a> {
     /// Reads the tenant with its settings and its size.
     pub async fn info(self) -> Result<TenantInfo, RequestError> {
         let cached = self.tenant.cached().await?;
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let users = self.tenant.view(&records).totals()?.users;
         let storage = self.tenant.view(&records).get::<TenantStorage>(())?.unwrap_or_default();
         let (tenant, mut settings) = (cached.tenant.clone(), cached.settings.clone());
@@ -101,6 +106,8 @@ impl<'a> TenantConfiguration<'a> {
             storage,
             managed_by,
             shard: self.tenant.shard().id(),
+            moving_to: Residence::load(&records, self.tenant.number())?.moving_to(),
+            suspension: cached.suspension,
         })
     }
 
@@ -169,7 +176,7 @@ impl<'a> TenantConfiguration<'a> {
         context: &Context,
         changes: &TenantChanges,
     ) -> Result<PreparedCommand<()>, RequestError> {
-        let (cached, records) = (self.tenant.cached().await?, self.tenant.shard().read().await?);
+        let (cached, records) = (self.tenant.cached().await?, self.tenant.read().await?);
         let (view, texts) = (self.tenant.view(&records), &cached.settings.texts);
         PreparedCommand::new(&self.command(context, &cached, &view, texts, changes).await?.0)
     }
@@ -250,7 +257,8 @@ impl<'a> TenantConfiguration<'a> {
     /// If this step fails, the client repeats the request, and with it the step.
     async fn copy_name_to_registry(self, tenant: Tenant) -> Result<(), RequestError> {
         let Tenant { id, number, slug, name, revision, .. } = tenant;
-        let rename = Rename(TenantRegistryEntry { id, number, slug, name, revision });
+        let shard = self.tenant.shard().id();
+        let rename = Rename(TenantRegistryEntry { id, number, slug, name, revision, shard });
         self.tenant
             .node()
             .propose_anywhere(TenantNumber::CLUSTER, &Context::system(), &rename)

@@ -1,11 +1,12 @@
 //! The list of tenants. The tenant registry selects a page, and the shards of its tenants complete it.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use futures::future::try_join_all;
 use janua_actors::error::RequestError;
+use janua_actors::load::Load;
 use janua_actors::settings::Settings;
 use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantId, TenantNumber};
@@ -14,9 +15,10 @@ use janua_base::timestamp::Timestamp;
 use janua_state::cluster::tenant_registry::TenantRegistryEntry;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::frame::residence::Residence;
 use janua_state::frame::view::View;
 use janua_state::identity::statistics::Totals;
-use janua_state::identity::tenants::{LostTenant, Tenant};
+use janua_state::identity::tenants::{LostTenant, Suspension, Tenant};
 use janua_state::space::TenantStorage;
 
 use super::{TenantInfo, Tenants};
@@ -31,6 +33,8 @@ pub struct TenantFilter {
     pub search: Option<String>,
     /// The tenants that the caller may see; `None` for all.
     pub only: Option<Vec<(TenantId, TenantNumber)>>,
+    /// If present, the tenants with the most requests come first.
+    pub by_load: Option<BTreeMap<TenantNumber, Load>>,
 }
 
 /// A tenant in the list.
@@ -61,26 +65,37 @@ impl TenantFilter {
                 || entry.id.as_str().contains(&text)
                 || searchable(&entry.name).contains(&text)
         };
-        match self.only {
-            Some(mut ids) => {
-                ids.sort_by(|one, other| one.0.as_str().cmp(other.0.as_str()));
-                let mut entries = Vec::new();
-                for (id, number) in &ids {
+        let mut entries = Vec::new();
+        match (self.only, &self.by_load) {
+            (Some(ids), _) => {
+                for (id, number) in ids {
                     let entry = registry.get::<TenantRegistryEntry>(id.as_str())?;
-                    let entry = entry.filter(|entry| entry.number == *number);
-                    entries.extend(entry.filter(matches).map(|entry| (id.as_str(), entry)));
+                    entries.extend(entry.filter(|entry| entry.number == number));
                 }
-                let page = Page::of(entries, request, |(id, _)| *id);
-                page.try_filter_map(|(_, entry)| Ok(Some(entry)))
             }
-            None if text.is_empty() => registry.page_of_all(request, registry.tenant_count()?),
-            None => registry.page((), request, |entry| ControlFlow::Continue(matches(entry))),
+            (None, Some(_)) => entries = registry.list(())?,
+            (None, None) if text.is_empty() => {
+                return registry.page_of_all(request, registry.tenant_count()?);
+            }
+            (None, None) => {
+                return registry.page((), request, |entry| ControlFlow::Continue(matches(entry)));
+            }
         }
+        let loads = self.by_load.unwrap_or_default();
+        let rank = |entry: &TenantRegistryEntry| {
+            u64::MAX - loads.get(&entry.number).map_or(0, |load| load.requests)
+        };
+        entries.retain(matches);
+        let mut ranked: Vec<_> =
+            entries.iter().map(|entry| ((rank(entry), entry.id.as_str()), entry)).collect();
+        ranked.sort_by_key(|(position, _)| *position);
+        Page::of(ranked, request, |(position, _)| *position)
+            .try_filter_map(|(_, entry)| Ok(Some(entry.clone())))
     }
 }
 
 impl Tenants<'_> {
-    /// Lists tenants in the order of their ids.
+    /// Lists tenants in the order of their ids, or of their load.
     pub async fn list(
         self,
         filter: TenantFilter,
@@ -96,7 +111,8 @@ impl Tenants<'_> {
             let reads: Vec<_> =
                 entries.iter().map(|entry| self.read_tenant(entry.number)).collect();
             for (entry, found) in entries.iter().zip(try_join_all(reads).await?) {
-                let Some((tenant, totals, storage)) = found else {
+                let Some(TenantRecords { tenant, totals, storage, suspension, moving_to }) = found
+                else {
                     items.extend(self.lost_entry(entry.clone()).await?.map(ListedTenant::Lost));
                     continue;
                 };
@@ -107,7 +123,16 @@ impl Tenants<'_> {
                 merged.insert(tenant.settings.clone(), settings.clone());
                 let shard = node.shards.shard_of(tenant.number);
                 let (users, managed_by) = (totals.users, Default::default());
-                let info = TenantInfo { tenant, settings, users, storage, shard, managed_by };
+                let info = TenantInfo {
+                    tenant,
+                    settings,
+                    users,
+                    storage,
+                    shard,
+                    moving_to,
+                    suspension,
+                    managed_by,
+                };
                 items.push(ListedTenant::Active(Box::new(info)));
             }
         }
@@ -131,8 +156,7 @@ impl Tenants<'_> {
     ) -> Result<Option<LostTenantInfo>, RequestError> {
         let node = self.runtime.node();
         let shard = node.shards.of(entry.number);
-        let mark =
-            node.get_in_shard::<LostTenant>(shard, TenantNumber::CLUSTER, entry.number).await?;
+        let mark = node.get_in_shard::<LostTenant>(shard, entry.number).await?;
         let settings = Box::new(node.defaults.clone());
         Ok(mark.map(|mark| LostTenantInfo {
             entry,
@@ -146,10 +170,23 @@ impl Tenants<'_> {
     async fn read_tenant(
         self,
         number: TenantNumber,
-    ) -> Result<Option<(Tenant, Totals, TenantStorage)>, RequestError> {
-        let tenant = self.runtime.node().get_anywhere::<Tenant>(number, ()).await?;
-        let totals = self.runtime.node().get_anywhere::<Totals>(number, ()).await?;
-        let storage = self.runtime.node().get_anywhere::<TenantStorage>(number, ()).await?;
-        Ok(tenant.map(|tenant| (tenant, totals.unwrap_or_default(), storage.unwrap_or_default())))
+    ) -> Result<Option<TenantRecords>, RequestError> {
+        let node = self.runtime.node();
+        let Some(tenant) = node.get_anywhere::<Tenant>(number, ()).await? else { return Ok(None) };
+        let totals = node.get_anywhere::<Totals>(number, ()).await?.unwrap_or_default();
+        let storage = node.get_anywhere::<TenantStorage>(number, ()).await?.unwrap_or_default();
+        let suspension = node.get_anywhere::<Suspension>(number, ()).await?;
+        let residence = node.get_in_shard::<Residence>(node.shards.of(number), number).await?;
+        let moving_to = residence.and_then(Residence::moving_to);
+        Ok(Some(TenantRecords { tenant, totals, storage, suspension, moving_to }))
     }
+}
+
+/// The records of a tenant that the list shows.
+struct TenantRecords {
+    tenant: Tenant,
+    totals: Totals,
+    storage: TenantStorage,
+    suspension: Option<Suspension>,
+    moving_to: Option<ShardId>,
 }

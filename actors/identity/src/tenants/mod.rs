@@ -1,6 +1,7 @@
 //! Tenants: creation, deletion, lists, settings and signing keys.
 
 mod configuration;
+mod lifecycle;
 mod list;
 mod mail;
 mod reset;

@@ -39,13 +39,14 @@ impl Tenants<'_> {
         self.runtime.cluster(&Context::system(), &ResetClusterId { id: cluster }).await?;
         let (node, mut report) =
             (self.runtime.node(), ResetReport { cluster, ..ResetReport::default() });
-        let (first, count) =
-            (node.shards.of(TenantNumber::CLUSTER), node.shards.iter().len() as u16);
+        let first = node.shards.of(TenantNumber::CLUSTER);
+        node.complete_handovers().await?;
         for shard in node.shards.iter() {
-            let begin = BeginReset::new(cause, &first.follow()?, shard.id(), count)?;
+            let begin = BeginReset::new(cause, &first.follow()?, shard.id())?;
             node.propose_to_shard(shard, &begin).await?;
             report.ended += recovery::reset_tenants(node, shard).await?;
         }
+        recovery::settle_copies(node).await?;
         recovery::rebuild_registry(node).await?;
         if cause == Cause::Restored {
             report.removed = self.remove_incomplete_tenants().await?;

@@ -15,7 +15,7 @@ use janua_actors::tenant::TenantRef;
 use janua_actors::tenant::erasure::{erase, erase_part, remove};
 use janua_actors::tokens;
 use janua_base::encryption::Key;
-use janua_base::ids::{TenantId, TenantNumber};
+use janua_base::ids::{ShardId, TenantId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
 use janua_state::cluster::tenant_registry::{Publish, Reserve, TenantRegistryEntry, Unpublish};
 use janua_state::frame::command::{EncodedCommand, Rejection};
@@ -25,6 +25,7 @@ use janua_state::identity::tenants::{Create, Tenant};
 use serde_json::Value;
 use zeroize::Zeroizing;
 
+use super::lifecycle::{require_tenant_shard, tenant_shards};
 use super::{LostTenantInfo, Tenants, merge_settings};
 
 /// Tenant to create.
@@ -40,6 +41,8 @@ pub struct NewTenant {
     pub settings: Value,
     /// Maximum size of its records, if there is one.
     pub storage_quota: Option<u64>,
+    /// Its shard; by default the one with the fewest tenants.
+    pub shard: Option<ShardId>,
 }
 
 /// New tenant with its first API keys, which are returned only once.
@@ -102,7 +105,7 @@ impl Tenants<'_> {
         super::mail::check(node, &changes, &node.defaults.texts, &node.defaults, &settings.mail)
             .await?;
         let generated = GeneratedSecrets::of(node, new.id.clone());
-        let (generated, number) = self.reserve(context, generated, &new.slug).await?;
+        let (generated, number) = self.reserve(context, generated, &new).await?;
         let publishable_key = Secret::new(Purpose::PublishableKey, number, &generated.publishable);
         let secret_key = Secret::new(Purpose::SecretKey, number, &generated.secret);
         let tenant =
@@ -129,12 +132,17 @@ impl Tenants<'_> {
         self,
         context: &Context,
         generated: GeneratedSecrets,
-        slug: &str,
+        new: &NewTenant,
     ) -> Result<(GeneratedSecrets, TenantNumber), RequestError> {
         let node = self.runtime.node();
         let key = self.runtime.cluster_idempotency_key();
-        let command =
-            EncodedCommand::new(&Reserve { id: generated.id.clone(), slug: slug.into() })?;
+        let candidates = match new.shard {
+            Some(shard) => vec![require_tenant_shard(node, shard)?],
+            None => tenant_shards(node).collect(),
+        };
+        let (id, slug, shards) =
+            (generated.id.clone(), new.slug.clone(), node.shards.iter().len() as u16);
+        let command = EncodedCommand::new(&Reserve { id, slug, candidates, shards })?;
         let mut proposal = node.proposal(TenantNumber::CLUSTER, context, command);
         proposal.idempotency_keys = idempotency_keys(context, &key);
         let digest = proposal
@@ -214,9 +222,9 @@ impl Tenants<'_> {
         Ok(recorded(self.runtime.node(), number).await?.map_or(name, |tenant| tenant.id))
     }
 
-    /// Deletes a tenant with all its data. When this returns, no user can log in. The erasure of a large tenant
+    /// Erases a tenant with all its data. When this returns, no user can log in. The erasure of a large tenant
     /// continues in the background.
-    pub async fn delete(self, context: &Context, tenant: &TenantRef) -> Result<(), RequestError> {
+    pub async fn purge(self, context: &Context, tenant: &TenantRef) -> Result<(), RequestError> {
         let Tenant { id, slug, .. } = tenant.record().await?;
         self.unpublish_and_erase(context, Unpublish { id, slug }).await
     }

@@ -39,7 +39,7 @@ impl<'a> TenantTexts<'a> {
 
     /// Reads the texts of a language, which the tenant need not have yet.
     pub async fn get(self, language: &str) -> Result<LanguageTexts, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let mut layers = BTreeMap::new();
         for tag in view.get::<OwnLanguages>(())?.unwrap_or_default().tags {

@@ -250,7 +250,7 @@ impl UpstreamLogins<'_> {
         callback: &CallbackParams,
         claim: &[u8; 16],
     ) -> Result<Flow, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let found = self.tenant.view(&records).get::<OneTimeToken>(callback.state.hash())?;
         let mut found = found.ok_or(Rejection::InvalidToken)?;
         let flow: Flow = found.payload()?.ok_or(Rejection::InvalidToken)?;

@@ -15,7 +15,7 @@ use crate::reauthentication::Reauthentication;
 impl UpstreamLogins<'_> {
     /// Lists the caller's identities, by provider.
     pub async fn identities(self, caller: &SessionCaller) -> Result<Vec<Identity>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         Ok(self.tenant.view(&records).identities_of(caller.user())?)
     }
 

@@ -51,7 +51,7 @@ impl UpstreamLogins<'_> {
         caller: Option<&SessionCaller>,
     ) -> Result<ProviderLogin, RequestError> {
         let redeemed = self.tenant.propose_with(context, async {
-            let records = self.tenant.shard().read().await?;
+            let records = self.tenant.read().await?;
             let token = self.tenant.view(&records).get::<OneTimeToken>(code.hash())?;
             // An unknown code causes no log entry.
             let token = token.ok_or(Rejection::InvalidToken)?;

@@ -39,7 +39,7 @@ impl Users<'_> {
         let (tenant, id) = (self.tenant.clone(), caller.user());
         let sessions = Sessions::of(self.tenant).list(id, &PageRequest::all()).await?.items;
         let factors = Mfa::of(self.tenant).factors(caller).await?;
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let user = view.get::<User>(id)?.ok_or(Rejection::SessionRevoked)?;
         let devices = user.devices.clone();

@@ -127,7 +127,7 @@ impl Users<'_> {
     /// Starts an import that writes nothing.
     pub async fn begin_dry_run(self) -> Result<RunningImport, RequestError> {
         // A request can move to the leader only before its body is read.
-        self.tenant.shard().read().await?;
+        self.tenant.read().await?;
         Ok(self.running_import(None, Mode::DryRun(HashMap::new())))
     }
 
@@ -192,7 +192,7 @@ impl RunningImport {
             return outcomes;
         };
         let import = Import { users: users.to_vec() };
-        let (records, now) = (self.tenant.shard().read().await?, node.clock.now());
+        let (records, now) = (self.tenant.read().await?, node.clock.now());
         let authorization = context.authorization.clone();
         let dry_run = move || Ok(import.dry_run(&records, tenant, now, &authorization));
         let mut outcomes = self.tenant.scan(self.tenant.payer(None), dry_run).await??;

@@ -134,7 +134,7 @@ impl Users<'_> {
 
     /// Returns a user, as administrators see them.
     pub async fn get(self, user: UserId) -> Result<ManagedUser, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let user = view.get::<User>(user)?.ok_or(Rejection::NotFound)?;
         Ok(ManagedUser::new(&view, user, self.tenant.node().clock.now())?)

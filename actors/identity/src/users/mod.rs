@@ -1,11 +1,13 @@
 //! Accounts: registration, profile and deletion.
 
+mod credentials;
 mod export;
 mod import;
 mod managed;
 mod search;
 mod support;
 
+pub use credentials::ExportedUser;
 pub use export::{EventsPage, MAX_EVENTS};
 pub use import::{BATCH, ForeignHash, ImportStart, ImportedUser, RunningImport};
 use janua_actors::context::{Context, DeviceInfo};
@@ -155,7 +157,7 @@ impl<'a> Users<'a> {
 
     /// Applies the policy before the password is hashed. `apply` checks it again.
     async fn require_admission(self, email: &str) -> Result<(), RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         AccountSource::Own(Method::Password).admit(&self.tenant.view(&records), Some(email))?;
         Ok(())
     }
@@ -183,13 +185,13 @@ impl<'a> Users<'a> {
         if self.tenant.settings().await?.usernames != Usernames::default() {
             return Ok(true);
         }
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         Ok(view.has_usernames()? || self.tenant.node().has_directory(&view)?)
     }
 
     pub(crate) async fn has_account(self, email: &str) -> Result<bool, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         Ok(self.tenant.view(&records).user_by_email(email)?.is_some())
     }
 

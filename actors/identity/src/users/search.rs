@@ -67,7 +67,7 @@ impl Users<'_> {
         // Addresses that differ in an accent belong to different users.
         let key = search.text.clone().unwrap_or_default();
         search.text = search.text.as_deref().map(searchable);
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let (tenant, now) = (self.tenant.clone(), self.tenant.node().clock.now());
         {
             let view = tenant.view(&records);

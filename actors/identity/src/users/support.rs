@@ -52,7 +52,7 @@ pub enum SupportMail {
 impl Users<'_> {
     /// Reads the login methods of a user.
     pub async fn login_methods(self, user: UserId) -> Result<LoginMethods, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         view.get::<User>(user)?.ok_or(Rejection::NotFound)?;
         Ok(LoginMethods {
@@ -64,13 +64,13 @@ impl Users<'_> {
 
     /// Lists the rules that refuse a login of a user.
     pub async fn login_blockers(self, user: UserId) -> Result<Vec<Blocker>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         Ok(self.tenant.view(&records).login_blockers(user, self.tenant.node().clock.now())?)
     }
 
     /// Reads the failed logins of a user.
     pub async fn login_failures(self, user: UserId) -> Result<LoginFailures, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let types = vec![LOGIN_FAILED];
         Ok(LoginFailures {
@@ -102,7 +102,7 @@ impl Users<'_> {
         mail: SupportMail,
     ) -> Result<MailRequested, RequestError> {
         let user = {
-            let records = self.tenant.shard().read().await?;
+            let records = self.tenant.read().await?;
             self.tenant.view(&records).get::<User>(user)?.ok_or(Rejection::NotFound)?
         };
         if mail != SupportMail::Verification {

@@ -9,7 +9,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use janua_actors::runtime::LocalNode;
-use janua_actors::shard::watch_leadership;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_ldap_state::LdapConnection;
@@ -67,7 +66,7 @@ impl Runners {
 
 #[derive(Clone, Copy)]
 enum Message {
-    LeadershipChanged(ShardId),
+    ShardChanged(ShardId),
     RunsChanged(TenantNumber),
 }
 
@@ -95,9 +94,9 @@ impl Actor for Dispatcher {
         let mut watchers = JoinSet::new();
         for shard in node.shards.iter() {
             let (id, dispatcher) = (shard.id(), myself.clone());
-            watchers.spawn(watch_leadership(shard.leadership(), move |_, _| {
-                dispatcher.cast(Message::LeadershipChanged(id)).is_ok()
-            }));
+            watchers.spawn(
+                shard.watch_work(move |_| dispatcher.cast(Message::ShardChanged(id)).is_ok()),
+            );
         }
         *directories.runners.dispatcher.write() = Some(myself);
         Ok(State { node, runners: HashMap::new(), _watchers: watchers })
@@ -110,7 +109,7 @@ impl Actor for Dispatcher {
         state: &mut State,
     ) -> Result<(), ActorProcessingErr> {
         let updated = match message {
-            Message::LeadershipChanged(shard) => state.restart_shard(shard, &myself).await,
+            Message::ShardChanged(shard) => state.restart_shard(shard, &myself).await,
             Message::RunsChanged(tenant) => state.update(tenant, &myself).await,
         };
         if let Err(error) = updated {

@@ -35,7 +35,7 @@ impl Ldap<'_> {
         id: LdapConnectionId,
         request: &PageRequest,
     ) -> Result<Page<Run>, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         view.get::<LdapConnection>(id)?.ok_or(Rejection::NotFound)?;
         Ok(Page::of(view.list::<Run>(id)?.into_iter().rev(), request, |run| u64::MAX - run.number))

@@ -47,7 +47,7 @@ pub(super) struct Work {
 impl Work {
     /// Returns once the run has ended, or its connection has changed.
     pub async fn complete(&self) {
-        self.tenant.node().wait_until_deliveries_resume().await;
+        self.tenant.node().wait_until_deliveries_resume(self.tenant.number()).await;
         let attempt = AssertUnwindSafe(self.synchronize().boxed()).catch_unwind().await;
         let result = match attempt.unwrap_or_else(|_| Err(RequestError::unavailable("panic"))) {
             Ok(result) => result,
@@ -91,14 +91,14 @@ impl Work {
     async fn synchronize(&self) -> Result<RunResult, RequestError> {
         let (tenant, directories) = (self.tenant.clone(), Ldap::of(&self.tenant).directories()?);
         let _slot = directories.runners.pool.acquire(tenant.payer(None)).await?;
-        let records = retry(|| tenant.shard().read()).await?;
+        let records = retry(|| tenant.read()).await?;
         let (connection, run) = self.run.read(&tenant.view(&records))?;
         let scan = match self.scan(&connection).await {
             Ok(scan) => scan,
             Err(reason) => return Ok(failure(&reason)),
         };
         let error = scan.group_error.clone().or_else(|| scan.member_error.clone());
-        let (records, planned) = (retry(|| tenant.shard().read()).await?, run.clone());
+        let (records, planned) = (retry(|| tenant.read()).await?, run.clone());
         let plan = off_runtime(move || Ok(Plan::new(&tenant.view(&records), &planned, scan)?));
         let Plan { is_held, findings, changes } = plan.await?;
         let mut comparison = Comparison { tenant: self.tenant.clone(), connection, run, findings };

@@ -15,8 +15,7 @@ use janua_services::upstream::LoginDemand;
 use janua_state::identity::organizations::Organization;
 use janua_state::identity::organizations::access::SessionRequest;
 
-use super::organization;
-use super::{AuthorizationRequest, rule};
+use super::{AuthorizationRequest, organization, rule};
 use crate::{ErrorCode, OAuthError, Provider};
 
 /// The next step of a request.
@@ -87,7 +86,7 @@ impl Provider {
         if needs_login(request, caller, now)? {
             return Ok(Step::Login);
         }
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let session = SessionRequest { session: &active.session, address: Some(address), now };
         if let Some(step) = rule::step(&view, request, client, &active.user, session)? {

@@ -107,7 +107,7 @@ impl ScimService {
         &self,
         work: impl Fn(&dyn Records, &Budget) -> Result<T, RequestError> + Send + 'static,
     ) -> Result<T, RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         {
             let budget = Budget::inline();
             let result = work(&records, &budget);

@@ -25,7 +25,7 @@ pub async fn hash(
         Some(id) => {
             let user = id.parse().map_err(|_| Rejection::NotFound)?;
             // The rules for passwords must not reveal anything that the organization cannot read.
-            let records = tenant.shard().read().await?;
+            let records = tenant.read().await?;
             let view = tenant.view(&records);
             let account =
                 ScimAccount::shown(&view, service.scope, user)?.ok_or(Rejection::NotFound)?.account;

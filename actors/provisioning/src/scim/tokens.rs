@@ -50,7 +50,7 @@ impl ScimCaller {
         let (request, reason) = (shorten(request), reason.map(shorten));
         let recorded = async {
             let (links, state) = {
-                let records = tenant.shard().read().await?;
+                let records = tenant.read().await?;
                 let view = tenant.view(&records);
                 (
                     view.first::<SetupLink>(organization, 1)?,
@@ -79,7 +79,7 @@ impl ScimCaller {
     pub async fn find(runtime: &Runtime, secret: &Secret) -> Result<Option<Self>, RequestError> {
         let Some(number) = secret.tenant(Purpose::ScimToken) else { return Ok(None) };
         runtime.require_leadership(number)?;
-        let records = runtime.node().shards.of(number).read().await?;
+        let records = runtime.node().shards.read(number).await?;
         let hash = secret.hash();
         let found =
             ScimToken::live(&View::new(&records, number), hash, runtime.node().clock.now())?;
@@ -106,7 +106,7 @@ impl<'a> ScimTokens<'a> {
         self,
         organization: OrganizationId,
     ) -> Result<(DirectoryState, Option<Timestamp>), RequestError> {
-        let records = self.tenant.shard().read().await?;
+        let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let issued = view.get::<CurrentScimToken>(organization)?.map(|token| token.created);
         Ok((view.get(organization)?.unwrap_or_default(), issued))

@@ -72,7 +72,7 @@ async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<ApiKeyLi
     let list = ListId::new(&call, "apiKeys", &());
     let (mut api_keys, page) =
         list.split::<_, ApiKey>(ApiKeys::of(call.tenant()?).list(&list.request(page)?).await?);
-    let records = call.tenant()?.shard().read().await?;
+    let records = call.tenant()?.read().await?;
     for key in &mut api_keys {
         key.managed_by = call.tenant()?.view(&records).managed_by(SECTION, &key.id)?;
     }

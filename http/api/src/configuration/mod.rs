@@ -194,7 +194,7 @@ async fn replace(
 async fn export(call: Call, _: Empty) -> Result<Data<ConfigurationDocument>, Error> {
     let (tenant, context) = (call.tenant()?, call.context());
     let _permit = tenant.enter(LimitKey::Configuration, 1).await?;
-    let (stored, records) = (tenant.record().await?, tenant.shard().read().await?);
+    let (stored, records) = (tenant.record().await?, tenant.read().await?);
     let plan = Plan::new(&call.app, tenant, &context, &records).await?;
     let (inventories, keys) = Inventory::read_all(&plan).await?;
     let settings = settings::export(&stored.own_settings(), &keys);

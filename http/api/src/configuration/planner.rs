@@ -67,7 +67,7 @@ async fn classify(tenant: &TenantRef, error: Error) -> Result<Error, Error> {
     if !is_conflict {
         return Ok(error);
     }
-    let records = tenant.shard().read().await?;
+    let records = tenant.read().await?;
     if !tenant.view(&records).contains::<DocumentCount>(())? {
         return Ok(error);
     }
@@ -104,7 +104,7 @@ async fn attempt(
     let accepted = match tenant.attempt::<()>(context).await? {
         IdempotencyCheck::Replay(accepted) => accepted,
         IdempotencyCheck::New(first) => {
-            let records = tenant.shard().read().await?;
+            let records = tenant.read().await?;
             let plan = Plan::new(app, tenant, context, &records).await?;
             let (command, applied, unrouted_keys) = Planner::run(plan, document, options).await?;
             if command.steps.is_empty() {
@@ -139,7 +139,7 @@ async fn rehearse(
     if options.dry_run {
         proposal.authorization = Principal::Operator.into();
     }
-    let records = tenant.shard().read().await?;
+    let records = tenant.read().await?;
     let run = move || -> Result<(), RequestError> {
         match state_machine::outcome_without_effect(&records, &proposal)?
             .map(|outcome| outcome.result)

@@ -59,7 +59,7 @@ async fn permissions(call: Call, _: Empty) -> Result<Data<PermissionList>, Error
         .into_iter()
         .map(|one| DefinedPermission { roles: None, ..DefinedPermission::from(one) });
     let mut permissions: Vec<_> = predefined.collect();
-    let records = tenant.shard().read().await?;
+    let records = tenant.read().await?;
     for definition in known.defined {
         let managed_by = tenant
             .view(&records)

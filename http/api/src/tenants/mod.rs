@@ -2,10 +2,12 @@
 //! tenant's own servers and administrators.
 
 mod current;
+mod export;
+mod lifecycle;
+mod resource;
 mod texts;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use garde::Validate;
 use http::header::{CACHE_CONTROL, IF_MATCH, VARY};
@@ -13,21 +15,18 @@ use http::{HeaderValue, StatusCode};
 use janua_actors::error::RequestError;
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
-use janua_base::ids::{TenantId, TenantNumber};
-use janua_base::space::SpaceState;
-use janua_base::timestamp::Timestamp;
+use janua_base::ids::{ShardId, TenantId, TenantNumber};
 use janua_http::browser::cors;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
-use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
+use janua_http::endpoint::{Access, Endpoint, Limit, get, patch, post};
 use janua_http::error::{Code, Error};
 use janua_http::limits::visitors::CountedFor;
 use janua_http::openapi::Tag;
 use janua_http::request::input::{Empty, Json, Schemas};
 use janua_http::request::json;
-use janua_http::response::output::{self, Created, Data, Done, Raw, Tagged};
+use janua_http::response::output::{self, Created, Data, Raw, Tagged};
 use janua_http::response::pagination::{Filtered, ListId, PageInfo};
-use janua_http::response::serialize;
 use janua_http::types::fields::{self, FieldValue, RequiredName, Slug, string};
 use janua_identity::tenants::{
     ListedTenant, LostTenantInfo, NewTenant, TenantChanges, TenantConfiguration, TenantFilter,
@@ -41,6 +40,7 @@ use utoipa::ToSchema;
 use utoipa::openapi::{ArrayBuilder, ObjectBuilder, RefOr, Schema};
 
 pub use self::current::capability as current_capability;
+use self::resource::Tenant;
 use super::tenant_settings;
 
 /// OpenAPI tag of the public keys.
@@ -52,7 +52,9 @@ const TAG: Tag = Tag {
 
 /// The endpoints for tenants.
 pub fn capability() -> Capability {
-    Capability::new(endpoints()).with_tag(TAG).with_path_example("tenantId", "default")
+    let endpoints =
+        endpoints().into_iter().chain(lifecycle::endpoints()).chain([export::endpoint()]);
+    Capability::new(endpoints.collect()).with_tag(TAG).with_path_example("tenantId", "default")
 }
 
 fn endpoints() -> Vec<Endpoint> {
@@ -64,7 +66,7 @@ fn endpoints() -> Vec<Endpoint> {
         get("/tenants/{tenantId}/.well-known/jwks.json", Access::Service, Limit::Api, jwks_of)
             .describes("Get the public keys of a tenant's access tokens (RFC 7517)")
             .sends(StatusCode::OK, "application/json", key_set)
-            .errors(&[Code::ResourceNotFound]),
+            .errors(&[Code::ResourceNotFound, Code::TenantSuspended]),
         get("/admin/tenants", Access::OperatorOr(Role::Viewer), Limit::Api, list)
             .describes("List or search the tenants; an administrator sees those of the own roles"),
         post("/admin/tenants", Access::Operator, Limit::Api, create)
@@ -76,9 +78,6 @@ fn endpoints() -> Vec<Endpoint> {
         patch("/admin/tenants/{tenantId}", Access::Operator, Limit::Api, configure)
             .describes("Update a tenant's name and storage quota, and its settings with a JSON merge patch")
             .errors(&[Code::ResourceNotFound, Code::PreconditionFailed, Code::ManagedResource]),
-        delete("/admin/tenants/{tenantId}", Access::Operator, Limit::Api, remove)
-            .describes("Delete a tenant with all its data")
-            .errors(&[Code::ResourceNotFound]),
         post(
             "/admin/tenants/{tenantId}/signing-keys/rotate",
             Access::Operator,
@@ -105,28 +104,43 @@ async fn jwks(call: Call, _: Empty) -> Result<Raw, Error> {
 }
 
 async fn jwks_of(call: Call, _: Empty) -> Result<Raw, Error> {
-    let Raw(mut response) = published(&addressed(&call).await?).await?;
+    let tenant = addressed(&call).await?;
+    tenant.require_active().await?;
+    let Raw(mut response) = published(&tenant).await?;
     // Token verifiers also run in browsers, and the keys are the same for every caller.
     cors::allow_all_origins(response.headers_mut());
     Ok(Raw(response))
 }
 
 async fn show(call: Call, _: Empty) -> Result<Tagged<Tenant>, Error> {
-    let tenant: Tenant = match lost(&call).await? {
-        Some(lost) => ListedTenant::Lost(lost).into(),
-        None => TenantConfiguration::of(&addressed(&call).await?).info().await?.into(),
+    let tenant = match lost(&call).await? {
+        Some(lost) => Tenant::with_load(ListedTenant::Lost(lost), &BTreeMap::new()),
+        None => described(&addressed(&call).await?).await?,
     };
     Ok(Tagged(tenant.etag.clone(), tenant))
+}
+
+/// Returns a tenant as the operator sees it: with its load, and the progress of its move.
+async fn described(tenant: &TenantRef) -> Result<Tenant, Error> {
+    let info = TenantConfiguration::of(tenant).info().await?;
+    let moved_bytes = info.moving_to.map(|_| tenant.node().moved_bytes(tenant.number()));
+    let mut described =
+        Tenant::with_load(ListedTenant::Active(Box::new(info)), &tenant.node().loads().await);
+    described.moved_bytes = moved_bytes;
+    Ok(described)
 }
 
 async fn list(
     call: Call,
     Filtered(query, page): Filtered<TenantQuery>,
 ) -> Result<Data<TenantList>, Error> {
-    let list = ListId::new(&call, "tenants", &query.search);
-    let filter = TenantFilter { search: query.search, only: granted(&call) };
-    let found = Tenants::of(call.app.runtime()?).list(filter, &list.request(page)?).await?;
-    let (tenants, page) = list.split(found);
+    let (runtime, list) =
+        (call.app.runtime()?, ListId::new(&call, "tenants", &(&query.search, query.order)));
+    let loads = runtime.node().loads().await;
+    let by_load = (query.order == TenantOrder::Load).then(|| loads.clone());
+    let filter = TenantFilter { search: query.search, only: granted(&call), by_load };
+    let (listed, page) = list.split(Tenants::of(runtime).list(filter, &list.request(page)?).await?);
+    let tenants = listed.into_iter().map(|tenant| Tenant::with_load(tenant, &loads)).collect();
     Ok(Data(TenantList { tenants, page }))
 }
 
@@ -150,6 +164,7 @@ async fn create(
         slug,
         settings: Value::Object(settings),
         storage_quota,
+        shard: body.shard.map(ShardId),
     };
     let made = Tenants::of(call.app.runtime()?).create(&call.context(), new).await?;
     let record = made.tenant;
@@ -162,15 +177,6 @@ async fn create(
         publishable_key: made.publishable_key.expose().into(),
         secret_key: made.secret_key.expose().into(),
     }))
-}
-
-async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
-    let tenants = Tenants::of(call.app.runtime()?);
-    match lost(&call).await? {
-        Some(lost) => tenants.delete_lost(&call.context(), lost).await?,
-        None => tenants.delete(&call.context(), &addressed(&call).await?).await?,
-    }
-    Ok(Done("Tenant deleted successfully"))
 }
 
 async fn configure(
@@ -258,6 +264,10 @@ pub struct CreateTenantRequest {
     #[garde(inner(range(max = MAX_QUOTA)))]
     #[schema(example = 1_073_741_824, maximum = 9007199254740991_u64)]
     storage_quota: Option<u64>,
+    /// The shard for its data; by default the one with the fewest tenants.
+    #[garde(skip)]
+    #[schema(example = 3, maximum = 65535)]
+    shard: Option<u16>,
     /// JSON merge patch (RFC 7396) of the deployment's settings.
     #[garde(skip)]
     #[schema(schema_with = tenant_settings::patch)]
@@ -303,105 +313,19 @@ pub struct TenantQuery {
     #[garde(length(chars, max = 200))]
     #[schema(max_length = 200, example = "acme")]
     search: Option<String>,
+    /// `load` lists the tenants with the most requests first; `id` by default.
+    #[garde(skip)]
+    #[schema(inline)]
+    order: TenantOrder,
 }
 
-/// A tenant with its settings.
-#[derive(Serialize, ToSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct Tenant {
-    /// Unique id of the tenant.
-    #[schema(example = "ten_01jhmz5ajs9p9tbgc0n4d5x9xq")]
-    id: String,
-    /// Display name of the tenant.
-    #[schema(example = "Acme")]
-    name: String,
-    /// Short name of the tenant, which requests can use in place of the id.
-    #[schema(example = "acme")]
-    slug: String,
-    #[schema(schema_with = tenant_settings::complete)]
-    settings: Settings,
-    /// `lost` if a recovery has found none of its data. Its requests then receive 503.
-    status: TenantStatus,
-    /// Time at which the tenant was created; for a lost one, the time of the recovery.
-    #[serde(serialize_with = "serialize::as_text")]
-    #[schema(value_type = String, format = DateTime)]
-    created_at: Timestamp,
-    /// Number of its users.
-    #[schema(example = 1250)]
-    users: u32,
-    /// Size of its records and events in bytes.
-    #[schema(example = 5_242_880)]
-    storage_used: u64,
-    /// The `storageUsed` from which changes are rejected; `null` for none.
-    #[schema(example = 1_073_741_824)]
-    storage_quota: Option<u64>,
-    /// State of the quota: `normal` below it, `low` up to twice its size, and `full` beyond that.
-    #[schema(example = "normal")]
-    storage_state: &'static str,
-    /// The shard that contains its data.
-    #[schema(example = 1)]
-    shard: u16,
-    /// Version of name and settings, as in the header `ETag`. With it as `If-Match`, an update overwrites no other one.
-    #[schema(example = "\"2.7\"")]
-    etag: String,
-    /// The sources of the documents that manage settings.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    #[schema(example = json!({ "settings.login.mfa": "git" }))]
-    managed_by: BTreeMap<String, String>,
-}
-
-/// Status of a tenant.
-#[derive(Serialize, ToSchema)]
+/// Order of the list of tenants.
+#[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
-pub enum TenantStatus {
-    /// The tenant serves requests.
-    Active,
-    /// Only its id, slug and name remain.
-    Lost,
-}
-
-impl From<ListedTenant> for Tenant {
-    fn from(listed: ListedTenant) -> Self {
-        let LostTenantInfo { entry, since, shard, settings } = match listed {
-            ListedTenant::Active(info) => return (*info).into(),
-            ListedTenant::Lost(lost) => lost,
-        };
-        Self {
-            etag: format!("\"{}.lost\"", entry.number),
-            id: entry.id.to_string(),
-            name: entry.name,
-            slug: entry.slug,
-            settings: *settings,
-            status: TenantStatus::Lost,
-            created_at: since,
-            users: 0,
-            storage_used: 0,
-            storage_quota: None,
-            storage_state: SpaceState::Normal.name(),
-            shard: shard.0,
-            managed_by: BTreeMap::new(),
-        }
-    }
-}
-
-impl From<TenantInfo> for Tenant {
-    fn from(info: TenantInfo) -> Self {
-        Self {
-            etag: info.etag(),
-            id: info.tenant.id.to_string(),
-            name: info.tenant.name,
-            slug: info.tenant.slug,
-            settings: Arc::unwrap_or_clone(info.settings),
-            status: TenantStatus::Active,
-            created_at: info.tenant.created,
-            users: info.users,
-            storage_used: info.storage.used,
-            storage_quota: info.storage.quota,
-            storage_state: info.storage.state().name(),
-            shard: info.shard.0,
-            managed_by: info.managed_by,
-        }
-    }
+pub enum TenantOrder {
+    #[default]
+    Id,
+    Load,
 }
 
 /// A newly created tenant with its first API keys.

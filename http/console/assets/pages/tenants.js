@@ -1,4 +1,4 @@
-/** Tenants: search, create, open and delete. */
+/** Tenants: search, create, open, suspend, move and delete. */
 
 import {
   actionButton,
@@ -10,6 +10,7 @@ import {
   rowActions,
   SearchFilter,
   Secret,
+  SelectFilter,
   spaceTag,
   status,
   subject,
@@ -39,11 +40,17 @@ const COLUMNS = [
       subject({ name, detail: slug, href: status === 'lost' ? undefined : tenantLink(id) }),
   },
   { label: t('ID'), cell: ({ id }) => html`<${Id} value=${id} />` },
+  { label: t('Status'), cell: tenantStatus },
   { label: t('Users'), cell: (tenant) => formatNumber(tenant.users) },
-  { label: t('Storage'), cell: (tenant) => (tenant.status === 'lost' ? status('bad', t('Lost')) : storage(tenant)) },
-  { label: t('Shard'), cell: (tenant) => tenant.shard },
-  { label: t('Created'), cell: (tenant) => time(tenant.createdAt) },
+  { label: t('Requests per second'), cell: (tenant) => formatNumber(tenant.requestsPerSecond ?? 0) },
+  { label: t('Storage'), cell: storage },
+  { label: t('Shard'), cell: ({ shard, movingTo }) => (movingTo == null ? shard : `${shard} → ${movingTo}`) },
   { label: t('Actions'), isActions: true, cell: tenantActions },
+];
+
+const ORDERS = [
+  { value: '', label: t('By ID') },
+  { value: 'load', label: t('Busiest first') },
 ];
 
 const createTenant = action({
@@ -62,12 +69,16 @@ const createTenant = action({
 });
 
 /** @param {PageProps} props */
-export function Tenants({ params: { search, cursor } }) {
-  const query = useQuery(request('GET /admin/tenants', { query: { search, cursor, limit: PAGE_SIZE } }));
+export function Tenants({ params: { search, cursor, order } }) {
+  const sorted = order === 'load' ? order : undefined;
+  const query = useQuery(request('GET /admin/tenants', { query: { search, order: sorted, cursor, limit: PAGE_SIZE } }));
   const lead = t('Each tenant has its own users, keys and settings.');
   return html`
     <${Page} title=${t('Tenants')} lead=${lead} actions=${actionButton(createTenant, 'primary')}>
-      <div class="filters"><${SearchFilter} label=${t('Search tenants')} /></div>
+      <div class="filters">
+        <${SearchFilter} label=${t('Search tenants')} />
+        <${SelectFilter} name="order" label=${t('Order')} choices=${ORDERS} />
+      </div>
       <${Card}>
         ${table({
           query,
@@ -81,6 +92,13 @@ export function Tenants({ params: { search, cursor } }) {
 }
 
 /** @param {ListedTenant} tenant */
+function tenantStatus(tenant) {
+  if (tenant.status === 'lost') return status('bad', t('Lost'));
+  if (tenant.purgeAt) return html`${status('bad', t('To be erased'))} ${time(tenant.purgeAt)}`;
+  return tenant.status === 'suspended' ? status('warn', t('Suspended')) : status('good', t('Active'));
+}
+
+/** @param {ListedTenant} tenant */
 function storage({ storageUsed, storageQuota, storageState }) {
   const text = formatBytes(storageUsed) + (storageQuota == null ? '' : ` / ${formatBytes(storageQuota)}`);
   return html`<span class="amount">${text}</span> ${spaceTag(storageState)}`;
@@ -88,7 +106,7 @@ function storage({ storageUsed, storageQuota, storageState }) {
 
 /** @param {ListedTenant} tenant */
 function tenantActions(tenant) {
-  const { id: tenantId, name, users } = tenant;
+  const { id: tenantId, name } = tenant;
   const isLost = tenant.status === 'lost';
   return rowActions(
     !isLost &&
@@ -111,24 +129,65 @@ function tenantActions(tenant) {
         fields: [{ name: 'storageQuota', label: t('Storage quota in bytes'), type: 'number' }],
         success: t('Saved {name}.', { name }),
       }),
-    action({
-      operation: 'DELETE /admin/tenants/{tenantId}',
-      path: { tenantId },
-      role: 'operator',
-      label: t('Delete'),
-      title: t('Delete tenant'),
-      isDestructive: true,
-      obstacle: tenantId === 'default' && !isLost ? t('The default tenant cannot be deleted.') : undefined,
-      description: isLost
-        ? t('A recovery found no data of this tenant. Deleting it frees its ID and its slug.')
-        : plural(
-            users,
-            'Erases {count} user, and all organizations, keys and events for good.',
-            'Erases {count} users, and all organizations, keys and events for good.',
-          ),
-      confirmation: name,
-      success: t('Deleted {name}.', { name }),
-      next: tenantId === route.value.tenant ? () => tenantLink('default', 'tenants') : undefined,
-    }),
+    !isLost &&
+      action({
+        operation: 'POST /admin/tenants/{tenantId}/move',
+        path: { tenantId },
+        role: 'operator',
+        label: t('Move'),
+        title: t('Move {name} to another shard', { name }),
+        description: t('The tenant serves during the move. To cancel a move, enter the present shard.'),
+        fields: [{ name: 'shard', label: t('Shard'), type: 'number', isRequired: true }],
+        success: t('Saved {name}.', { name }),
+      }),
+    tenant.status === 'active' &&
+      action({
+        operation: 'POST /admin/tenants/{tenantId}/suspend',
+        path: { tenantId },
+        role: 'operator',
+        label: t('Suspend'),
+        isDestructive: true,
+        description: t('Nobody can sign in to {name}, and it sends no webhooks or emails.', { name }),
+        success: t('Saved {name}.', { name }),
+      }),
+    tenant.status === 'suspended' &&
+      action({
+        operation: 'POST /admin/tenants/{tenantId}/reactivate',
+        path: { tenantId },
+        role: 'operator',
+        label: t('Reactivate'),
+        description: t('The sessions and keys of {name} work again, and it will not be erased.', { name }),
+        success: t('Saved {name}.', { name }),
+      }),
+    deleteTenant(tenant),
   );
+}
+
+/**
+ * Deletes a tenant with a waiting time, or erases one that is deleted or lost.
+ * @param {ListedTenant} tenant
+ */
+function deleteTenant({ id: tenantId, name, users, status, purgeAt }) {
+  const erasure = plural(
+    users,
+    'Erases {count} user, and all organizations, keys and events for good.',
+    'Erases {count} users, and all organizations, keys and events for good.',
+  );
+  const deletion = t('Suspends the tenant, and erases it after a waiting time. Until then, you can reactivate it.');
+  const loss = t('A recovery found no data of this tenant. Deleting it frees its ID and its slug.');
+  const isErased = Boolean(purgeAt) || status === 'lost';
+  return action({
+    operation: 'DELETE /admin/tenants/{tenantId}',
+    path: { tenantId },
+    query: { purge: isErased },
+    role: 'operator',
+    label: purgeAt ? t('Erase now') : t('Delete'),
+    title: t('Delete tenant'),
+    isDestructive: true,
+    obstacle: tenantId === 'default' && !isErased ? t('The default tenant cannot be deleted.') : undefined,
+    description: status === 'lost' ? loss : isErased ? erasure : deletion,
+    confirmation: name,
+    success: t('Deleted {name}.', { name }),
+    next: isErased && tenantId === route.value.tenant ? () => tenantLink('default', 'tenants') : undefined,
+  });
 }

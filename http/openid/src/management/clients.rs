@@ -109,7 +109,7 @@ async fn list(
             .clients(query.search.as_deref().unwrap_or_default(), &list.request(page)?)
             .await?,
     );
-    let records = call.tenant()?.shard().read().await?;
+    let records = call.tenant()?.read().await?;
     for one in &mut clients {
         one.managed_by = call.tenant()?.view(&records).managed_by(SECTION, &one.id)?;
     }

@@ -226,7 +226,7 @@ async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Resource
     let list = ListId::new(&call, "resourceServers", &());
     let found = provider(&call)?.resource_servers(&list.request(page)?).await?;
     let (mut resource_servers, page) = list.split::<_, ResourceServer>(found);
-    let records = call.tenant()?.shard().read().await?;
+    let records = call.tenant()?.read().await?;
     for one in &mut resource_servers {
         one.managed_by = call.tenant()?.view(&records).managed_by(SECTION, &one.id)?;
     }

@@ -137,7 +137,7 @@ async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<TrustedI
     let list = ListId::new(&call, "trustedIssuers", &());
     let found = provider(&call)?.trusted_issuers(&list.request(page)?).await?;
     let (mut trusted_issuers, page) = list.split::<_, TrustedIssuer>(found);
-    let records = call.tenant()?.shard().read().await?;
+    let records = call.tenant()?.read().await?;
     for one in &mut trusted_issuers {
         one.managed_by = call.tenant()?.view(&records).managed_by(SECTION, &one.id)?;
     }

@@ -23,16 +23,22 @@ pub fn verdict(status: &Value, now: Timestamp) -> String {
         let label = if warning.starts_with("error: ") { "" } else { "warning: " };
         text.push_str(&format!("{label}{warning}\n"));
     }
-    text.extend(list(&status["nodes"]).iter().filter_map(|node| next_step(node, &status["repairAfter"])));
+    text.extend(
+        list(&status["nodes"]).iter().filter_map(|node| next_step(node, &status["repairAfter"])),
+    );
     text
 }
 
 fn next_step(node: &Value, repair_after: &Value) -> Option<String> {
     let name = node["name"].as_str()?;
     if node["state"] == "draining" {
-        return Some(format!("{name} leaves once its replicas have moved. `janua cluster remove {name} --cancel` keeps it.\n"));
+        return Some(format!(
+            "{name} leaves once its replicas have moved. `janua cluster remove {name} --cancel` keeps it.\n"
+        ));
     }
-    let repair = repair_after.as_u64().map(|seconds| format!(" After {seconds} s, spare nodes receive its replicas."));
+    let repair = repair_after
+        .as_u64()
+        .map(|seconds| format!(" After {seconds} s, spare nodes receive its replicas."));
     let repair = repair.unwrap_or_default();
     (node["reachable"] == false)
         .then(|| format!("Start {name} again, or run `janua cluster remove {name}` if it is lost for good.{repair}\n"))
@@ -81,8 +87,7 @@ mod tests {
             "nodes": [{ "name": "node-1", "reachable": true },
                 { "name": "node-3", "reachable": false, "lastSeenAt": "1970-01-01T00:00:10Z" }],
         });
-        let expected =
-            "degraded: node-3 unreachable for 70 s; tolerates 0 failures\nwarning: a problem\n\
+        let expected = "degraded: node-3 unreachable for 70 s; tolerates 0 failures\nwarning: a problem\n\
             Start node-3 again, or run `janua cluster remove node-3` if it is lost for good.\n";
         assert_eq!(verdict(&status, Timestamp::from_unix_ms(80_000)), expected);
     }

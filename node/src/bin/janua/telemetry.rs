@@ -54,6 +54,10 @@ const COUNTERS: &[(&str, &str)] = &[
     ),
     ("janua_storage_compactions_total", "Rewrites of the state without its deleted data"),
     ("janua_storage_damage_total", "Damage that was found in the state or the log"),
+    (
+        "janua_shard_requests_total",
+        "Requests that this node has answered for the tenants of a shard",
+    ),
     ("janua_replicas_rebuilt_total", "Bad replicas that were deleted, to be sent again"),
     (
         "janua_storage_poisoned_total",

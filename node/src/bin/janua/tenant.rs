@@ -1,20 +1,26 @@
 //! `janua tenant …`: the tenants of a running cluster.
 
 use std::num::NonZeroUsize;
+use std::time::Duration;
 
 use clap::{ArgGroup, Args, Subcommand};
 use janua_base::ids::TenantId;
 use reqwest::Method;
 use serde_json::{Value, json};
+use tokio::time::{Instant, sleep};
 
 use crate::change::{Change, merge_patch};
-use crate::failure::Failure;
+use crate::failure::{Failure, failed};
 use crate::offline::block_on;
-use crate::output::print_result;
-use crate::remote::{Remote, tenant_name};
+use crate::output::{print_error, print_result};
+use crate::remote::{OperatorClient, Remote, tenant_name};
 use crate::table::{self, Column, text};
 
 const PATH: &str = "/admin/tenants";
+
+/// Interval at which a move is checked, and that between two lines about its progress.
+const POLL: Duration = Duration::from_millis(200);
+const PROGRESS: Duration = Duration::from_secs(2);
 
 const COLUMNS: &[Column] = &[
     ("SLUG", |tenant| text(&tenant["slug"])),
@@ -25,6 +31,8 @@ const COLUMNS: &[Column] = &[
     ("QUOTA", |tenant| text(&tenant["storageQuota"])),
     ("STORAGE", |tenant| text(&tenant["storageState"])),
     ("SHARD", |tenant| text(&tenant["shard"])),
+    ("REQUESTS/S", |tenant| text(&tenant["requestsPerSecond"])),
+    ("WRITES/S", |tenant| text(&tenant["writesPerSecond"])),
     ("CREATED", |tenant| text(&tenant["createdAt"])),
     ("NAME", |tenant| text(&tenant["name"])),
 ];
@@ -54,6 +62,9 @@ pub enum TenantCommand {
         /// Maximum size of the tenant's data [default: tenancy.default_storage_quota]
         #[arg(long, value_name = "BYTES")]
         storage_quota: Option<u64>,
+        /// Shard for the tenant's data [default: the one with the fewest tenants]
+        #[arg(long, value_name = "NUMBER")]
+        shard: Option<u16>,
         #[command(flatten)]
         options: Options,
     },
@@ -63,6 +74,9 @@ pub enum TenantCommand {
         /// Part of the name, slug or id
         #[arg(long, value_name = "TEXT")]
         search: Option<String>,
+        /// `load` lists the tenants with the most requests first
+        #[arg(long, value_parser = ["id", "load"], default_value = "id")]
+        order: String,
         /// Maximum number of tenants [default: all]
         #[arg(long, value_name = "NUMBER")]
         limit: Option<NonZeroUsize>,
@@ -95,6 +109,43 @@ pub enum TenantCommand {
         #[command(flatten)]
         options: Options,
     },
+    /// Reject all requests of a tenant, and pause its webhooks and mail; `reactivate` reverses it
+    #[command(after_help = "Example:\n  janua tenant suspend acme")]
+    Suspend(Named),
+    /// End the suspension of a tenant, or cancel its deletion
+    #[command(after_help = "Example:\n  janua tenant reactivate acme")]
+    Reactivate(Named),
+    /// Suspend a tenant, and erase it after tenancy.keep_deleted
+    #[command(after_help = "Example:\n  janua tenant delete acme")]
+    Delete {
+        /// Erase it at once; only a backup can bring it back
+        #[arg(long)]
+        purge: bool,
+        #[command(flatten)]
+        named: Named,
+    },
+    /// Move a tenant to another shard while it serves, and wait for the end
+    #[command(after_help = "Example:\n  janua tenant move acme --shard 3")]
+    Move {
+        /// The target; the present shard cancels a move
+        #[arg(long, value_name = "NUMBER")]
+        shard: u16,
+        /// Return at once; the move continues in the background
+        #[arg(long)]
+        no_wait: bool,
+        #[command(flatten)]
+        named: Named,
+    },
+}
+
+/// The tenant of a command.
+#[derive(Debug, Args)]
+pub struct Named {
+    /// The tenant's slug or id
+    #[arg(value_parser = tenant_name)]
+    tenant: TenantId,
+    #[command(flatten)]
+    options: Options,
 }
 
 /// Node and output of a command.
@@ -113,18 +164,24 @@ pub fn run(command: &TenantCommand) -> Result<(), Failure> {
     let (TenantCommand::Create { options, .. }
     | TenantCommand::List { options, .. }
     | TenantCommand::Get { options, .. }
-    | TenantCommand::Set { options, .. }) = command;
+    | TenantCommand::Set { options, .. }
+    | TenantCommand::Suspend(Named { options, .. })
+    | TenantCommand::Reactivate(Named { options, .. })
+    | TenantCommand::Delete { named: Named { options, .. }, .. }
+    | TenantCommand::Move { named: Named { options, .. }, .. }) = command;
     let node = options.remote.node()?;
     let (object, text) = block_on(async {
         Ok(match command {
-            TenantCommand::Create { slug, name, storage_quota, .. } => {
-                let body = json!({ "slug": slug, "name": name, "storageQuota": storage_quota });
+            TenantCommand::Create { slug, name, storage_quota, shard, .. } => {
+                let body = json!({ "slug": slug, "name": name, "storageQuota": storage_quota, "shard": shard });
                 let created = node.data(node.request(Method::POST, PATH).json(&body)).await?;
                 let text = describe_created(&created);
                 (created, text)
             }
-            TenantCommand::List { search, limit, .. } => {
-                let tenants = node.list(PATH, &[("search", search.as_deref())], *limit).await?;
+            TenantCommand::List { search, order, limit, .. } => {
+                let tenants = node
+                    .list(PATH, &[("search", search.as_deref()), ("order", Some(order))], *limit)
+                    .await?;
                 table::of_list("tenants", &tenants, COLUMNS, "No tenant matches.")
             }
             TenantCommand::Get { tenant, .. } => {
@@ -142,9 +199,86 @@ pub fn run(command: &TenantCommand) -> Result<(), Failure> {
                 let text = describe_updated(&updated, &changes);
                 (updated, text)
             }
+            TenantCommand::Suspend(Named { tenant, .. }) => {
+                let suspended =
+                    node.call(Method::POST, &format!("{PATH}/{tenant}/suspend"), None).await?;
+                (
+                    suspended,
+                    format!(
+                        "Suspended {tenant}. `janua tenant reactivate {tenant}` reverses it.\n"
+                    ),
+                )
+            }
+            TenantCommand::Reactivate(Named { tenant, .. }) => {
+                let active =
+                    node.call(Method::POST, &format!("{PATH}/{tenant}/reactivate"), None).await?;
+                (active, format!("Reactivated {tenant}.\n"))
+            }
+            TenantCommand::Delete { purge, named } => delete(&node, &named.tenant, *purge).await?,
+            TenantCommand::Move { shard, no_wait, named } => {
+                start_move(&node, &named.tenant, *shard, !no_wait).await?
+            }
         })
     })?;
     print_result(options.json, &object, &text)
+}
+
+async fn delete(
+    node: &OperatorClient,
+    tenant: &TenantId,
+    purge: bool,
+) -> Result<(Value, String), Failure> {
+    let path = format!("{PATH}/{tenant}");
+    let is_erased = purge || node.call(Method::GET, &path, None).await?["status"] == "lost";
+    let response = node.call(Method::DELETE, &format!("{path}?purge={purge}"), None).await?;
+    if is_erased {
+        return Ok((response, format!("Erased {tenant}.\n")));
+    }
+    let deleted = node.call(Method::GET, &path, None).await?;
+    let time = text(&deleted["purgeAt"]);
+    Ok((
+        deleted,
+        format!(
+            "Deleted {tenant}. Until {time}, `janua tenant reactivate {tenant}` brings it back.\n"
+        ),
+    ))
+}
+
+async fn start_move(
+    node: &OperatorClient,
+    tenant: &TenantId,
+    shard: u16,
+    waits: bool,
+) -> Result<(Value, String), Failure> {
+    let (path, mut shown) = (format!("{PATH}/{tenant}"), Instant::now());
+    let mut present =
+        node.call(Method::POST, &format!("{path}/move"), Some(json!({ "shard": shard }))).await?;
+    while waits && present["movingTo"] == shard {
+        if shown.elapsed() >= PROGRESS {
+            shown = Instant::now();
+            print_error(&match present["movedBytes"].as_u64().unwrap_or_default() {
+                0 => {
+                    format!("waiting for shard {shard}; if this lasts, see `janua cluster status`")
+                }
+                bytes => format!("{} KiB copied", bytes / 1024),
+            });
+        }
+        sleep(POLL).await;
+        present = node.data_with_retries(|| node.request(Method::GET, &path)).await?;
+    }
+    let sentence = if present["shard"] == shard {
+        format!("{tenant} is in shard {shard}.\n")
+    } else if waits {
+        return Err(failed(format!(
+            "the move was cancelled, and {tenant} is in shard {}",
+            present["shard"]
+        )));
+    } else {
+        format!(
+            "{tenant} moves to shard {shard}. `janua tenant get {tenant}` shows the progress.\n"
+        )
+    };
+    Ok((present, sentence))
 }
 
 fn describe_created(tenant: &Value) -> String {

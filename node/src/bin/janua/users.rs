@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::import::{self, Import};
 use crate::lookup;
 use crate::offline::block_on;
-use crate::output::print_result;
+use crate::output::{print, print_error, print_result};
 use crate::remote::Target;
 use crate::table::{self, Column, text};
 
@@ -58,6 +58,9 @@ pub enum UsersCommand {
     Impersonate(Impersonate),
     /// Import the export files of another identity server; repeat it to update or complete an import
     Import(Import),
+    /// Print all users with their password hashes and authenticator secrets, in the format of POST /users/import
+    #[command(after_help = "Example:\n  janua users export --tenant acme > users.ndjson")]
+    Export(Target),
 }
 
 /// `janua users list`
@@ -125,7 +128,29 @@ pub fn run(command: &UsersCommand) -> Result<(), Failure> {
         UsersCommand::PasswordLink(user) => user.print_password_link(),
         UsersCommand::Impersonate(request) => request.print(),
         UsersCommand::Import(import) => import::run(import),
+        UsersCommand::Export(target) => export(target),
     }
+}
+
+fn export(target: &Target) -> Result<(), Failure> {
+    let (node, path) = (target.node()?, format!("/admin/tenants/{}/users/export", target.tenant));
+    let (mut cursor, mut count) = (Value::Null, 0);
+    block_on(async {
+        loop {
+            let body = json!({ "cursor": cursor });
+            let page =
+                node.data_with_retries(|| node.request(Method::POST, &path).json(&body)).await?;
+            let users = page["users"].as_array().map_or(&[][..], Vec::as_slice);
+            print(&String::from_iter(users.iter().map(|user| user.to_string() + "\n")))?;
+            (cursor, count) = (page["nextCursor"].clone(), count + users.len());
+            if cursor.is_null() {
+                print_error(&format!(
+                    "Users exported: {count}. The output contains credentials; keep it secret."
+                ));
+                return Ok(());
+            }
+        }
+    })
 }
 
 impl List {

@@ -62,8 +62,29 @@ export class Tenants extends Resource {
     return this.request('PATCH /admin/tenants/{tenantId}', { path: { tenantId }, body: changes }, options);
   }
 
-  delete(tenantId: string, options?: CallOptions) {
-    return this.request('DELETE /admin/tenants/{tenantId}', { path: { tenantId } }, options);
+  /** Suspends a tenant, and erases it after a waiting time. `purge` erases it at once. */
+  delete(tenantId: string, query: Query<'DELETE /admin/tenants/{tenantId}'> = {}, options?: CallOptions) {
+    return this.request('DELETE /admin/tenants/{tenantId}', { path: { tenantId }, query }, options);
+  }
+
+  /** Rejects all requests of a tenant, and pauses its webhooks and mail. */
+  suspend(tenantId: string, options?: CallOptions) {
+    return this.request('POST /admin/tenants/{tenantId}/suspend', { path: { tenantId }, body: {} }, options);
+  }
+
+  /** Ends the suspension of a tenant, or cancels its deletion. */
+  reactivate(tenantId: string, options?: CallOptions) {
+    return this.request('POST /admin/tenants/{tenantId}/reactivate', { path: { tenantId }, body: {} }, options);
+  }
+
+  /** Starts to move a tenant to another shard. Its present shard cancels a move. */
+  move(tenantId: string, target: Body<'POST /admin/tenants/{tenantId}/move'>, options?: CallOptions) {
+    return this.request('POST /admin/tenants/{tenantId}/move', { path: { tenantId }, body: target }, options);
+  }
+
+  /** Returns a page of users with their credentials, in the format of an import. */
+  exportUsers(tenantId: string, page: Body<'POST /admin/tenants/{tenantId}/users/export'> = {}, options?: CallOptions) {
+    return this.request('POST /admin/tenants/{tenantId}/users/export', { path: { tenantId }, body: page }, options);
   }
 
   rotateSigningKey(tenantId: string, options?: CallOptions) {
@@ -101,8 +122,13 @@ export class Cluster extends Resource {
     return this.request('PATCH /admin/cluster', { body: changes }, options);
   }
 
-  removeNode(id: number, options?: CallOptions) {
-    return this.request('DELETE /admin/cluster/nodes/{id}', { path: { id } }, options);
+  removeNode(id: number, query: Query<'DELETE /admin/cluster/nodes/{id}'> = {}, options?: CallOptions) {
+    return this.request('DELETE /admin/cluster/nodes/{id}', { path: { id }, query }, options);
+  }
+
+  /** Keeps a node whose removal has not finished. */
+  cancelRemoval(id: number, options?: CallOptions) {
+    return this.request('DELETE /admin/cluster/nodes/{id}/removal', { path: { id } }, options);
   }
 
   /** Moves the leadership of all shards to their preferred nodes. */

@@ -192,9 +192,8 @@ impl Inner {
 
     /// Returns the entry with which a recovered shard continues.
     fn first_entry(&self, shard: ShardId) -> Result<Payload, Unavailable> {
-        let count = self.shards.iter().count() as u16;
         let command = read_registry(&self.shards, |registry| {
-            EncodedCommand::new(&BeginReset::new(Cause::Recovered, registry, shard, count)?)
+            EncodedCommand::new(&BeginReset::new(Cause::Recovered, registry, shard)?)
         });
         replication::encode(&self.proposal(command.map_err(unavailable)?))
     }

@@ -248,8 +248,7 @@ impl Inner {
                 let time = Some(state.time).filter(|time| *time > Timestamp::default());
                 Some(BestReplica { node: cluster.name_of(*node), last: state.last()?, time })
             });
-            let tenants =
-                registered.iter().filter(|tenant| tenant.number.shard(cluster.shards) == shard);
+            let tenants = registered.iter().filter(|tenant| tenant.shard == shard);
             let named = tenants.clone().take(MAX_TENANTS / usize::from(cluster.shards));
             let (tenants, tenant_count) =
                 (named.map(|tenant| tenant.slug.clone()).collect(), tenants.count());

@@ -354,7 +354,7 @@ impl Inner {
         let led = led_shards(reports);
         let records = self.shards.shard(ShardId(0)).follow();
         let records = records.map_err(|unavailable| StorageError::Io(unavailable.to_string()))?;
-        let tenants = View::new(&records, TenantNumber::CLUSTER).tenant_numbers()?;
+        let registry = View::new(&records, TenantNumber::CLUSTER);
         let count = self.shards.iter().count() as u16;
         let caught_up = |id: ShardId| {
             let working = reports.iter().filter(|(_, report)| report.stopped.is_none());
@@ -363,14 +363,16 @@ impl Inner {
                 .map(|(node, _)| *node)
                 .collect()
         };
-        let shards = (0..count).map(ShardId).map(|id| ShardStatus {
-            id,
-            leader: leader_of(&led, id),
-            serves: reports.values().any(|report| report.serves.contains(&id)),
-            caught_up: caught_up(id),
-            tenants: tenants.iter().filter(|number| number.shard(count) == id).count(),
+        let shards = (0..count).map(ShardId).map(|id| {
+            Ok(ShardStatus {
+                id,
+                leader: leader_of(&led, id),
+                serves: reports.values().any(|report| report.serves.contains(&id)),
+                caught_up: caught_up(id),
+                tenants: registry.tenant_count_of(id)? as usize,
+            })
         });
-        Ok(shards.collect())
+        shards.collect()
     }
 }
 

@@ -9,6 +9,7 @@ mod deliveries;
 mod disks;
 mod events;
 mod founding;
+pub mod moves;
 mod placement;
 pub mod recovery;
 mod settings;

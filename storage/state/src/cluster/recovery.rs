@@ -12,12 +12,15 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::events::{RECOVERED, event};
-use super::tenant_registry::{IncompleteTenant, LastTenantNumber, SlugOwner, TenantRegistryEntry};
-use super::{Cluster, Node, NodeState, last_node_number, nodes, remove_node};
+use super::tenant_registry::{
+    IncompleteTenant, LastTenantNumber, Location, SlugOwner, TenantRegistryEntry,
+};
+use super::{Cluster, Node, NodeState, last_node_number, moves, nodes, remove_node};
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::Detail;
 use crate::frame::record::{Bound, Record};
+use crate::frame::residence::ResidenceState;
 use crate::frame::view::View;
 use crate::identity::tenants::{Cause, LostTenant, PendingReset};
 
@@ -55,6 +58,8 @@ pub struct BeginReset {
     cause: Cause,
     /// Tenants that the registry lists for the shard. Those that the shard lacks are lost.
     registered: Vec<TenantNumber>,
+    /// Tenants that have moved to other shards, with their generations.
+    elsewhere: Vec<(TenantNumber, u32)>,
 }
 
 /// Removes the lost nodes of a recovery, and starts the rebuild of the registry.
@@ -83,17 +88,19 @@ pub fn is_removed(records: &dyn Records, node: u64) -> Result<bool, StorageError
 }
 
 impl BeginReset {
-    /// Creates the command for one of `shards` shards, from the records of shard 0.
-    pub fn new(
-        cause: Cause,
-        registry: &dyn Records,
-        shard: ShardId,
-        shards: u16,
-    ) -> Result<Self, StorageError> {
-        let mut registered = View::new(registry, TenantNumber::CLUSTER).tenant_numbers()?;
+    /// Creates the command for a shard, from the records of shard 0.
+    pub fn new(cause: Cause, registry: &dyn Records, shard: ShardId) -> Result<Self, StorageError> {
+        let registry = View::new(registry, TenantNumber::CLUSTER);
+        let mut entries = registry.list::<TenantRegistryEntry>(())?;
         // A backup reads its shards at different times, so a restore finds incomplete tenants and no lost ones.
-        registered.retain(|number| cause == Cause::Recovered && number.shard(shards) == shard);
-        Ok(Self { cause, registered })
+        entries.retain(|entry| cause == Cause::Recovered && entry.shard == shard);
+        let elsewhere =
+            registry.list::<Location>(())?.into_iter().filter(|location| location.shard != shard);
+        Ok(Self {
+            cause,
+            registered: entries.iter().map(|entry| entry.number).collect(),
+            elsewhere: elsewhere.map(|location| (location.tenant, location.generation)).collect(),
+        })
     }
 }
 
@@ -102,8 +109,11 @@ impl Command for BeginReset {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        moves::settle_after_loss(context, &self.elsewhere)?;
         for number in self.registered {
-            if !context.has_tenant(number)? && !context.is_tenant_erased(number)? {
+            let residence = context.residence(number)?;
+            let has_left = matches!(residence.state, ResidenceState::HandedOver { .. });
+            if !has_left && !context.has_tenant(number)? && !context.is_tenant_erased(number)? {
                 context.put::<LostTenant>(number, &LostTenant { number, since: context.now })?;
             }
         }
@@ -157,7 +167,7 @@ impl Command for IndexTenant {
         }
         match context.get::<TenantRegistryEntry>(entry.id.as_str())? {
             Some(known) if known.number != entry.number => return Err(Rejection::SlugTaken.into()),
-            Some(_) => context.put::<TenantRegistryEntry>(entry.id.as_str(), &entry)?,
+            Some(known) => known.rename(context, &entry)?,
             None => {
                 entry.add(context)?;
                 context.put::<SlugOwner>(&entry.slug, &SlugOwner(entry.number))?;

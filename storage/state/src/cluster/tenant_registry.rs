@@ -5,7 +5,7 @@
 
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
-use janua_base::ids::{TenantId, TenantNumber};
+use janua_base::ids::{ShardId, TenantId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -14,6 +14,7 @@ use crate::cluster::backups::RECOVERY_KEY_SET;
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
+use crate::frame::effect::Effect;
 use crate::frame::event::PendingEvent;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
@@ -25,6 +26,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Reserve>(),
         CommandType::of::<Publish>(),
         CommandType::of::<Rename>(),
+        CommandType::of::<Locate>(),
         CommandType::of::<Unpublish>(),
         CommandType::of::<RemoveIncomplete>(),
         CommandType::of::<SetRecoveryKey>(),
@@ -36,6 +38,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<IncompleteTenant>(),
         RecordType::of::<BackupRecipient>(),
         RecordType::of::<TenantCount>(),
+        RecordType::of::<Location>(),
     ],
     ..Capability::EMPTY
 };
@@ -49,6 +52,8 @@ pub struct TenantRegistryEntry {
     pub name: String,
     /// The revision of the tenant from which the name was copied.
     pub revision: u64,
+    /// Its shard, as of the end of its last move.
+    pub shard: ShardId,
 }
 
 impl Record for TenantRegistryEntry {
@@ -61,18 +66,60 @@ impl TenantRegistryEntry {
     /// Adds a tenant that the registry does not contain.
     pub(super) fn add(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         context.put::<Self>(self.id.as_str(), self)?;
-        context.put::<TenantCount>((), &TenantCount(context.view().tenant_count()? + 1))
+        TenantCount::add(context, self.shard, 1)
+    }
+
+    /// Copies the name of a later entry.
+    pub(super) fn rename(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        later: &Self,
+    ) -> Result<(), StorageError> {
+        context.put::<Self>(self.id.as_str(), &Self { shard: self.shard, ..later.clone() })
     }
 }
 
-/// The number of entries of the tenant registry.
+/// The number of entries of the tenant registry that name a shard.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct TenantCount(u32);
 
 impl Record for TenantCount {
     const KIND: u16 = 175;
-    const BOUND: Bound = Bound::Single;
-    type Key<'a> = ();
+    const BOUND: Bound = Bound::Servers;
+    type Key<'a> = u32;
+}
+
+impl TenantCount {
+    fn add(
+        context: &mut ApplyContext<'_, '_>,
+        shard: ShardId,
+        change: i32,
+    ) -> Result<(), StorageError> {
+        let count = context.view().tenant_count_of(shard)?.saturating_add_signed(change);
+        context.put::<Self>(shard.0.into(), &Self(count))
+    }
+}
+
+/// The shard of a tenant that has moved. It is a hint for routing, and outlasts the tenant. The number of any other
+/// tenant determines its shard.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Location {
+    pub tenant: TenantNumber,
+    pub generation: u32,
+    pub shard: ShardId,
+}
+
+impl Record for Location {
+    const KIND: u16 = 197;
+    const BOUND: Bound = Bound::Servers;
+    type Key<'a> = TenantNumber;
+}
+
+impl Location {
+    /// The effect that announces it.
+    pub fn route(self) -> Effect {
+        Effect::Route { tenant: self.tenant, generation: self.generation, shard: Some(self.shard) }
+    }
 }
 
 /// Number of a tenant, by its slug.
@@ -128,6 +175,7 @@ pub struct IncompleteTenant {
     pub since: Timestamp,
     /// True if the tenant is being deleted.
     pub leaving: bool,
+    pub shard: ShardId,
 }
 
 /// Reserves the id and slug of a new tenant and assigns its number.
@@ -137,7 +185,15 @@ pub struct Reserve {
     pub id: TenantId,
     /// The name in URLs.
     pub slug: String,
+    /// The shards that may receive it. It goes to the first one with the fewest tenants.
+    pub candidates: Vec<ShardId>,
+    /// The number of all shards.
+    pub shards: u16,
 }
+
+/// Records the shard of a tenant that has moved, unless a later one is known.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Locate(pub Location);
 
 /// Publishes a tenant that was created in its shard.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -207,17 +263,33 @@ impl Command for Reserve {
             return Err(Rejection::SlugTaken.into());
         }
         let last = LastTenantNumber::load(context)?;
-        let number = last.0.checked_add(1).map(TenantNumber).ok_or(Rejection::SlugTaken)?;
+        let shard = self.choose_shard(context)?;
+        // Decision: the number selects the shard, so that a new tenant needs no location.
+        let mut next =
+            (1..=self.shards).filter_map(|step| last.0.checked_add(step.into())).map(TenantNumber);
+        let number =
+            next.find(|number| number.shard(self.shards) == shard).ok_or(Rejection::SlugTaken)?;
         context.put::<LastTenantNumber>((), &LastTenantNumber(number))?;
         context.put::<SlugOwner>(&self.slug, &SlugOwner(number))?;
-        let Self { id, slug } = self;
-        let unsettled = IncompleteTenant { id, number, slug, since: context.now, leaving: false };
+        let Self { id, slug, .. } = self;
+        let unsettled =
+            IncompleteTenant { id, number, slug, since: context.now, leaving: false, shard };
         context.put::<IncompleteTenant>(number, &unsettled)?;
         Ok(number)
     }
 }
 
 impl Reserve {
+    fn choose_shard(&self, context: &ApplyContext<'_, '_>) -> Result<ShardId, ApplyError> {
+        let (unsettled, mut counts) = (context.list::<IncompleteTenant>(())?, Vec::new());
+        for &shard in &self.candidates {
+            let arriving =
+                unsettled.iter().filter(|one| !one.leaving && one.shard == shard).count();
+            counts.push((context.view().tenant_count_of(shard)? as usize + arriving, shard));
+        }
+        Ok(counts.into_iter().min().ok_or(Rejection::InvalidInput)?.1)
+    }
+
     /// True if an unfinished tenant has the id, or has the slug for an id.
     fn is_incomplete(&self, context: &ApplyContext<'_, '_>) -> Result<bool, StorageError> {
         let unsettled = context.list::<IncompleteTenant>(())?;
@@ -241,7 +313,15 @@ impl Command for Publish {
             return Err(Rejection::NotFound.into());
         }
         let (id, name, slug) = (self.id.clone(), self.name, unsettled.slug);
-        TenantRegistryEntry { id, number: self.number, slug, name, revision: 0 }.add(context)?;
+        TenantRegistryEntry {
+            id,
+            number: self.number,
+            slug,
+            name,
+            revision: 0,
+            shard: unsettled.shard,
+        }
+        .add(context)?;
         context.delete::<IncompleteTenant>(self.number);
         context.record(PendingEvent::new(CREATED, None).with("tenantId", self.id.as_str()));
         context.tenant_changed();
@@ -257,8 +337,34 @@ impl Command for Rename {
         require_tenant_registry(context)?;
         let Self(entry) = self;
         let known = context.get::<TenantRegistryEntry>(entry.id.as_str())?;
-        if known.is_some_and(|old| old.number == entry.number && old.revision < entry.revision) {
-            context.put::<TenantRegistryEntry>(entry.id.as_str(), &entry)?;
+        if let Some(known) =
+            known.filter(|old| old.number == entry.number && old.revision < entry.revision)
+        {
+            known.rename(context, &entry)?;
+        }
+        Ok(())
+    }
+}
+
+impl Command for Locate {
+    const NAME: &'static str = "tenants.locate";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        require_tenant_registry(context)?;
+        let Self(location) = self;
+        if context
+            .get::<Location>(location.tenant)?
+            .is_some_and(|known| known.generation >= location.generation)
+        {
+            return Ok(());
+        }
+        context.put::<Location>(location.tenant, &location)?;
+        context.transaction.effect(location.route());
+        let mut entries = context.list::<TenantRegistryEntry>(())?.into_iter();
+        if let Some(entry) = entries.find(|entry| entry.number == location.tenant) {
+            TenantCount::add(context, entry.shard, -1)?;
+            TenantRegistryEntry { shard: location.shard, ..entry }.add(context)?;
         }
         Ok(())
     }
@@ -275,11 +381,17 @@ impl Command for Unpublish {
             context.get::<TenantRegistryEntry>(self.id.as_str())?.ok_or(Rejection::NotFound)?;
         let number = entry.number;
         context.delete::<TenantRegistryEntry>(self.id.as_str());
-        let count = context.view().tenant_count()?.saturating_sub(1);
-        context.put::<TenantCount>((), &TenantCount(count))?;
+        TenantCount::add(context, entry.shard, -1)?;
         context.record(PendingEvent::new(DELETED, None).with("tenantId", self.id.as_str()));
         let Self { id, slug } = self;
-        let unsettled = IncompleteTenant { id, number, slug, since: context.now, leaving: true };
+        let unsettled = IncompleteTenant {
+            id,
+            number,
+            slug,
+            since: context.now,
+            leaving: true,
+            shard: entry.shard,
+        };
         context.put::<IncompleteTenant>(number, &unsettled)?;
         context.tenant_changed();
         Ok(number)
@@ -341,7 +453,12 @@ impl View<'_> {
 
     /// The count of all tenants.
     pub fn tenant_count(&self) -> Result<u32, StorageError> {
-        Ok(self.get(())?.map_or(0, |TenantCount(count)| count))
+        Ok(self.list(())?.iter().map(|TenantCount(count)| count).sum())
+    }
+
+    /// The count of the tenants in a shard.
+    pub fn tenant_count_of(&self, shard: ShardId) -> Result<u32, StorageError> {
+        Ok(self.get::<TenantCount>(shard.0.into())?.map_or(0, |TenantCount(count)| count))
     }
 
     /// The number of the tenant with this id.
@@ -360,12 +477,6 @@ impl View<'_> {
         let Some(SlugOwner(number)) = self.get(name.as_str())? else { return Ok(None) };
         // A slug is also reserved during the creation and the deletion of its tenant.
         Ok(self.get::<IncompleteTenant>(number)?.is_none().then_some(number))
-    }
-
-    /// The numbers of all tenants.
-    pub fn tenant_numbers(&self) -> Result<Vec<TenantNumber>, StorageError> {
-        let entries = self.list::<TenantRegistryEntry>(())?;
-        Ok(entries.into_iter().map(|entry| entry.number).collect())
     }
 
     /// The numbers of all tenants that may have messages in the shard. The console is one of them.

@@ -76,6 +76,14 @@ impl Principal {
         )
     }
 
+    /// True for an operator, and for the cluster itself. Only they act in a suspended tenant.
+    pub fn ignores_suspension(&self) -> bool {
+        matches!(
+            self,
+            Self::Operator | Self::Administrator { role: Role::Operator, .. } | Self::System
+        )
+    }
+
     /// The source of a URL that the principal sets.
     pub fn url_source(&self) -> UrlSource {
         if self.is_server() { UrlSource::Server } else { UrlSource::Stranger }

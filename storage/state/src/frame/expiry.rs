@@ -6,6 +6,7 @@
 //! Decision: an unfinished removal, such as that of old events, moves behind the other due entries. It can take hours, and must not delay them.
 
 use std::ops::ControlFlow;
+use std::time::Duration;
 
 use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
@@ -29,6 +30,9 @@ pub const CAPABILITY: Capability = Capability {
 
 /// The cost at which a command removes no further record. It leaves room for a step of the last one.
 const MAX_COST: usize = 1000;
+
+/// Delay of an entry whose tenant accepts no write, because it moves.
+const DURING_MOVE: Duration = Duration::from_secs(5);
 
 /// An entry of the index. Its key contains the time and the complete key of the record.
 #[derive(Debug, Serialize, Deserialize)]
@@ -138,6 +142,9 @@ fn remove(
     {
         let record_type = capability::registry().record(kind)?;
         match record_type.expires(&value)? {
+            Some(_) if !context.residence(tenant)?.is_writable() => {
+                context.add_expiry(context.now.max(at).after(DURING_MOVE), key)?;
+            }
             Some(expires) if expires > context.now && expires == at => return Ok(false),
             Some(expires) if expires > context.now => context.add_expiry(expires, key)?,
             Some(_) => {

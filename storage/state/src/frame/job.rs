@@ -3,7 +3,7 @@
 //! A job is a cursor. Each step does as much as [`ApplyContext::has_room`] allows, and stores the cursor until the job is
 //! done. The leader of the shard proposes the steps; a request may run those of its own job before it responds.
 //!
-//! Invariant: a stored job has an entry in the queue of its shard. After a step it moves behind the other jobs, because
+//! Invariant: a stored job of a writable tenant has an entry in the queue of its shard. After a step it moves behind the other jobs, because
 //! it can take hours.
 
 use janua_base::codec;
@@ -123,6 +123,20 @@ impl ApplyContext<'_, '_> {
         self.save_job(job, false)
     }
 
+    /// Adds the jobs of a tenant that lack an entry to the queue. The backend pays for their next step.
+    pub(super) fn queue_jobs_again(&mut self, tenant: TenantNumber) -> Result<(), StorageError> {
+        for (key, StoredJob { since, .. }) in
+            View::new(self.records(), tenant).first((), usize::MAX)?
+        {
+            let id = JobId(record::rest_of(&key).to_vec());
+            let key = queue_key(since, tenant, &id);
+            if self.records().get(&key)?.is_none() {
+                self.transaction.put(key, QueuedJob { tenant, id, payer: None, since }.encode()?);
+            }
+        }
+        Ok(())
+    }
+
     /// Stores a job after a step, or removes it if it is done.
     pub fn save_job<J: Job>(&mut self, job: &J, is_done: bool) -> Result<(), StorageError> {
         let (tenant, id, since) = (self.tenant, JobId::of::<J>(job.key()), self.now);
@@ -182,7 +196,7 @@ impl Command for RunJobs {
             context.tenant = tenant;
             let stored = context.get::<StoredJob>(&id.0)?;
             match stored {
-                Some(stored) if !context.is_tenant_erased(tenant)? => {
+                Some(stored) if context.is_tenant_writable(tenant)? => {
                     (registry().job(stored.kind)?.resume)(context, &stored.cursor)?;
                     completed.push(!context.contains::<StoredJob>(&id.0)?);
                 }

@@ -27,6 +27,7 @@ pub mod pagination;
 pub mod permission;
 pub mod proof_of_work;
 pub mod record;
+pub mod residence;
 pub mod size;
 pub mod snapshot;
 pub mod subject_index;

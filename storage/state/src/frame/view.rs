@@ -8,6 +8,7 @@ use janua_base::key_part::KeyPart;
 use janua_base::records::Records;
 
 use crate::frame::record::{self, Record};
+use crate::frame::residence::Residence;
 
 /// The records of one tenant.
 #[derive(Clone, Copy)]
@@ -98,11 +99,11 @@ impl<'a> View<'a> {
 
 /// Queries about the whole shard.
 impl View<'_> {
-    /// The numbers of all tenants with records in the shard.
+    /// The numbers of all tenants that the shard serves.
     pub fn tenants_here(&self) -> Result<Vec<TenantNumber>, StorageError> {
         let (mut found, mut after) = (Vec::new(), TenantNumber::CLUSTER);
         while let Some(tenant) = self.tenant_after(after)? {
-            found.push(tenant);
+            found.extend(Residence::load(self.records, tenant)?.serves().then_some(tenant));
             after = tenant;
         }
         Ok(found)

@@ -186,7 +186,9 @@ impl ScheduledRefresh {
         let Self { tenant, connection: id } = self;
         let refresh = async {
             let found = View::new(&node.shards.of(tenant).follow()?, tenant).connection(id)?;
-            let Some(connection) = found else { return Ok(()) };
+            let Some(connection) = found.filter(|_| !node.are_deliveries_paused(tenant)) else {
+                return Ok(());
+            };
             let payer = node.payer(tenant, Some(connection.organization)).in_background();
             refresh_metadata(&node, tenant, payer, &connection).await
         };

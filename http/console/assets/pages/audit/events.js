@@ -112,6 +112,12 @@ export const TENANT_EVENTS = {
   'tenant.updated': t('Settings were changed: {fields}'),
   'tenant.signing_keys_revoked': t('All signing keys were revoked'),
   'configuration.applied': t('The configuration of {source} was applied'),
+  'tenant.suspended': t('The tenant was suspended'),
+  'tenant.reactivated': t('The tenant was reactivated'),
+  'tenant.users_exported': t('Users were exported with their credentials'),
+  'tenant.move_started': t('The move to shard {shard} began'),
+  'tenant.move_cancelled': t('The move to shard {shard} was cancelled'),
+  'tenant.moved': t('The tenant moved to shard {shard}'),
   'tenant.restored': t('The tenant was restored from an earlier state'),
 };
 

@@ -57,7 +57,10 @@ pub fn run(command: &Recover) -> Result<(), Failure> {
     let (directory, wrapping) = (&config.node.data_dir, wiring::wrapping_keys(&config)?);
     become_owner(directory)?;
     if !directory.exists() {
-        let problem = format!("the directory {} does not exist: give this command the --config of a node", directory.display());
+        let problem = format!(
+            "the directory {} does not exist: give this command the --config of a node",
+            directory.display()
+        );
         return Err(failed(problem));
     }
     let (is_running, directory) =

@@ -91,8 +91,9 @@ pub fn run(command: &Recover, config: &Config, wrapping: &WrappingKeys) -> Resul
     let address = identity.and_then(|identity| identity.address);
     let address = address
         .ok_or_else(|| failed("this node is no member yet: run the command on a remaining node"))?;
-    let secrets =
-        known_secrets(config, wrapping).map_err(failed)?.ok_or_else(|| failed(format!("{NO_SECRET}: give this command the --config of the node")))?;
+    let secrets = known_secrets(config, wrapping).map_err(failed)?.ok_or_else(|| {
+        failed(format!("{NO_SECRET}: give this command the --config of the node"))
+    })?;
     let coordinator = Coordinator { address, secrets };
     block_on(async {
         let report = coordinator.request(None).await.map_err(failed)?;

@@ -77,9 +77,26 @@ class AsyncTenants(AsyncResource):
             models.Tenant, "PATCH", f"/admin/tenants/{segment(tenant_id)}", encode(params.ConfigureRequest, fields)
         )
 
-    async def delete(self, tenant_id: str) -> None:
-        """Delete a tenant with all its data."""
-        await self._run("DELETE", f"/admin/tenants/{segment(tenant_id)}")
+    async def delete(self, tenant_id: str, *, purge: bool = False) -> None:
+        """Suspend a tenant, and erase it after a waiting time. `purge` erases it at once."""
+        await self._run("DELETE", f"/admin/tenants/{segment(tenant_id)}", query={"purge": purge})
+
+    async def suspend(self, tenant_id: str) -> models.Tenant:
+        """Reject all requests of a tenant, and pause its webhooks and mail."""
+        return await self._call(models.Tenant, "POST", f"/admin/tenants/{segment(tenant_id)}/suspend", {})
+
+    async def reactivate(self, tenant_id: str) -> models.Tenant:
+        """End the suspension of a tenant, or cancel its deletion."""
+        return await self._call(models.Tenant, "POST", f"/admin/tenants/{segment(tenant_id)}/reactivate", {})
+
+    async def move(self, tenant_id: str, *, shard: int) -> models.Tenant:
+        """Start to move a tenant to another shard. Its present shard cancels a move."""
+        return await self._call(models.Tenant, "POST", f"/admin/tenants/{segment(tenant_id)}/move", {"shard": shard})
+
+    async def export_users(self, tenant_id: str, *, cursor: str | None = None) -> models.ExportedUsers:
+        """Get a page of users with their credentials, in the format of an import."""
+        path = f"/admin/tenants/{segment(tenant_id)}/users/export"
+        return await self._call(models.ExportedUsers, "POST", path, {"cursor": cursor})
 
     async def rotate_signing_key(self, tenant_id: str) -> models.SigningKey:
         """Rotate the signing key; the old key stays published until its tokens expire."""
@@ -113,9 +130,13 @@ class AsyncCluster(AsyncResource):
         """Set replicas, leader zones or read replicas; shards move in the background."""
         return await self._call(models.Cluster, "PATCH", "/admin/cluster", encode(params.ChangeClusterRequest, fields))
 
-    async def remove_node(self, node_id: int) -> None:
+    async def remove_node(self, node_id: int, *, force: bool = False) -> None:
         """Move all replicas away from a node and remove it from the cluster."""
-        await self._run("DELETE", f"/admin/cluster/nodes/{segment(node_id)}")
+        await self._run("DELETE", f"/admin/cluster/nodes/{segment(node_id)}", query={"force": force})
+
+    async def cancel_removal(self, node_id: int) -> None:
+        """Keep a node whose removal has not finished."""
+        await self._run("DELETE", f"/admin/cluster/nodes/{segment(node_id)}/removal")
 
     async def rebalance(self) -> None:
         """Move the leadership of all shards to their preferred nodes now."""

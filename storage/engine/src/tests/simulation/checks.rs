@@ -41,7 +41,10 @@ impl Checker {
             self.look_at_leadership(*id, node.shard());
             if !has_stray_record(node) {
                 self.look_at_tree(*id, node.shard());
-                assert!(bad_copies > 1 || !node.shard().is_contradicted(), "sound node {id} is contradicted");
+                assert!(
+                    bad_copies > 1 || !node.shard().is_contradicted(),
+                    "sound node {id} is contradicted"
+                );
             }
         }
     }

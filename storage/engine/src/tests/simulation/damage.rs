@@ -37,7 +37,9 @@ impl World {
     pub fn change_replica(&mut self, victim: u64, voters: &BTreeSet<u64>) {
         self.checker.expects_differences = true;
         self.machine(victim).logic.is_faulty.store(true, Ordering::Relaxed);
-        self.step_until("a replica differs", |world| world.nodes(voters).iter().any(has_stray_record));
+        self.step_until("a replica differs", |world| {
+            world.nodes(voters).iter().any(has_stray_record)
+        });
         self.await_equal_replicas(voters);
     }
 

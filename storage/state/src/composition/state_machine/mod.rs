@@ -22,6 +22,7 @@ use crate::frame::record::Record;
 use crate::frame::view::View;
 use crate::frame::{capability, idempotency};
 use crate::identity::organizations::{CREATED, MEMBER_ADDED};
+use crate::identity::tenants::Suspension;
 use crate::identity::{audit, configuration};
 use crate::space::Usage;
 
@@ -52,11 +53,18 @@ pub fn apply(
     context.default_self_service = default_self_service;
     context.seed = seed;
     context.decisions = decisions;
+    let residence = context.residence(tenant)?;
+    if !residence.is_writable() {
+        return Ok(Outcome::new(Err(Rejection::TenantMoving)));
+    }
     if !context.admit_command(&command.name)? {
         return Ok(Outcome::new(Err(Rejection::NotFound)));
     }
     if context.must_wait_for_reset(&command.name)? {
         return Ok(Outcome::new(Err(Rejection::Stale)));
+    }
+    if !context.principal.ignores_suspension() && context.contains::<Suspension>(())? {
+        return Ok(Outcome::new(Err(Rejection::TenantSuspended)));
     }
     if let Some(outcome) = idempotency::find(&context.view(), &idempotency_keys)? {
         return Ok(outcome);
@@ -98,6 +106,7 @@ pub fn apply(
     })?;
     context.tenant = tenant;
     idempotency::record(&mut context, &idempotency_keys, secrets, &result)?;
+    context.report_changed_keys(residence)?;
     context.accept();
     Ok(Outcome::new(result.into_result()))
 }

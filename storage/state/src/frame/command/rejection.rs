@@ -207,6 +207,12 @@ pub enum Rejection {
     MfaGroupInUse,
     /// A command that was proposed as a removal does more than narrow access.
     WidensAccess,
+    /// The operator has suspended the tenant.
+    TenantSuspended,
+    /// The tenant is frozen for a move, or another shard has it. The proposer repeats the command.
+    TenantMoving,
+    /// The tenant is already on its way to another shard.
+    MoveInProgress,
 }
 
 impl Rejection {

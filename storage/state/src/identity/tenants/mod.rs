@@ -3,6 +3,7 @@
 pub mod claims;
 mod configuration;
 mod reset;
+mod suspension;
 mod texts;
 
 pub use configuration::{Configure, is_secret_setting, is_switched_off, setting_values};
@@ -12,6 +13,7 @@ use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 pub use reset::{Cause, Erase, LostTenant, PendingReset, RESTORED, ResetTenant};
 use serde::{Deserialize, Serialize};
+pub use suspension::{Reactivate, Suspend, Suspension};
 pub use texts::{OwnLanguages, OwnTexts, SetTexts};
 
 use super::audit;
@@ -19,7 +21,7 @@ use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::definition::Define;
-use crate::frame::event::{EventType, PendingEvent};
+use crate::frame::event::{Detail, EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
 use crate::frame::event_type::details::FIELDS;
 use crate::frame::expiry::PartialErasure;
@@ -43,6 +45,9 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<RevokeSigningKeys>(),
         CommandType::of::<Erase>(),
         CommandType::of::<ResetTenant>(),
+        CommandType::of::<Suspend>(),
+        CommandType::of::<Reactivate>(),
+        CommandType::of::<RecordExport>(),
     ],
     records: &[
         RecordType::of::<Tenant>(),
@@ -55,12 +60,22 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<PartialErasure>(),
         RecordType::of::<PendingReset>(),
         RecordType::of::<LostTenant>(),
+        RecordType::of::<Suspension>(),
     ],
-    events: &[CREATED, UPDATED, DELETED, SIGNING_KEYS_REVOKED, RESTORED],
+    events: &[
+        CREATED,
+        UPDATED,
+        DELETED,
+        SIGNING_KEYS_REVOKED,
+        RESTORED,
+        suspension::SUSPENDED,
+        suspension::REACTIVATED,
+        USERS_EXPORTED,
+    ],
     ..Capability::EMPTY
 };
 
-const TENANT_ID: DetailType =
+pub(crate) const TENANT_ID: DetailType =
     DetailType::text("tenantId", "Id of the tenant", "ten_01jhmvcca0000000000000000t");
 
 /// A tenant was created.
@@ -81,6 +96,14 @@ pub const SIGNING_KEYS_REVOKED: EventType =
     EventType::new("tenant.signing_keys_revoked", "All earlier access tokens are invalid")
         .about("tenantId")
         .with(&[TENANT_ID]);
+
+const USERS_EXPORTED: EventType =
+    EventType::new("tenant.users_exported", "Users exported with their credentials")
+        .about("tenantId")
+        .with(&[
+            TENANT_ID,
+            DetailType::number("count", "Number of users on this page of the export", 500),
+        ]);
 
 /// A tenant.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -191,6 +214,10 @@ pub struct RevokeSigningKeys {
     pub key: SigningKey,
 }
 
+/// Records that the operator receives this number of users with their credentials.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordExport(pub u64);
+
 impl Tenant {
     pub(super) fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         context.put::<Self>((), self)?;
@@ -219,7 +246,7 @@ impl Tenant {
         Ok(tenant)
     }
 
-    fn event(&self, event_type: EventType) -> PendingEvent {
+    pub(crate) fn event(&self, event_type: EventType) -> PendingEvent {
         PendingEvent::new(event_type, None).with("tenantId", self.id.as_str())
     }
 
@@ -284,6 +311,17 @@ impl Command for RevokeSigningKeys {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let tenant = Tenant::replace_keys(context, &self.key)?;
         context.record(tenant.event(SIGNING_KEYS_REVOKED));
+        Ok(())
+    }
+}
+
+impl Command for RecordExport {
+    const NAME: &'static str = "tenants.record_export";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
+        context.record(tenant.event(USERS_EXPORTED).with("count", Detail::Number(self.0)));
         Ok(())
     }
 }

@@ -18,6 +18,7 @@ use crate::frame::event_type::DetailType;
 use crate::frame::expiry::PartialErasure;
 use crate::frame::record;
 use crate::frame::record::{Bound, Record};
+use crate::frame::residence::{Residence, ResidenceState};
 use crate::frame::view::View;
 use crate::identity::audit::Epoch;
 use crate::identity::sessions;
@@ -151,10 +152,10 @@ impl Command for ResetTenant {
 }
 
 impl ApplyContext<'_, '_> {
-    /// True if the shard has the tenant, and its erasure has not started.
+    /// True if the shard serves the tenant, and its erasure has not started.
     pub(crate) fn has_tenant(&self, tenant: TenantNumber) -> Result<bool, StorageError> {
         let exists = View::new(self.records(), tenant).contains::<Tenant>(())?;
-        Ok(exists && !self.is_tenant_erased(tenant)?)
+        Ok(exists && !self.is_tenant_erased(tenant)? && self.residence(tenant)?.serves())
     }
 
     /// True if a command has to wait for the reset of the shard. Only that, and the shard's own work, continue.
@@ -188,6 +189,10 @@ impl Command for Erase {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
         if context.tenant == TenantNumber::CLUSTER {
             return Err(Rejection::NotFound.into());
+        }
+        let residence = context.residence(context.tenant)?;
+        if residence.moving_to().is_some() {
+            context.set_residence(Residence { state: ResidenceState::Active, ..residence })?;
         }
         let keys = context.first_keys(&record::all_of(context.tenant), self.max as usize)?;
         let erased = keys.len() as u32;

@@ -201,7 +201,7 @@ fn a_recovery_removes_the_lost_nodes_and_skips_numbers() {
     let create = CreateCluster { cluster, tenants: Vec::new(), keys: Vec::new() };
     assert_eq!((world.decide(create), world.announce(1, 1)), (Ok(()), Ok(())));
     assert!(world.join(2, 1).is_ok());
-    let begin = BeginReset::new(Cause::Recovered, &world.records, ShardId(0), 1).expect("no fault");
+    let begin = BeginReset::new(Cause::Recovered, &world.records, ShardId(0)).expect("no fault");
     assert_eq!(world.decide(begin), Ok(()));
     assert_eq!(world.decide(RecordRecovery { lost: vec![2], shards: vec![ShardId(0)] }), Ok(()));
     assert_eq!(world.cluster_events("cluster."), ["node_joined", "node_removed", "recovered"]);

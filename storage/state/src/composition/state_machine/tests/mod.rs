@@ -21,6 +21,7 @@ mod key_management;
 mod lockouts;
 mod login_steps;
 mod mails;
+mod moves;
 mod organizations;
 mod phones;
 mod proof_validity;

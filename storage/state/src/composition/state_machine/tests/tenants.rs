@@ -6,8 +6,8 @@ use janua_base::secret::SecretHash;
 use super::*;
 use crate::cluster::recovery::{BeginReset, EndRebuild, IndexTenant, RecordRecovery};
 use crate::cluster::tenant_registry::{
-    BackupRecipient, IncompleteTenant, Publish, RemoveIncomplete, Rename, Reserve, SetRecoveryKey,
-    TenantRegistryEntry, Unpublish,
+    BackupRecipient, IncompleteTenant, Locate, Location, Publish, RemoveIncomplete, Rename,
+    Reserve, SetRecoveryKey, TenantRegistryEntry, Unpublish,
 };
 use crate::cluster::{Cluster, CreateCluster, ResetClusterId, ResetOperator};
 use crate::identity::api_keys::AddRoutes;
@@ -29,7 +29,10 @@ impl World {
     }
 
     fn reserve_as(&mut self, name: &str, slug: &str) -> Result<TenantNumber, Rejection> {
-        self.propose_for(CLUSTER, Reserve { id: id(name), slug: slug.into() })
+        self.propose_for(
+            CLUSTER,
+            Reserve { id: id(name), slug: slug.into(), candidates: vec![ShardId(0)], shards: 1 },
+        )
     }
 
     fn unpublish(&mut self, name: &str) -> Result<TenantNumber, Rejection> {
@@ -69,6 +72,30 @@ fn a_tenant_is_known_once_it_is_enlisted_and_not_before() {
 }
 
 #[test]
+fn a_new_tenant_goes_to_the_shard_with_the_fewest() {
+    let mut world = World::new();
+    let reserve = |world: &mut World, name: &str| {
+        let candidates = vec![ShardId(1), ShardId(2), ShardId(3)];
+        let reserve =
+            Reserve { id: id(&format!("ten_{name}")), slug: name.into(), candidates, shards: 4 };
+        world.propose_for(CLUSTER, reserve).expect("a number")
+    };
+    let [first, second] = ["first", "second"].map(|name| reserve(&mut world, name));
+    assert_eq!([first.shard(4), second.shard(4)], [ShardId(1), ShardId(2)]);
+    world.publish("first", first).expect("a tenant");
+    for (generation, shard) in [(3, 3), (1, 2)] {
+        let location = Location { tenant: first, generation, shard: ShardId(shard) };
+        assert_eq!(world.propose_for(CLUSTER, Locate(location)), Ok(()));
+    }
+    let view = View::new(&world.records, CLUSTER);
+    assert_eq!(
+        [1, 2, 3].map(|shard| view.tenant_count_of(ShardId(shard)).expect("a count")),
+        [0, 0, 1]
+    );
+    assert_eq!(reserve(&mut world, "third").shard(4), ShardId(1));
+}
+
+#[test]
 fn the_registry_keeps_the_latest_name_of_a_tenant_and_counts_it_once() {
     let mut world = World::new();
     let number = world.reserve("acme").expect("a number");
@@ -77,7 +104,7 @@ fn the_registry_keeps_the_latest_name_of_a_tenant_and_counts_it_once() {
     }
     let entry = |name: &str, number, revision| {
         let (id, slug) = (id("ten_acme"), "acme".into());
-        TenantRegistryEntry { id, number, slug, name: name.into(), revision }
+        TenantRegistryEntry { id, number, slug, name: name.into(), revision, shard: ShardId(0) }
     };
     let latest = entry("Second", number, 2);
     for copy in [latest.clone(), entry("First", number, 1), entry("Deleted", TenantNumber(9), 7)] {
@@ -218,7 +245,7 @@ fn every_session_ends_after_a_restore_and_the_audit_log_verifies() {
     assert_eq!(world.propose(create), Ok(()));
     let reset = || ResetTenant { key: key(2), max: 2 };
     assert_eq!(world.propose(reset()), Err(Rejection::Stale));
-    let begin = BeginReset::new(Cause::Restored, &world.records, ShardId(0), 1).expect("no fault");
+    let begin = BeginReset::new(Cause::Restored, &world.records, ShardId(0)).expect("no fault");
     assert_eq!(world.propose_for(CLUSTER, begin), Ok(()));
     for expected in [2, 2, 1, 0] {
         assert_eq!(world.guess_wrong(1), Err(Rejection::Stale), "the shard serves nothing");
@@ -239,7 +266,7 @@ fn a_recovered_registry_marks_lost_tenants_and_indexes_those_of_the_shards() {
     let [lost, unpublished] =
         ["lost", "unpublished"].map(|name| world.reserve(name).expect("a number"));
     world.publish("lost", lost).expect("a tenant");
-    let begin = BeginReset::new(Cause::Recovered, &world.records, ShardId(0), 1).expect("no fault");
+    let begin = BeginReset::new(Cause::Recovered, &world.records, ShardId(0)).expect("no fault");
     assert_eq!(world.propose_for(CLUSTER, begin), Ok(()));
     assert_eq!(
         world.propose_for(CLUSTER, RecordRecovery { lost: Vec::new(), shards: Vec::new() }),
@@ -248,7 +275,14 @@ fn a_recovered_registry_marks_lost_tenants_and_indexes_those_of_the_shards() {
     assert_eq!(world.reserve("unknown"), Err(Rejection::Stale));
     for (slug, number) in [("unpublished", unpublished), ("unknown", TenantNumber(9))] {
         let (id, name) = (id(&format!("ten_{slug}")), slug.into());
-        let entry = TenantRegistryEntry { id, number, slug: slug.into(), name, revision: 0 };
+        let entry = TenantRegistryEntry {
+            id,
+            number,
+            slug: slug.into(),
+            name,
+            revision: 0,
+            shard: ShardId(0),
+        };
         assert_eq!(world.propose_for(CLUSTER, IndexTenant(entry)), Ok(()));
     }
     let rebuild = View::new(&world.records, CLUSTER).get(()).expect("no fault").expect("a rebuild");

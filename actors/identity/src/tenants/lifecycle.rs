@@ -1,0 +1,62 @@
+//! The operator's control of a tenant: suspension, deletion with a waiting time, and moves.
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::runtime::LocalNode;
+use janua_actors::tenant::TenantRef;
+use janua_base::ids::ShardId;
+use janua_state::cluster::moves::StartMove;
+use janua_state::identity::tenants::{Reactivate, Suspend};
+
+use super::Tenants;
+
+impl Tenants<'_> {
+    /// Suspends a tenant. When this returns, every node rejects its requests.
+    pub async fn suspend(self, context: &Context, tenant: &TenantRef) -> Result<(), RequestError> {
+        tenant.propose(context, Suspend { purge_after: None }).await
+    }
+
+    /// Suspends a tenant, and erases it after `tenancy.keep_deleted`.
+    pub async fn delete(self, context: &Context, tenant: &TenantRef) -> Result<(), RequestError> {
+        tenant.propose(context, Suspend { purge_after: Some(tenant.node().keep_deleted) }).await
+    }
+
+    /// Ends the suspension of a tenant, and cancels its deletion.
+    pub async fn reactivate(
+        self,
+        context: &Context,
+        tenant: &TenantRef,
+    ) -> Result<(), RequestError> {
+        tenant.propose(context, Reactivate).await
+    }
+
+    /// Starts the move of a tenant, which continues in the background. Its present shard cancels a move.
+    pub async fn start_move(
+        self,
+        context: &Context,
+        tenant: &TenantRef,
+        to: ShardId,
+    ) -> Result<(), RequestError> {
+        let to = require_tenant_shard(tenant.node(), to)?;
+        tenant.propose(context, StartMove { from: tenant.shard().id(), to }).await?;
+        tenant.node().continue_moves();
+        Ok(())
+    }
+}
+
+/// The shards that receive tenants. Every node follows shard 0, so it has none while others exist.
+pub(super) fn tenant_shards(node: &LocalNode) -> impl DoubleEndedIterator<Item = ShardId> {
+    let count = node.shards.iter().len() as u16;
+    (u16::from(count > 1)..count).map(ShardId)
+}
+
+pub(super) fn require_tenant_shard(
+    node: &LocalNode,
+    shard: ShardId,
+) -> Result<ShardId, RequestError> {
+    tenant_shards(node).find(|known| *known == shard).ok_or_else(|| {
+        let (first, last) = (tenant_shards(node).next(), tenant_shards(node).next_back());
+        let [first, last] = [first, last].map(|shard| shard.map_or(0, |shard| shard.0));
+        RequestError::field("shard", format!("must be a shard from {first} to {last}"))
+    })
+}

@@ -1,0 +1,61 @@
+//! Export of all users with their credentials, for an import into another tenant.
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_base::ids::UserId;
+use janua_base::secret::Secret;
+use janua_state::features::mfa::Factors;
+use janua_state::frame::record;
+use janua_state::identity::linked_accounts::Identity;
+use janua_state::identity::tenants::RecordExport;
+use janua_state::identity::users::User;
+
+use super::Users;
+use crate::mfa::Mfa;
+
+/// Number of users on a page.
+const PAGE: usize = 200;
+
+/// A user with the credentials that an import accepts.
+pub struct ExportedUser {
+    pub user: User,
+    /// The hash of a password that signs in.
+    pub password_hash: Option<String>,
+    /// The seed of the authenticator app, as Base32.
+    pub totp_secret: Option<Secret>,
+    /// Accounts at the tenant's providers. Those of connections belong to organizations.
+    pub identities: Vec<Identity>,
+}
+
+impl Users<'_> {
+    /// Returns the users behind an id, and the id for the next page. Each page is an event.
+    pub async fn export(
+        self,
+        context: &Context,
+        after: Option<UserId>,
+    ) -> Result<(Vec<ExportedUser>, Option<UserId>), RequestError> {
+        let (records, mut exported) = (self.tenant.read().await?, Vec::new());
+        let after = after.map(|id| record::key::<User>(self.tenant.number(), id));
+        let users = self.tenant.view(&records).next::<User>((), after.as_deref(), PAGE)?;
+        for (_, user) in users {
+            let id = user.profile.id;
+            let app =
+                self.tenant.view(&records).get::<Factors>(id)?.and_then(|factors| factors.totp);
+            let totp_secret = match app {
+                Some(app) => Some(Mfa::of(self.tenant).decrypt_seed(&app.seed).await?.secret()),
+                None => None,
+            };
+            let password = user.password.as_ref().filter(|password| !password.awaits_verification);
+            let password_hash =
+                password.map(|password| password.phc.clone()).filter(|hash| !hash.is_empty());
+            let mut identities = self.tenant.view(&records).list::<Identity>(id)?;
+            identities.retain(|identity| identity.client_id.is_none());
+            exported.push(ExportedUser { user, password_hash, totp_secret, identities });
+        }
+        // A repeated request must not read credentials without an event.
+        self.tenant.propose(&context.for_step(), RecordExport(exported.len() as u64)).await?;
+        let next =
+            exported.last().filter(|_| exported.len() == PAGE).map(|last| last.user.profile.id);
+        Ok((exported, next))
+    }
+}

@@ -1,0 +1,113 @@
+//! Suspension of a tenant, and its deletion after a waiting time.
+
+use std::time::Duration;
+
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{TENANT_ID, Tenant};
+use crate::frame::command::{ApplyError, Class, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::effect::Effect;
+use crate::frame::event::EventType;
+use crate::frame::event_type::DetailType;
+use crate::frame::record::{Bound, Record};
+
+/// Time after which an erasure that has not started is attempted again.
+const PURGE_AGAIN: Duration = Duration::from_secs(60);
+
+pub(super) const SUSPENDED: EventType =
+    EventType::new("tenant.suspended", "Tenant suspended").about("tenantId").with(&[
+        TENANT_ID,
+        DetailType::text(
+            "purgeAt",
+            "Time of the erasure, if it was deleted",
+            "2025-01-22T10:30:00Z",
+        ),
+    ]);
+
+pub(super) const REACTIVATED: EventType =
+    EventType::new("tenant.reactivated", "Tenant reactivated").about("tenantId").with(&[TENANT_ID]);
+
+/// The suspension of a tenant. The record exists only while it lasts. Its expiry is the timer of the erasure.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Suspension {
+    /// Time of the erasure, if the tenant was deleted.
+    pub purge_at: Option<Timestamp>,
+    /// Time of the next attempt, once the erasure is due. It can then no longer be cancelled.
+    purge_again: Option<Timestamp>,
+}
+
+impl Suspension {
+    /// True if the waiting time is over.
+    pub fn is_purging(self) -> bool {
+        self.purge_again.is_some()
+    }
+}
+
+impl Record for Suspension {
+    const KIND: u16 = 195;
+    const BOUND: Bound = Bound::Single;
+    type Key<'a> = ();
+
+    fn expires(&self) -> Option<Timestamp> {
+        self.purge_again.or(self.purge_at)
+    }
+
+    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+        Ok(context.put((), &Self { purge_again: Some(context.now.after(PURGE_AGAIN)), ..self })?)
+    }
+}
+
+/// Suspends a tenant. An earlier time of the erasure remains.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Suspend {
+    /// Time until the erasure, for a deletion.
+    pub purge_after: Option<Duration>,
+}
+
+/// Ends the suspension of a tenant, and cancels its deletion.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Reactivate;
+
+impl Command for Suspend {
+    const NAME: &'static str = "tenants.suspend";
+    const CLASS: Class = Class::Removal;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
+        let purge_at = self.purge_after.map(|time| context.now.after(time));
+        if context
+            .get::<Suspension>(())?
+            .is_some_and(|known| known.purge_at.is_some() || purge_at.is_none())
+        {
+            return Ok(());
+        }
+        context.put((), &Suspension { purge_at, purge_again: None })?;
+        let event = tenant.event(SUSPENDED);
+        context.record(match purge_at {
+            Some(time) => event.with("purgeAt", time.to_string().as_str()),
+            None => event,
+        });
+        context.transaction.effect(Effect::Suspension(tenant.number));
+        Ok(())
+    }
+}
+
+impl Command for Reactivate {
+    const NAME: &'static str = "tenants.reactivate";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
+        let Some(suspension) = context.get::<Suspension>(())? else { return Ok(()) };
+        if suspension.is_purging() {
+            return Err(Rejection::NotFound.into());
+        }
+        context.delete::<Suspension>(());
+        context.record(tenant.event(REACTIVATED));
+        context.transaction.effect(Effect::Suspension(tenant.number));
+        Ok(())
+    }
+}
