@@ -139,6 +139,7 @@ async fn a_moved_tenant_is_there_once_after_a_recovery_and_after_a_restore() {
     cluster.recover(3, &[1, 2]).run().await.expect_success();
 
     let setup = Node::prepare().with("bootstrap.operator_token", third.keys().operator);
+    let setup = setup.with("cluster.shards", cluster.shards());
     backup.restore(&setup.data_dir()).run().await.expect_success();
     for node in [third, &setup.start().await] {
         for user in [&alice, &bob] {

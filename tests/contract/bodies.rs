@@ -46,7 +46,7 @@ fn expect_object_required(answer: Response, field: &str) {
 
 /// An array of nulls, which a lenient parser would accept as a struct.
 fn nulls(schema: &Value) -> Value {
-    let fields = schema["properties"].as_object().expect("an object").len();
+    let fields = schema["properties"].as_object().map_or(0, |fields| fields.len());
     vec![Value::Null; fields].into()
 }
 
@@ -83,7 +83,7 @@ async fn an_array_is_not_accepted_as_an_object() {
             expect_object_required(send(&node, endpoint, caller, &array).await, "body");
         }
         bodies += 1;
-        for (name, field) in body["properties"].as_object().expect("an object") {
+        for (name, field) in body["properties"].as_object().into_iter().flatten() {
             let field = resolve(field.get("allOf").map_or(field, |all| &all[0]));
             if field["properties"].is_object() {
                 let array = json!({ name: nulls(&field) });

@@ -28,6 +28,7 @@ async fn every_documented_error_occurs_with_its_status() {
         of_bodies().boxed_local(),
         of_credentials().boxed_local(),
         of_tenants().boxed_local(),
+        of_tenant_operations().boxed_local(),
         of_sign_up().boxed_local(),
         of_sessions().boxed_local(),
         of_second_factors().boxed_local(),
@@ -131,6 +132,22 @@ async fn of_tenants() -> Vec<(u16, String)> {
         met(answer(request.header("X-Tenant-ID", "ten_other")).await),
         met(answer(alice.session.request(Method::GET, "/admin/tenants/default")).await),
     ]
+}
+
+async fn of_tenant_operations() -> Vec<(u16, String)> {
+    let node = Node::with("cluster.shards", 4).start().await;
+    let post = async |action: &str, body| {
+        node.operator(Method::POST, &format!("/admin/tenants/default/{action}"), Some(body)).await
+    };
+    // A move of an empty tenant is short, so a second move does not always meet it.
+    let moving = janua_tests::wait::until("two moves overlap", async || {
+        let [one, two, three] = [1, 2, 3].map(|shard| post("move", json!({ "shard": shard })));
+        let answers = <[Response; 3]>::from(tokio::join!(one, two, three));
+        answers.into_iter().find(|answer| answer.status == 409)
+    })
+    .await;
+    post("suspend", json!({})).await.expect_ok(200);
+    vec![met(moving), met(node.api.registration("alice@example.com", PASSWORD).await)]
 }
 
 async fn of_sign_up() -> Vec<(u16, String)> {

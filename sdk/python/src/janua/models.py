@@ -561,11 +561,17 @@ class Event(Model):
             "organization.domain_added",
             "organization.domain_verified",
             "organization.domain_removed",
+            "tenant.move_started",
+            "tenant.move_cancelled",
+            "tenant.moved",
             "tenant.created",
             "tenant.updated",
             "tenant.deleted",
             "tenant.signing_keys_revoked",
             "tenant.restored",
+            "tenant.suspended",
+            "tenant.reactivated",
+            "tenant.users_exported",
             "user.created",
             "user.updated",
             "user.deleted",
@@ -667,6 +673,15 @@ class ExportedIdentity(Model):
     """Name of the provider, or id of the single sign-on connection."""
     subject: str
     """Identifier of the account at the provider."""
+
+
+class ExportedUsers(Model):
+    """A page of exported users."""
+
+    next_cursor: str | None = Field(None, alias="nextCursor")
+    """Value of `cursor` for the next page, if there may be one."""
+    users: list[dict[str, Any]]
+    """Users with their credentials, oldest first. Each is a line for `POST /users/import`."""
 
 
 class FailedLogin(Model):
@@ -3052,15 +3067,23 @@ class Tenant(Model):
     """Unique id of the tenant."""
     managed_by: dict[str, str] | None = Field(None, alias="managedBy")
     """The sources of the documents that manage settings."""
+    moved_bytes: int | None = Field(None, alias="movedBytes")
+    """Bytes that the move has copied so far. Only the response for a single tenant has it."""
+    moving_to: int | None = Field(..., alias="movingTo")
+    """The shard to which it is being moved."""
     name: str
     """Display name of the tenant."""
+    purge_at: AwareDatetime | None = Field(..., alias="purgeAt")
+    """Time at which a deleted tenant is erased. Until then it can be reactivated."""
+    requests_per_second: float | None = Field(None, alias="requestsPerSecond")
+    """Requests per second in the last minute, on all nodes. Absent in the response to an update, and at `/tenant`."""
     settings: TenantSettings
     shard: int
     """The shard that contains its data."""
     slug: str
     """Short name of the tenant, which requests can use in place of the id."""
-    status: Literal["active", "lost"] | str
-    """`lost` if a recovery has found none of its data. Its requests then receive 503."""
+    status: Literal["active", "suspended", "lost"] | str
+    """Only the operator can use a `suspended` tenant. A recovery has found no data of a `lost` one."""
     storage_quota: int | None = Field(..., alias="storageQuota")
     """The `storageUsed` from which changes are rejected; `null` for none."""
     storage_state: str = Field(..., alias="storageState")
@@ -3069,6 +3092,8 @@ class Tenant(Model):
     """Size of its records and events in bytes."""
     users: int
     """Number of its users."""
+    writes_per_second: float | None = Field(None, alias="writesPerSecond")
+    """Writes per second in the last minute. Present together with `requestsPerSecond`."""
 
 
 class Tenants(PageInfo):

@@ -580,11 +580,17 @@ class CreateWebhookRequest(TypedDict):
             "organization.domain_added",
             "organization.domain_verified",
             "organization.domain_removed",
+            "tenant.move_started",
+            "tenant.move_cancelled",
+            "tenant.moved",
             "tenant.created",
             "tenant.updated",
             "tenant.deleted",
             "tenant.signing_keys_revoked",
             "tenant.restored",
+            "tenant.suspended",
+            "tenant.reactivated",
+            "tenant.users_exported",
             "user.created",
             "user.updated",
             "user.deleted",
@@ -728,6 +734,13 @@ class ExchangeRequest(TypedDict):
     """
     device_token: NotRequired[str | None]
     """The `deviceToken` of an earlier login on this device. An invalid token is ignored."""
+
+
+class ExportUsersRequest(TypedDict):
+    """Request for a page of users."""
+
+    cursor: NotRequired[str | None]
+    """The `nextCursor` of the previous page."""
 
 
 class ForgotPasswordRequest(TypedDict):
@@ -898,6 +911,13 @@ class MemberRoleRequest(TypedDict):
     """Permissions that no role grants. They replace the previous ones."""
     role: NotRequired[str | None]
     """Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role."""
+
+
+class MoveTenantRequest(TypedDict):
+    """Request to move a tenant."""
+
+    shard: int
+    """The target. The tenant's present shard cancels a move."""
 
 
 class PasswordAndCodeRequest(TypedDict):
@@ -1414,6 +1434,10 @@ class TenantSettingsRequest(TypedDict):
     """Configuration of passkeys."""
 
 
+class TenantStatusRequest(TypedDict):
+    """Request to suspend or reactivate a tenant. It has no fields."""
+
+
 class TestMailRequest(TypedDict):
     """Request for a test mail."""
 
@@ -1775,11 +1799,17 @@ class UpdateWebhookRequest(TypedDict):
                 "organization.domain_added",
                 "organization.domain_verified",
                 "organization.domain_removed",
+                "tenant.move_started",
+                "tenant.move_cancelled",
+                "tenant.moved",
                 "tenant.created",
                 "tenant.updated",
                 "tenant.deleted",
                 "tenant.signing_keys_revoked",
                 "tenant.restored",
+                "tenant.suspended",
+                "tenant.reactivated",
+                "tenant.users_exported",
                 "user.created",
                 "user.updated",
                 "user.deleted",
@@ -1949,6 +1979,10 @@ class OutboxQuery(TypedDict):
     """Id or slug of the tenant whose mails are returned; all tenants by default."""
 
 
+class Order(TypedDict):
+    pass
+
+
 class TenantsQuery(TypedDict):
     """Parameters of `GET /admin/tenants`."""
 
@@ -1961,6 +1995,7 @@ class TenantsQuery(TypedDict):
     """Maximum number of items; 50 by default."""
     offset: NotRequired[int]
     """Number of items to skip."""
+    order: NotRequired[Order]
     search: NotRequired[str]
     """Part of the name, slug or id, regardless of case."""
 
@@ -2716,6 +2751,8 @@ class CreateTenantRequest(TypedDict):
     name: NotRequired[str | None]
     """Name of the tenant; the slug by default."""
     settings: NotRequired[TenantSettingsRequest | None]
+    shard: NotRequired[int | None]
+    """The shard for its data; by default the one with the fewest tenants."""
     slug: str
     """Unique short name that is valid as a subdomain. Requests can use it in place of the id."""
     storage_quota: NotRequired[int | None]

@@ -193,8 +193,12 @@ export interface Operations {
   'POST /admin/me/confirmation': { input: types.PostAdminMeConfirmationData; output: types.PostAdminMeConfirmationResponse };
   'POST /admin/me/confirmation/challenge': { input: types.PostAdminMeConfirmationChallengeData; output: types.PostAdminMeConfirmationChallengeResponse };
   'POST /admin/tenants': { input: types.PostAdminTenantsData; output: types.PostAdminTenantsResponse };
+  'POST /admin/tenants/{tenantId}/move': { input: types.PostAdminTenantsTenantIdMoveData; output: types.PostAdminTenantsTenantIdMoveResponse };
+  'POST /admin/tenants/{tenantId}/reactivate': { input: types.PostAdminTenantsTenantIdReactivateData; output: types.PostAdminTenantsTenantIdReactivateResponse };
   'POST /admin/tenants/{tenantId}/signing-keys/revoke': { input: types.PostAdminTenantsTenantIdSigningKeysRevokeData; output: types.PostAdminTenantsTenantIdSigningKeysRevokeResponse };
   'POST /admin/tenants/{tenantId}/signing-keys/rotate': { input: types.PostAdminTenantsTenantIdSigningKeysRotateData; output: types.PostAdminTenantsTenantIdSigningKeysRotateResponse };
+  'POST /admin/tenants/{tenantId}/suspend': { input: types.PostAdminTenantsTenantIdSuspendData; output: types.PostAdminTenantsTenantIdSuspendResponse };
+  'POST /admin/tenants/{tenantId}/users/export': { input: types.PostAdminTenantsTenantIdUsersExportData; output: types.PostAdminTenantsTenantIdUsersExportResponse };
   'POST /api-keys': { input: types.PostApiKeysData; output: types.PostApiKeysResponse };
   'POST /api-keys/{keyId}/rotate': { input: types.PostApiKeysKeyIdRotateData; output: types.PostApiKeysKeyIdRotateResponse };
   'POST /audit/events': { input: types.PostAuditEventsData; output: types.PostAuditEventsResponse };
@@ -346,6 +350,7 @@ export type ErrorCode =
   | 'member_provisioned'
   | 'method_not_allowed'
   | 'mfa_required'
+  | 'move_in_progress'
   | 'name_taken'
   | 'organization_not_found'
   | 'password_breached'
@@ -368,6 +373,7 @@ export type ErrorCode =
   | 'sso_required'
   | 'stale_revision'
   | 'tenant_mismatch'
+  | 'tenant_suspended'
   | 'token_used'
   | 'unsupported_media_type'
   | 'username_taken'

@@ -73,9 +73,26 @@ class Tenants(Resource):
             models.Tenant, "PATCH", f"/admin/tenants/{segment(tenant_id)}", encode(params.ConfigureRequest, fields)
         )
 
-    def delete(self, tenant_id: str) -> None:
-        """Delete a tenant with all its data."""
-        self._run("DELETE", f"/admin/tenants/{segment(tenant_id)}")
+    def delete(self, tenant_id: str, *, purge: bool = False) -> None:
+        """Suspend a tenant, and erase it after a waiting time. `purge` erases it at once."""
+        self._run("DELETE", f"/admin/tenants/{segment(tenant_id)}", query={"purge": purge})
+
+    def suspend(self, tenant_id: str) -> models.Tenant:
+        """Reject all requests of a tenant, and pause its webhooks and mail."""
+        return self._call(models.Tenant, "POST", f"/admin/tenants/{segment(tenant_id)}/suspend", {})
+
+    def reactivate(self, tenant_id: str) -> models.Tenant:
+        """End the suspension of a tenant, or cancel its deletion."""
+        return self._call(models.Tenant, "POST", f"/admin/tenants/{segment(tenant_id)}/reactivate", {})
+
+    def move(self, tenant_id: str, *, shard: int) -> models.Tenant:
+        """Start to move a tenant to another shard. Its present shard cancels a move."""
+        return self._call(models.Tenant, "POST", f"/admin/tenants/{segment(tenant_id)}/move", {"shard": shard})
+
+    def export_users(self, tenant_id: str, *, cursor: str | None = None) -> models.ExportedUsers:
+        """Get a page of users with their credentials, in the format of an import."""
+        path = f"/admin/tenants/{segment(tenant_id)}/users/export"
+        return self._call(models.ExportedUsers, "POST", path, {"cursor": cursor})
 
     def rotate_signing_key(self, tenant_id: str) -> models.SigningKey:
         """Rotate the signing key; the old key stays published until its tokens expire."""
@@ -109,9 +126,13 @@ class Cluster(Resource):
         """Set replicas, leader zones or read replicas; shards move in the background."""
         return self._call(models.Cluster, "PATCH", "/admin/cluster", encode(params.ChangeClusterRequest, fields))
 
-    def remove_node(self, node_id: int) -> None:
+    def remove_node(self, node_id: int, *, force: bool = False) -> None:
         """Move all replicas away from a node and remove it from the cluster."""
-        self._run("DELETE", f"/admin/cluster/nodes/{segment(node_id)}")
+        self._run("DELETE", f"/admin/cluster/nodes/{segment(node_id)}", query={"force": force})
+
+    def cancel_removal(self, node_id: int) -> None:
+        """Keep a node whose removal has not finished."""
+        self._run("DELETE", f"/admin/cluster/nodes/{segment(node_id)}/removal")
 
     def rebalance(self) -> None:
         """Move the leadership of all shards to their preferred nodes now."""

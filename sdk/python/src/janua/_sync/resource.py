@@ -81,10 +81,10 @@ class Resource:
         response = self._transport.send(Request(method, path, query, json))
         return _data(returns, response)
 
-    def _run(self, method: str, path: str, json: Any = None) -> None:
+    def _run(self, method: str, path: str, json: Any = None, *, query: dict[str, Any] | None = None) -> None:
         """Sends a request whose response has no data."""
         try:
-            self._transport.send(Request(method, path, json=json))
+            self._transport.send(Request(method, path, query, json))
         except NotFoundError as error:
             # An earlier attempt may have deleted the resource before its response was lost.
             if method != "DELETE" or error.attempts == 1:
