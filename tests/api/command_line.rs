@@ -49,7 +49,10 @@ async fn a_tenant_is_listed_shown_and_changed_by_its_slug() {
     assert_eq!([&reset["settings"]["registration"], &reset["name"]], ["open", "2026"]);
 
     let list = text(&node, "tenant list").await;
-    assert!(has_row(&list, &["acme", &id, "0"]) && has_row(&list, &["default"]), "{list}");
+    assert!(
+        has_row(&list, &["acme", &id, "active", "0"]) && has_row(&list, &["default"]),
+        "{list}"
+    );
     assert_eq!(object(&node, "tenant list --search acm").await["tenants"], json!([reset]));
 }
 

@@ -254,6 +254,11 @@ async fn the_events_of_a_tenant_contain_its_resources_without_secrets() {
             "storageQuota",
             "storageState",
             "shard",
+            "movingTo",
+            "status",
+            "purgeAt",
+            "requestsPerSecond",
+            "writesPerSecond",
             "etag",
         ],
     )

@@ -75,7 +75,7 @@ impl Scene {
                     401
                 });
             }
-            assert_eq!(listed(node, "active").await.unwrap().len(), self.tenants.len() + 1);
+            assert_eq!(listed(node, "active").await.expect("a list").len(), self.tenants.len() + 1);
         }
         let members = remaining.iter().map(|number| *number as u64).collect::<BTreeSet<_>>();
         self.cluster
@@ -90,7 +90,7 @@ async fn survives_the_loss_of_two(nodes: usize, has_first_shard: bool) {
     let scene = Scene::of(nodes).await;
     let (cluster, lost) = (&scene.cluster, scene.pair(has_first_shard));
     let remaining = scene.kill(&lost);
-    let coordinator = *remaining.last().unwrap();
+    let coordinator = *remaining.last().expect("a remaining node");
     let (intact, affected): (Vec<_>, Vec<_>) =
         scene.tenants.iter().partition(|tenant| scene.has_quorum(tenant.shard, &lost));
     let without_quorum: BTreeSet<u64> =
@@ -102,7 +102,7 @@ async fn survives_the_loss_of_two(nodes: usize, has_first_shard: bool) {
         while !is_over.get() && !intact.is_empty() {
             for (tenant, number) in intact.iter().zip(remaining.iter().cycle()) {
                 tenant.me(cluster.node(*number)).await.expect_ok(200);
-                let name = format!("user-{}", users.next().unwrap());
+                let name = format!("user-{}", users.next().expect("a number"));
                 tenant.post(cluster.node(*number), "/auth/register", &name).await.expect_ok(201);
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
@@ -120,9 +120,9 @@ async fn survives_the_loss_of_two(nodes: usize, has_first_shard: bool) {
         assert_eq!(report.code, Some(2), "{report:?}");
         let report = report.event("report");
         assert_eq!(report["unreachable"], json!(lost.map(|number| format!("node-{number}"))));
-        let shards = report["shards"].as_array().unwrap();
+        let shards = report["shards"].as_array().expect("shards");
         assert_eq!(
-            BTreeSet::from_iter(shards.iter().map(|loss| loss["shard"].as_u64().unwrap())),
+            BTreeSet::from_iter(shards.iter().map(|loss| loss["shard"].as_u64().expect("a shard"))),
             without_quorum
         );
         assert!(

@@ -48,7 +48,10 @@ async fn replicas_at_different_positions_are_compared_at_a_checkpoint() {
     let tree = shard(&first.shards).core.tree().expect("a tree");
     write(&first.shards, 0..CHECKPOINT_INTERVAL + 9).await;
     let earlier = tree.comparison.lock().report().expect("entries");
-    write(&first.shards, 0..CHECKPOINT_INTERVAL).await;
+    // One batch each, so that the replica no longer has the digest of that position.
+    for number in 0..100 {
+        write(&first.shards, number..number + 1).await;
+    }
     let mut comparison = tree.comparison.lock();
     assert_eq!(comparison.compare(2, earlier), None);
     assert!(comparison.verdicts().map(|(_, verdict)| verdict.position).eq([CHECKPOINT_INTERVAL]));
