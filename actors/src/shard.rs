@@ -7,12 +7,14 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::records::Records;
 use janua_base::space::SpaceState;
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::LocalPart;
 use janua_engine::backup::archive::Position;
 use janua_engine::{Cause, Leadership, Shard, Shards, Unavailable, View};
 use janua_state::frame::command::Proposal;
+use janua_state::frame::record;
 use janua_state::frame::residence::Residence;
 use janua_state::identity::tenants::PendingReset;
 use janua_storage::replication;
@@ -29,6 +31,11 @@ use crate::replica_reads::scope;
 /// Maximum time for which a read waits for the handover of its tenant, and the interval of its checks.
 const HANDOVER: Duration = Duration::from_secs(2);
 const HANDOVER_POLL: Duration = Duration::from_millis(5);
+
+/// Returns the key of a tenant's [`Residence`].
+pub(crate) fn residence_key(tenant: TenantNumber) -> Vec<u8> {
+    record::key::<Residence>(TenantNumber::CLUSTER, tenant)
+}
 
 /// True if a shard serves a tenant. Otherwise the tenant is lost, or it moves and another shard will.
 pub(crate) fn answers_for(records: &View, tenant: TenantNumber) -> Result<bool, RequestError> {
@@ -325,9 +332,18 @@ impl ShardHandles {
     /// Returns a linearizable view of the shard that serves a tenant, like [`ShardHandle::read`]. It waits for the end of
     /// a handover between two shards that this node leads.
     pub async fn read(&self, tenant: TenantNumber) -> Result<View, RequestError> {
+        self.read_with_key(tenant, &residence_key(tenant)).await
+    }
+
+    /// Like [`Self::read`], without an allocation for a tenant that has never moved. `key` is its [`residence_key`].
+    pub(crate) async fn read_with_key(
+        &self,
+        tenant: TenantNumber,
+        key: &[u8],
+    ) -> Result<View, RequestError> {
         self.routes.watch(tenant);
         let records = self.of(tenant).read().await?;
-        if answers_for(&records, tenant)? {
+        if Records::get(&records, key)?.is_none() || answers_for(&records, tenant)? {
             return Ok(records);
         }
         // Boxed to keep the futures of all reads small.

@@ -225,6 +225,11 @@ async fn only_the_operator_configures_a_tenant() {
             "storageUsed",
             "storageQuota",
             "shard",
+            "movingTo",
+            "status",
+            "purgeAt",
+            "requestsPerSecond",
+            "writesPerSecond",
             "etag",
         ],
     );

@@ -34,7 +34,7 @@ use crate::load::Meter;
 use crate::proposal::RecentRequests;
 use crate::runtime::LocalNode;
 use crate::settings::Settings;
-use crate::shard::ShardHandle;
+use crate::shard::{ShardHandle, residence_key};
 
 /// Handle of a tenant on this node. Clones refer to the same tenant.
 #[derive(Clone)]
@@ -47,6 +47,7 @@ pub(crate) struct TenantInner {
     pub node: Arc<LocalNode>,
     mailbox: Arc<Mailbox>,
     meter: Arc<Meter>,
+    residence_key: Vec<u8>,
     /// True if a request has used the tenant since its last maintenance.
     pub is_used: AtomicBool,
     pub protected_requests: Mutex<RecentRequests>,
@@ -71,7 +72,7 @@ impl TenantRef {
 
     /// Returns a linearizable view of the tenant's shard. See [`ShardHandles::read`](crate::shard::ShardHandles::read).
     pub fn read(&self) -> impl Future<Output = Result<ShardView, RequestError>> {
-        self.0.node.shards.read(self.0.number)
+        self.0.node.shards.read_with_key(self.0.number, &self.0.residence_key)
     }
 
     /// The mailbox of the tenant's actor. A handle that has outlasted a move looks it up.
@@ -184,6 +185,7 @@ impl TenantInner {
             node,
             mailbox,
             meter,
+            residence_key: residence_key(number),
             is_used: AtomicBool::new(false),
             protected_requests: Mutex::default(),
             cached: RwLock::new(None),

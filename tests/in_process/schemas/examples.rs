@@ -72,12 +72,14 @@ async fn every_example_is_valid_by_its_schema() {
 
 /// A new connection requests the discovery document of its issuer, which does not exist in the example.
 const CONNECTIONS: &str = "/organizations/{orgId}/connections";
+/// The example names shard 1, and this server has only shard 0.
+const MOVE: &str = "/admin/tenants/{tenantId}/move";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_example_of_every_request_passes_validation() {
     let (server, document) = client::start().await;
     let mut operations = document.operations();
-    operations.retain(|operation| operation.path != CONNECTIONS);
+    operations.retain(|operation| ![CONNECTIONS, MOVE].iter().any(|path| operation.path == *path));
     // The examples for operators change the tenant.
     operations.sort_by_key(|operation| operation.path.starts_with("/admin/"));
     let inputs = operations.iter().map(|one| (one, document.example(&input_schema(one))));

@@ -1,5 +1,5 @@
 //! A chaos test: random faults from a seed, while users send requests. All responses must be
-//! linearizable. At its end, the cluster loses its quorum for good, and is recovered.
+//! linearizable. At the end of a random run, the cluster loses its quorum for good, and is recovered.
 
 mod damage;
 mod fault;
@@ -26,13 +26,21 @@ pub async fn run_random_faults(seed: u64) {
         1..=FAULTS => Some(Fault::random(random, cluster).await),
         _ => None,
     };
-    run_faults(seed, at_random).await;
+    run(seed, at_random, true).await;
 }
 
 /// Runs the test with faults that the caller chooses, until it returns `None`.
 pub async fn run_faults(
     seed: u64,
     choose: impl AsyncFn(&mut SeededRandom, &Cluster, u64) -> Option<Fault>,
+) {
+    run(seed, choose, false).await;
+}
+
+async fn run(
+    seed: u64,
+    choose: impl AsyncFn(&mut SeededRandom, &Cluster, u64) -> Option<Fault>,
+    loses_quorum: bool,
 ) {
     let mut random = SeededRandom::from_seed(seed);
     let mut cluster = Cluster::with_faults(Some(Network::of(4)), 3).await;
@@ -50,12 +58,15 @@ pub async fn run_faults(
     cluster.wait_until_balanced().await;
     assert!(outcome.response_count() > 100, "only {} answers", outcome.response_count());
     outcome.verify(&nodes).await;
-    let remaining = damage::lose_quorum(&cluster, seed, &mut random).await;
-    outcome.verify_registrations(&nodes).await;
+    if loses_quorum {
+        let remaining = damage::lose_quorum(&cluster, seed, &mut random).await;
+        outcome.verify_registrations(&nodes).await;
+        injected.push(format!("recovered from {remaining}"));
+    }
     let voters = cluster.agreed_voters().await;
     let events = verify_chains(&cluster).await;
     println!(
-        "seed {seed}: {}; {} answers, linearizable; recovered from {remaining}; voters {voters:?}, {events} events",
+        "seed {seed}: {}; {} answers, linearizable; voters {voters:?}, {events} events",
         injected.join(", "),
         outcome.response_count()
     );

@@ -891,6 +891,7 @@ export default {
   'Request': 'Solicitud',
   'Request ID': 'ID de la solicitud',
   'Requests per second': 'Solicitudes por segundo',
+  'Requests/s': 'Solicitudes/s',
   'Require a second factor': 'Exigir un segundo factor',
   'Require a verified email address': 'Exigir un correo verificado',
   'Require DPoP': 'Exigir DPoP',
