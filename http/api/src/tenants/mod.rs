@@ -137,7 +137,7 @@ async fn list(
     let (runtime, list) =
         (call.app.runtime()?, ListId::new(&call, "tenants", &(&query.search, query.order)));
     let loads = runtime.node().loads().await;
-    let by_load = (query.order == TenantOrder::Load).then(|| loads.clone());
+    let by_load = (query.order == Some(TenantOrder::Load)).then(|| loads.clone());
     let filter = TenantFilter { search: query.search, only: granted(&call), by_load };
     let (listed, page) = list.split(Tenants::of(runtime).list(filter, &list.request(page)?).await?);
     let tenants = listed.into_iter().map(|tenant| Tenant::with_load(tenant, &loads)).collect();
@@ -316,14 +316,13 @@ pub struct TenantQuery {
     /// `load` lists the tenants with the most requests first; `id` by default.
     #[garde(skip)]
     #[schema(inline)]
-    order: TenantOrder,
+    order: Option<TenantOrder>,
 }
 
 /// Order of the list of tenants.
-#[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum TenantOrder {
-    #[default]
     Id,
     Load,
 }

@@ -199,16 +199,18 @@ function removeNode({ id, name }) {
     success: t('{name} is leaving the cluster.', { name }),
   });
   const forced = action({
-    ...removal,
     operation: 'DELETE /admin/cluster/nodes/{id}',
     path: { id },
     query: { force: true },
+    role: 'operator',
     label: t('Remove anyway'),
     title: t('Remove {name} anyway', { name }),
     description: t(
       'Fewer than two other working nodes would remain. One more failure could then stop the cluster and lose its data. Add or repair a node first, if you can.',
     ),
+    isDestructive: true,
     confirmation: name,
+    success: t('{name} is leaving the cluster.', { name }),
   });
   return action({
     ...removal,

@@ -1979,10 +1979,6 @@ class OutboxQuery(TypedDict):
     """Id or slug of the tenant whose mails are returned; all tenants by default."""
 
 
-class Order(TypedDict):
-    pass
-
-
 class TenantsQuery(TypedDict):
     """Parameters of `GET /admin/tenants`."""
 
@@ -1995,7 +1991,8 @@ class TenantsQuery(TypedDict):
     """Maximum number of items; 50 by default."""
     offset: NotRequired[int]
     """Number of items to skip."""
-    order: NotRequired[Order]
+    order: NotRequired[Literal["id", "load"] | str]
+    """`load` lists the tenants with the most requests first; `id` by default."""
     search: NotRequired[str]
     """Part of the name, slug or id, regardless of case."""
 

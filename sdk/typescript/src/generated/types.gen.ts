@@ -11228,9 +11228,10 @@ export type GetAdminTenantsData = {
          * Number of items to skip.
          */
         offset?: number;
-        order?: ('id' | 'load') & {
-            [key: string]: unknown;
-        };
+        /**
+         * `load` lists the tenants with the most requests first; `id` by default.
+         */
+        order?: 'id' | 'load';
         /**
          * Part of the name, slug or id, regardless of case.
          */
