@@ -79,7 +79,7 @@ const MOVE: &str = "/admin/tenants/{tenantId}/move";
 async fn the_example_of_every_request_passes_validation() {
     let (server, document) = client::start().await;
     let mut operations = document.operations();
-    operations.retain(|operation| ![CONNECTIONS, MOVE].iter().any(|path| operation.path == *path));
+    operations.retain(|operation| ![CONNECTIONS, MOVE].contains(&operation.path));
     // The examples for operators change the tenant.
     operations.sort_by_key(|operation| operation.path.starts_with("/admin/"));
     let inputs = operations.iter().map(|one| (one, document.example(&input_schema(one))));
