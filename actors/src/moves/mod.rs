@@ -159,6 +159,7 @@ impl Task {
         };
         if let Err(error) = result {
             tracing::warn!(tenant = %self.tenant, shard = %self.shard.id(), ?error, "the move of a tenant will be continued");
+            // The other shard may have no leader yet, so an immediate attempt would fail again.
             tokio::time::sleep(RETRY_DELAY).await;
         }
     }

@@ -104,6 +104,7 @@ async fn survives_the_loss_of_two(nodes: usize, has_first_shard: bool) {
                 tenant.me(cluster.node(*number)).await.expect_ok(200);
                 let name = format!("user-{}", users.next().expect("a number"));
                 tenant.post(cluster.node(*number), "/auth/register", &name).await.expect_ok(201);
+                // Limits the load of this client; the test does not wait for anything here.
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
         }

@@ -190,6 +190,7 @@ async fn move_tenant(cluster: &Cluster, number: usize, random: &mut SeededRandom
             .operator(Method::POST, &format!("{path}/move"), Some(json!({ "shard": shard })))
             .await
             .expect_ok(202);
+        // Lets the move reach a random step.
         tokio::time::sleep(Duration::from_millis(random.below(150))).await;
         node.signal(signal);
         wait::until("the tenant has moved", async || {
