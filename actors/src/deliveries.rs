@@ -1,4 +1,4 @@
-//! The pause of deliveries: of the cluster after a restore, and of a suspended tenant.
+//! The pause of deliveries: of the cluster after a restore, of a restored copy, and of a suspended tenant.
 //!
 //! Invariant: every sender that acts for a tenant checks the pause before each request. These are the senders of mails
 //! and text messages, and those of extensions. Their work waits, and no attempt is counted.
@@ -9,7 +9,7 @@ use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_state::cluster::{Cluster, DeliveryPause, ResumeDeliveries};
 use janua_state::frame::view::View;
-use janua_state::identity::tenants::Suspension;
+use janua_state::identity::tenants::{Pause, Suspension};
 
 use crate::context::Context;
 use crate::error::RequestError;
@@ -25,11 +25,13 @@ const PAUSED: &str = "webhooks, mail and other deliveries are paused since a res
 impl LocalNode {
     /// True while this node must send nothing for a tenant. This includes a node whose replica cannot rule out a pause.
     pub fn are_deliveries_paused(&self, tenant: TenantNumber) -> bool {
-        self.may_deliver() != Ok(true) || self.is_suspended(tenant) != Ok(false)
+        self.may_deliver() != Ok(true) || self.is_tenant_paused(tenant) != Ok(false)
     }
 
-    fn is_suspended(&self, tenant: TenantNumber) -> Result<bool, RequestError> {
-        Ok(View::new(&self.shards.follow(tenant)?, tenant).contains::<Suspension>(())?)
+    fn is_tenant_paused(&self, tenant: TenantNumber) -> Result<bool, RequestError> {
+        let records = self.shards.follow(tenant)?;
+        let view = View::new(&records, tenant);
+        Ok(view.contains::<Suspension>(())? || view.contains::<Pause>(())?)
     }
 
     /// Returns once this node may send for a tenant.

@@ -13,6 +13,7 @@ use janua_state::features::audit::{EventBatch, EventFilter};
 use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::event::{Event, EventType};
+use janua_state::frame::residence::Residence;
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::{SigningKey, Suspension};
 use serde::{Deserialize, Serialize};
@@ -56,6 +57,8 @@ pub struct EventStream {
     node: Arc<LocalNode>,
     request: StreamRequest,
     filter: EventFilter,
+    /// Epoch of the audit log at the first read.
+    epoch: Option<u32>,
     changes: Subscription,
     replica_leaves: BoxFuture<'static, ()>,
     _permit: StreamPermit,
@@ -94,7 +97,15 @@ impl Runtime {
             self.node().event_notifier.subscribe_stream(request.tenant, organization, user);
         let replica_leaves = self.node().shards.of(request.tenant).clone().replica_leaves().boxed();
         let node = self.node().clone();
-        Ok(EventStream { node, request, filter, changes, replica_leaves, _permit: permit })
+        Ok(EventStream {
+            node,
+            request,
+            filter,
+            epoch: None,
+            changes,
+            replica_leaves,
+            _permit: permit,
+        })
     }
 
     /// Ends all event streams of this node, because it stops. Their clients continue on another node.
@@ -122,7 +133,7 @@ impl EventStream {
         self.catch_up().await?;
         loop {
             self.changes.mark_unchanged();
-            if self.has_moved() {
+            if self.has_moved() || self.is_replaced()? {
                 return Ok(None);
             }
             let batch = self.read()?;
@@ -152,6 +163,14 @@ impl EventStream {
 
     fn has_moved(&self) -> bool {
         self.node.shards.shard_of(self.request.tenant) != self.request.shard
+    }
+
+    /// True if a restore has replaced the tenant in its shard. The position of the stream is then of another epoch.
+    fn is_replaced(&mut self) -> Result<bool, RequestError> {
+        let records = self.node.shards.of(self.request.tenant).follow()?;
+        let residence = Residence::load(&records, self.request.tenant)?;
+        let epoch = View::new(&records, self.request.tenant).audit_epoch()?.number;
+        Ok(!residence.serves() || *self.epoch.get_or_insert(epoch) != epoch)
     }
 
     /// Waits until the replica has the state in which the leader accepted the request. An earlier state may lack the

@@ -40,6 +40,7 @@ pub mod recent_traces;
 pub mod recovery;
 pub mod redirect;
 pub mod replica_reads;
+pub mod restore;
 pub mod routing;
 pub mod runtime;
 pub mod session;

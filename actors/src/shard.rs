@@ -374,6 +374,12 @@ impl ShardHandles {
         self.handles.get(usize::from(shard.0))
     }
 
+    /// The shards that receive tenants. Every node follows shard 0, so it has none while others exist.
+    pub fn for_tenants(&self) -> impl DoubleEndedIterator<Item = ShardId> + use<> {
+        let count = self.handles.len() as u16;
+        (u16::from(count > 1)..count).map(ShardId)
+    }
+
     /// Iterates over all shards.
     pub fn iter(&self) -> std::slice::Iter<'_, ShardHandle> {
         self.handles.iter()

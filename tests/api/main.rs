@@ -51,6 +51,7 @@ mod statistics;
 mod strangers;
 mod tenant_lifecycle;
 mod tenant_quota;
+mod tenant_restores;
 mod tenant_slugs;
 mod tenants;
 mod texts;

@@ -6,6 +6,8 @@ use janua_tests::clients::Clients;
 use janua_tests::cluster::{Cluster, Status};
 use janua_tests::command::{Backup, Janua};
 use janua_tests::node::Api;
+use janua_tests::restored_tenant::{Customer, expect_valid_audit_log};
+use janua_tests::users::{PASSWORD, User};
 use janua_tests::workload::Workload;
 use janua_tests::{Node, wait};
 use reqwest::Method;
@@ -169,4 +171,31 @@ async fn a_suspension_is_true_on_every_node_and_the_load_of_all_nodes_is_summed(
     for node in cluster.nodes() {
         node.log.wait_for("tenant=\"default\"").await;
     }
+}
+
+#[tokio::test]
+#[ignore = "needs to run alone"]
+async fn every_node_backs_up_and_restores_a_tenant_while_the_others_serve() {
+    let cluster = Cluster::of(4).await;
+    let nodes: Vec<Api> = cluster.nodes().iter().map(|node| node.api.clone()).collect();
+    cluster.node(1).create_tenant("acme").await;
+    let mut customer = Customer::of(&nodes[0].for_tenant("acme")).await;
+    let work = Workload::start(&nodes, 1, 2).await;
+    for (number, node) in cluster.nodes().iter().enumerate() {
+        let backup = Backup::of_tenant(node, "acme").await;
+        let late = User::register(node.api.for_tenant("acme"), "late").await;
+        if number % 2 == 0 {
+            node.operator(Method::DELETE, "/admin/tenants/acme?purge=true", None)
+                .await
+                .expect_ok(200);
+        }
+        backup.restore_tenant(node, "acme").and("--replace").run().await.expect_success();
+        for api in &nodes {
+            api.me(&late.session.access_token).await.expect_http(401);
+            api.for_tenant("acme").login(&customer.user.email, PASSWORD).await.expect_ok(200);
+        }
+    }
+    customer.expect_logins(&nodes[3].for_tenant("acme")).await;
+    expect_valid_audit_log(cluster.node(2), "acme").await;
+    work.finish().await.verify(&nodes).await;
 }

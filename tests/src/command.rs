@@ -119,12 +119,26 @@ pub struct Backup {
 impl Backup {
     /// Creates the first backup of a node in a directory.
     pub async fn of(node: &Node, directory: &Path) -> Self {
-        let file = directory.join("backup");
-        let taken = Janua::command(["backup", "--json"]).and(&file).against(node).run().await;
-        let taken = taken.expect_success();
+        Self::take(Janua::command(["backup"]).against(node), directory.join("backup")).await
+    }
+
+    /// Creates a backup of one tenant in the node's directory.
+    pub async fn of_tenant(node: &Node, tenant: &str) -> Self {
+        let command = Janua::command(["backup", "--tenant", tenant]).against(node);
+        Self::take(command, node.directory().join(format!("{tenant}.backup"))).await
+    }
+
+    async fn take(command: Janua, file: std::path::PathBuf) -> Self {
+        let taken = command.and("--json").and(&file).run().await.expect_success();
         let key = taken.event("recoveryKey")["recoveryKey"].as_str().expect("a key").to_owned();
         assert_eq!(taken.event("backup")["bytes"], file.metadata().expect("a file").len());
         Self { file, key }
+    }
+
+    /// Prepares `janua tenant restore` of this backup.
+    pub fn restore_tenant(&self, node: &Node, tenant: &str) -> Janua {
+        let command = Janua::command(["tenant", "restore", "--json", tenant]).and(&self.file);
+        command.against(node).with("JANUA_RECOVERY_KEY", &self.key)
     }
 
     /// Prepares `janua restore` of this backup.

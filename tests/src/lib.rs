@@ -52,6 +52,7 @@ pub mod reference;
 pub mod relay;
 pub mod requirements;
 pub mod response;
+pub mod restored_tenant;
 pub mod saml;
 pub mod script;
 pub mod seaweedfs;

@@ -43,7 +43,7 @@ impl Setup {
     pub async fn start(self) -> Node {
         let log = Lines::default();
         let process = self.run_with(&[], log.clone());
-        let api = Api { base: Arc::default(), http: client() };
+        let api = Api { base: Arc::default(), http: client(), tenant: None };
         let node = Node { process: process.into(), keys: Mutex::default(), setup: self, api, log };
         node.wait_until_ready().await;
         node
@@ -251,12 +251,13 @@ pub fn client() -> reqwest::Client {
 pub struct Api {
     base: Arc<RwLock<String>>,
     http: reqwest::Client,
+    tenant: Option<String>,
 }
 
 impl Api {
     /// Creates a client for a base URL.
     pub fn new(base: &str) -> Self {
-        Self { base: Arc::new(base.to_owned().into()), http: client() }
+        Self { base: Arc::new(base.to_owned().into()), http: client(), tenant: None }
     }
 
     /// Returns scheme, host and port.
@@ -271,17 +272,23 @@ impl Api {
 
     /// Returns a client of the same node with new connections.
     pub fn over_new_connections(&self) -> Self {
-        Self { base: self.base.clone(), http: client() }
+        Self { http: client(), ..self.clone() }
+    }
+
+    /// Returns a client whose requests name a tenant.
+    pub fn for_tenant(&self, tenant: &str) -> Self {
+        Self { tenant: Some(tenant.into()), ..self.clone() }
     }
 
     /// Returns a client for another listener without TLS.
     pub fn at(&self, address: &str) -> Self {
-        Self { base: Arc::new(format!("http://{address}").into()), http: self.http.clone() }
+        Self { base: Arc::new(format!("http://{address}").into()), ..self.clone() }
     }
 
     /// Creates a request.
     pub fn request(&self, method: Method, path: &str) -> reqwest::RequestBuilder {
-        self.http.request(method, format!("{}{path}", self.base()))
+        let request = self.http.request(method, format!("{}{path}", self.base()));
+        self.tenant.iter().fold(request, |request, tenant| request.header("X-Tenant-ID", tenant))
     }
 
     /// Sends a `GET` request that must be answered.

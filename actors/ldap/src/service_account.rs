@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use janua_actors::error::RequestError;
 use janua_actors::proposal::text;
+use janua_base::ids::TenantNumber;
 use janua_ldap_state::{LdapConnection, LdapConnectionId};
 use quick_cache::sync::Cache;
 use tokio::sync::Mutex;
@@ -24,7 +25,10 @@ const PAUSE: Duration = Duration::from_secs(15 * 60);
 const CAPACITY: usize = 16_384;
 
 /// The last bind of each revision of a connection.
-pub(crate) struct ServiceBinds(Cache<(LdapConnectionId, u64), Arc<Mutex<Option<LastBind>>>>);
+pub(crate) struct ServiceBinds(Cache<Revision, Arc<Mutex<Option<LastBind>>>>);
+
+/// A revision of a connection. A restored copy has the same ids as its original.
+type Revision = (TenantNumber, LdapConnectionId, u64);
 
 impl ServiceBinds {
     pub fn new() -> Self {
@@ -61,12 +65,19 @@ impl From<OpenError> for RequestError {
 impl Ldap<'_> {
     /// Connects to a directory as its service account.
     pub(crate) async fn open(self, connection: &LdapConnection) -> Result<Reader, OpenError> {
-        let (directories, key) = (self.directories()?, self.tenant.encryption_key().await?);
+        let (directories, cached) = (self.directories()?, self.tenant.cached().await?);
+        if cached.is_paused {
+            let reason = "a restored copy calls no directory until `janua tenant resume`";
+            return Err(RequestError::unavailable(reason).into());
+        }
+        let key = &cached.key;
         let password = key.decrypt(LdapConnection::PASSWORD_CONTEXT, &connection.bind_password);
         let password = text(password.map_err(RequestError::from)?)?;
         let (arrived, now) = (Instant::now(), self.tenant.node().clock.now());
-        let (binds, revision) =
-            (&directories.service_binds.0, (connection.id, connection.revision));
+        let (binds, revision) = (
+            &directories.service_binds.0,
+            (self.tenant.number(), connection.id, connection.revision),
+        );
         let last = binds.get_or_insert_with(&revision, || Ok::<_, RequestError>(Arc::default()))?;
         let mut guard = last.lock_owned().await;
         let mut connection = connection.clone();

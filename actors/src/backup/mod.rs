@@ -2,6 +2,7 @@
 
 mod running;
 mod schedule;
+mod tenant;
 
 use std::sync::Arc;
 

@@ -17,12 +17,9 @@ use janua_state::frame::record;
 use janua_state::frame::residence::{Residence, ResidenceState};
 use tokio::time::timeout;
 
-use super::{Progress, Task};
+use super::{Progress, STEP_BYTES, STEP_RECORDS, Task};
 use crate::error::RequestError;
 
-/// Maximum number of records in a step, and the size at which it ends.
-const STEP_RECORDS: usize = 256;
-const STEP_BYTES: usize = 128 * 1024;
 /// Maximum number of rounds that send changes before a freeze.
 const MAX_ROUNDS: usize = 10;
 /// Time after which a frozen tenant serves again, if its last changes have not arrived.

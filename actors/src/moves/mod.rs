@@ -15,6 +15,7 @@ use janua_state::cluster::backups::BackupHistory;
 use janua_state::cluster::moves::{Activate, Advance, EraseCopy};
 use janua_state::cluster::tenant_registry::{Locate, Location};
 use janua_state::frame::effect::Effect;
+use janua_state::frame::expiry::PartialErasure;
 use janua_state::frame::record;
 use janua_state::frame::residence::{Residence, ResidenceState};
 use janua_state::frame::view::View;
@@ -25,6 +26,9 @@ use crate::recovery::require_not_lost;
 use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
 
+/// Maximum number of records in a step of a copy, and the size at which it ends.
+pub(crate) const STEP_RECORDS: usize = 256;
+pub(crate) const STEP_BYTES: usize = 128 * 1024;
 /// Time for which a source keeps its records. Requests that began before the handover may still read them.
 const KEPT: Duration = Duration::from_secs(20);
 /// Time without a step after which a target gives up a copy.
@@ -102,7 +106,11 @@ impl LocalNode {
             let is_settled = match state {
                 ResidenceState::Active => true,
                 ResidenceState::Gone => {
-                    !has_records(&records, tenant)? && require_not_lost(&records, tenant).is_ok()
+                    let is_erased = View::new(&records, TenantNumber::CLUSTER)
+                        .contains::<PartialErasure>(tenant)?;
+                    !has_records(&records, tenant)?
+                        && !is_erased
+                        && require_not_lost(&records, tenant).is_ok()
                 }
                 _ => false,
             };

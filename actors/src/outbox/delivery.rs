@@ -102,8 +102,10 @@ impl Deliveries {
         // Invariant: the same settings select the receiver and the sender. The shared server never receives a sender
         // that was chosen for the tenant's own one.
         let cached = match tenant.cached().await {
-            // It must not occupy a place in the queue. The reactivation adds it again.
-            Ok(cached) if cached.suspension.is_some() => return DeliveryResult::Gone,
+            // It must not occupy a place in the queue. The end of the pause adds it again.
+            Ok(cached) if cached.suspension.is_some() || cached.is_paused => {
+                return DeliveryResult::Gone;
+            }
             Ok(cached) => cached,
             Err(error) => return DeliveryResult::Failed(error.to_string()),
         };

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use janua_base::caches;
 use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
+use janua_base::timestamp::Timestamp;
 use janua_services::texts::Catalogue;
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::{OwnLanguages, OwnTexts};
@@ -15,7 +16,10 @@ use quick_cache::sync::Cache;
 const MAX_TENANTS: usize = 128;
 
 /// The catalogues of tenants with their own texts, each with its revision.
-pub(crate) struct Catalogues(Arc<Cache<TenantNumber, (u64, Catalogue)>>);
+pub(crate) struct Catalogues(Arc<Cache<TenantNumber, (Revision, Catalogue)>>);
+
+/// The start of the tenant's epoch, and the revision of its texts. A restore turns the second one back.
+type Revision = (Timestamp, u64);
 
 impl Default for Catalogues {
     fn default() -> Self {
@@ -29,6 +33,7 @@ impl Catalogues {
         let Some(OwnLanguages { revision, .. }) = view.get::<OwnLanguages>(())? else {
             return Ok(Catalogue::default());
         };
+        let revision = (view.audit_epoch()?.opened, revision);
         if let Some((_, catalogue)) = self.0.get(&tenant).filter(|(known, _)| *known == revision) {
             return Ok(catalogue);
         }

@@ -6,7 +6,7 @@ use janua_base::dependencies::{self, Dependencies};
 use janua_base::encryption::{Encrypted, Key};
 use janua_base::ids::TenantNumber;
 use janua_state::frame::command::Rejection;
-use janua_state::identity::tenants::{SigningKey, Suspension, Tenant};
+use janua_state::identity::tenants::{Pause, SigningKey, Suspension, Tenant};
 
 use super::TenantInner;
 use crate::error::RequestError;
@@ -15,9 +15,6 @@ use crate::runtime::LocalNode;
 use crate::settings::Settings;
 use crate::tokens::Keys;
 
-/// Context under which the cluster key encrypts a tenant's key.
-const TENANT_KEY: &[u8] = b"tenant key";
-
 /// A tenant's record, settings and keys.
 pub struct CachedTenant {
     dependencies: Dependencies,
@@ -25,6 +22,8 @@ pub struct CachedTenant {
     pub tenant: Tenant,
     /// Present while the operator has suspended the tenant.
     pub suspension: Option<Suspension>,
+    /// True for a restored copy that must not call receivers or directories yet.
+    pub is_paused: bool,
     /// The settings, merged with the deployment's defaults.
     pub settings: Arc<Settings>,
     /// Signing keys.
@@ -71,7 +70,7 @@ impl CachedTenant {
                 ..shared.node.defaults.with(&tenant.settings)?
             },
         });
-        let key = decrypt_tenant_key(&shared.node.cluster_key, &tenant.key)?;
+        let key = Tenant::decrypt_key(&shared.node.cluster_key, &tenant.key)?;
         let stored = view.list::<SigningKey>(())?;
         let issuer = &shared.node.issuer;
         let signing = stored.iter().find(|key| key.number == tenant.signing_key).cloned();
@@ -82,6 +81,7 @@ impl CachedTenant {
             dependencies: Dependencies::default(),
             tenant,
             suspension: view.get(())?,
+            is_paused: view.contains::<Pause>(())?,
             settings,
             keys,
             signing,
@@ -91,16 +91,9 @@ impl CachedTenant {
     }
 }
 
-pub(crate) fn decrypt_tenant_key(cluster: &Key, key: &Encrypted) -> Result<Key, RequestError> {
-    let bytes = cluster.decrypt(TENANT_KEY, key)?;
-    let bytes =
-        bytes.try_into().map_err(|_| RequestError::unavailable("a tenant key of wrong length"))?;
-    Ok(Key::new(bytes))
-}
-
 impl LocalNode {
     /// Encrypts the key of a new tenant with the cluster key.
     pub fn encrypt_tenant_key(&self, key: &Key) -> Result<Encrypted, RequestError> {
-        Ok(self.cluster_key.encrypt(self.clock.random(), TENANT_KEY, key.expose())?)
+        Ok(self.cluster_key.encrypt(self.clock.random(), Tenant::KEY_CONTEXT, key.expose())?)
     }
 }

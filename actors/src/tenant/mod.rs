@@ -15,7 +15,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 pub(crate) use actor::{TenantActor, TenantMessage};
 pub use cached::CachedTenant;
-pub(crate) use cached::decrypt_tenant_key;
 pub use concurrency::{LimitKey, Permit};
 use janua_base::encryption::Key;
 use janua_base::ids::{TenantId, TenantNumber};

@@ -8,14 +8,14 @@ use janua_base::caches;
 use janua_base::encryption::Encrypted;
 use janua_base::payer::Payer;
 use janua_services::fair::{Pool, Threads};
-use janua_state::identity::tenants::{Algorithm, SigningKey};
+use janua_state::identity::tenants::{Algorithm, SigningKey, Tenant};
 use quick_cache::sync::Cache;
 use serde::{Deserialize, Serialize};
 
 use super::keys::{Signer, generate};
 use crate::error::RequestError;
 use crate::runtime::LocalNode;
-use crate::tenant::{TenantRef, decrypt_tenant_key};
+use crate::tenant::TenantRef;
 
 /// Number of slots for each core. One tenant can hold half of all slots, which keeps every core busy.
 const SLOTS_PER_CORE: usize = 4;
@@ -93,7 +93,7 @@ fn sign_here(
 ) -> Result<Vec<u8>, RequestError> {
     let id = (key.kid.clone(), key.algorithm);
     let signer = node.signatures.signers.get_or_insert_with(&id, || {
-        let tenant_key = decrypt_tenant_key(&node.cluster_key, tenant_key)?;
+        let tenant_key = Tenant::decrypt_key(&node.cluster_key, tenant_key)?;
         Ok::<_, RequestError>(Arc::new(Signer::decrypt(key, &tenant_key)?))
     })?;
     Ok(signer.sign(message.as_bytes(), false)?)

@@ -252,7 +252,7 @@ async fn list(call: Call, Query(query): Query<PageQuery>) -> Result<Data<Backups
     Ok(Data(Backups { backups, schedule, page }))
 }
 
-fn backup(body: Body, key: RecoveryPublicKey) -> Raw {
+pub(crate) fn backup(body: Body, key: RecoveryPublicKey) -> Raw {
     let mut response = Response::new(body);
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/octet-stream"));
@@ -270,16 +270,19 @@ async fn set(
     call: Call,
     Json(body): Json<SetRecoveryKeyRequest>,
 ) -> Result<Data<RecoveryKey>, Error> {
-    let wrong = |field| Error::invalid(vec![Detail::new(field, "must be 32 bytes in base64url")]);
-    let public = body.public_key.parse().map_err(|_| wrong("publicKey"))?;
-    let recipient = Recipient::parse(public, &body.authentication_key)
-        .map_err(|_| wrong("authenticationKey"))?;
-    let runtime = call.app.runtime()?;
-    runtime.set_recovery_key(&call.context(), &recipient, body.replace).await?;
-    Ok(Data(Some(public).into()))
+    let recipient = recipient(&body.public_key, &body.authentication_key)?;
+    call.app.runtime()?.set_recovery_key(&call.context(), &recipient, body.replace).await?;
+    Ok(Data(Some(recipient.public).into()))
 }
 
-fn binary(_: &mut Schemas) -> RefOr<Schema> {
+/// Parses the fields `publicKey` and `authenticationKey`.
+pub(crate) fn recipient(public: &str, authentication: &str) -> Result<Recipient, Error> {
+    let wrong = |field| Error::invalid(vec![Detail::new(field, "must be 32 bytes in base64url")]);
+    let public = public.parse().map_err(|_| wrong("publicKey"))?;
+    Recipient::parse(public, authentication).map_err(|_| wrong("authenticationKey"))
+}
+
+pub(crate) fn binary(_: &mut Schemas) -> RefOr<Schema> {
     let binary = SchemaFormat::KnownFormat(KnownFormat::Binary);
     ObjectBuilder::new().schema_type(Type::String).format(Some(binary)).build().into()
 }

@@ -8,7 +8,7 @@ use janua_state::frame::command::{ApplyError, Rejection, Reply};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::{EventType, PendingEvent};
 use janua_state::frame::permission::Permissions;
-use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::record::{Bound, Record, Restoration};
 use janua_state::frame::view::View;
 use janua_state::identity::roles::RoleId;
 use janua_state::identity::sessions::{Method, ProviderEnd};
@@ -76,6 +76,7 @@ impl Record for AccessKey {
     const KIND: u16 = 500;
     // A key of an organization has an `OrganizationKey` instead.
     const BOUND: Bound = Bound::Per("UserKey");
+    const RESTORATION: Restoration = Restoration::Credential("accessKeys");
     type Key<'a> = SecretHash;
 
     fn expires(&self) -> Option<Timestamp> {

@@ -63,6 +63,7 @@ pub use self::payload::Payload;
 pub use self::shard::{Leadership, Shard, View};
 pub use self::shards::Shards;
 pub use self::space::{Room, Space};
+pub use self::tree::RangeWalk;
 
 use janua_base::node_clock::NodeClock;
 use janua_base::version;

@@ -35,7 +35,7 @@ use super::raft::{Entry, LogId, Membership, Vote, position};
 use super::snapshot::{SnapshotFile, Snapshots, snapshot_timeline};
 use super::tree::Tree;
 use super::tree::store::Store;
-use super::{Logic, Options, Timeline};
+use super::{Logic, Options, Timeline, View};
 use crate::backup::archive::Position;
 
 /// Maximum number of entries in one batch.
@@ -153,6 +153,12 @@ impl RecoveringShard {
     /// Adds the next entry of the log, unless it is beyond `until`.
     pub fn entry(&mut self, bytes: &[u8], until: CutOff) -> Result<(), StorageError> {
         self.take(codec::decode(bytes)?, until)
+    }
+
+    /// Returns the records, instead of finishing the shard.
+    pub fn into_records(mut self) -> Result<View, StorageError> {
+        self.apply_run()?;
+        Ok(View(self.tree))
     }
 
     fn take(&mut self, entry: Entry, until: CutOff) -> Result<(), StorageError> {

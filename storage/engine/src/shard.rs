@@ -32,6 +32,7 @@ use super::raft::{Raft, Types};
 use super::replica_removal::ReplicaRemoval;
 use super::tree::Tree;
 use super::{AppliedEntry, Observer, Payload, lease};
+use crate::tree::RangeWalk;
 
 /// Interval at which a waiting proposal checks whether this node still leads.
 const LEADERSHIP_POLL: Duration = Duration::from_millis(250);
@@ -356,9 +357,14 @@ fn view(tree: Arc<Tree>) -> Result<View, Unavailable> {
 
 /// Records of a shard: as of a time when this node led it, or as far as its replica has applied.
 #[derive(Clone)]
-pub struct View(Arc<Tree>);
+pub struct View(pub(crate) Arc<Tree>);
 
 impl View {
+    /// Starts an iteration over the records with this prefix, as they are now.
+    pub fn walk(&self, prefix: Vec<u8>) -> RangeWalk {
+        RangeWalk::new(self.0.clone(), prefix)
+    }
+
     /// Returns the term of the last applied entry.
     pub fn term(&self) -> u64 {
         self.0.term()

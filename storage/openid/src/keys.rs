@@ -5,7 +5,7 @@
 
 use janua_state::frame::command::{ApplyError, Class, Command, Rejection};
 use janua_state::frame::context::ApplyContext;
-use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::record::{Bound, Record, Restoration};
 use janua_state::identity::tenants::SigningKey;
 use serde::{Deserialize, Serialize};
 
@@ -19,6 +19,7 @@ pub struct IssuerKeys {
 impl Record for IssuerKeys {
     const KIND: u16 = 205;
     const BOUND: Bound = Bound::Per("SigningKey");
+    const RESTORATION: Restoration = Restoration::Omitted;
     type Key<'a> = u32;
 }
 

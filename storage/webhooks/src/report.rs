@@ -68,7 +68,11 @@ fn record(
         // The deliveries have failed shortly before the webhook was switched off.
         return Ok(delivery::give_up_all(context, webhook.id)?);
     }
-    let Some(reported) = report.cursor else { return Ok(()) };
+    // A later position is of the tenant that a restore has replaced.
+    let last = context.last_sequence()?;
+    let Some(reported) = report.cursor.filter(|cursor| cursor.position <= last) else {
+        return Ok(());
+    };
     let known = context.get::<Cursor>(webhook.id)?.unwrap_or_default();
     // A replay that was requested meanwhile is not the one that the report is about.
     let replay = match (known.replay, reported.replay) {

@@ -74,12 +74,14 @@ async fn every_example_is_valid_by_its_schema() {
 const CONNECTIONS: &str = "/organizations/{orgId}/connections";
 /// The example names shard 1, and this server has only shard 0.
 const MOVE: &str = "/admin/tenants/{tenantId}/move";
+/// A ticket is valid only in the cluster that has issued it.
+const RESTORE: &str = "/admin/tenant-restores/continue";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_example_of_every_request_passes_validation() {
     let (server, document) = client::start().await;
     let mut operations = document.operations();
-    operations.retain(|operation| ![CONNECTIONS, MOVE].contains(&operation.path));
+    operations.retain(|operation| ![CONNECTIONS, MOVE, RESTORE].contains(&operation.path));
     // The examples for operators change the tenant.
     operations.sort_by_key(|operation| operation.path.starts_with("/admin/"));
     let inputs = operations.iter().map(|one| (one, document.example(&input_schema(one))));

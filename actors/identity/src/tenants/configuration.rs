@@ -41,6 +41,8 @@ pub struct TenantInfo {
     pub moving_to: Option<ShardId>,
     /// Present while the tenant is suspended.
     pub suspension: Option<Suspension>,
+    /// True for a restored copy that calls no receiver or directory yet.
+    pub is_paused: bool,
     /// The sources of its managed settings, by their paths. The list of tenants omits them.
     pub managed_by: BTreeMap<String, String>,
 }
@@ -108,6 +110,7 @@ impl<'a> TenantConfiguration<'a> {
             shard: self.tenant.shard().id(),
             moving_to: Residence::load(&records, self.tenant.number())?.moving_to(),
             suspension: cached.suspension,
+            is_paused: cached.is_paused,
         })
     }
 

@@ -6,7 +6,7 @@ use janua_actors::runtime::LocalNode;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::ShardId;
 use janua_state::cluster::moves::StartMove;
-use janua_state::identity::tenants::{Reactivate, Suspend};
+use janua_state::identity::tenants::{Reactivate, Resume, Suspend};
 
 use super::Tenants;
 
@@ -30,6 +30,11 @@ impl Tenants<'_> {
         tenant.propose(context, Reactivate).await
     }
 
+    /// Lets a restored copy call its receivers and directories.
+    pub async fn resume(self, context: &Context, tenant: &TenantRef) -> Result<(), RequestError> {
+        tenant.propose(context, Resume).await
+    }
+
     /// Starts the move of a tenant, which continues in the background. Its present shard cancels a move.
     pub async fn start_move(
         self,
@@ -44,18 +49,13 @@ impl Tenants<'_> {
     }
 }
 
-/// The shards that receive tenants. Every node follows shard 0, so it has none while others exist.
-pub(super) fn tenant_shards(node: &LocalNode) -> impl DoubleEndedIterator<Item = ShardId> {
-    let count = node.shards.iter().len() as u16;
-    (u16::from(count > 1)..count).map(ShardId)
-}
-
 pub(super) fn require_tenant_shard(
     node: &LocalNode,
     shard: ShardId,
 ) -> Result<ShardId, RequestError> {
-    tenant_shards(node).find(|known| *known == shard).ok_or_else(|| {
-        let (first, last) = (tenant_shards(node).next(), tenant_shards(node).next_back());
+    node.shards.for_tenants().find(|known| *known == shard).ok_or_else(|| {
+        let (first, last) =
+            (node.shards.for_tenants().next(), node.shards.for_tenants().next_back());
         let [first, last] = [first, last].map(|shard| shard.map_or(0, |shard| shard.0));
         RequestError::field("shard", format!("must be a shard from {first} to {last}"))
     })

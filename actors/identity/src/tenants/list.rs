@@ -18,7 +18,7 @@ use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::residence::Residence;
 use janua_state::frame::view::View;
 use janua_state::identity::statistics::Totals;
-use janua_state::identity::tenants::{LostTenant, Suspension, Tenant};
+use janua_state::identity::tenants::{LostTenant, Pause, Suspension, Tenant};
 use janua_state::space::TenantStorage;
 
 use super::{TenantInfo, Tenants};
@@ -111,7 +111,14 @@ impl Tenants<'_> {
             let reads: Vec<_> =
                 entries.iter().map(|entry| self.read_tenant(entry.number)).collect();
             for (entry, found) in entries.iter().zip(try_join_all(reads).await?) {
-                let Some(TenantRecords { tenant, totals, storage, suspension, moving_to }) = found
+                let Some(TenantRecords {
+                    tenant,
+                    totals,
+                    storage,
+                    suspension,
+                    is_paused,
+                    moving_to,
+                }) = found
                 else {
                     items.extend(self.lost_entry(entry.clone()).await?.map(ListedTenant::Lost));
                     continue;
@@ -131,6 +138,7 @@ impl Tenants<'_> {
                     shard,
                     moving_to,
                     suspension,
+                    is_paused,
                     managed_by,
                 };
                 items.push(ListedTenant::Active(Box::new(info)));
@@ -176,9 +184,10 @@ impl Tenants<'_> {
         let totals = node.get_anywhere::<Totals>(number, ()).await?.unwrap_or_default();
         let storage = node.get_anywhere::<TenantStorage>(number, ()).await?.unwrap_or_default();
         let suspension = node.get_anywhere::<Suspension>(number, ()).await?;
+        let is_paused = node.get_anywhere::<Pause>(number, ()).await?.is_some();
         let residence = node.get_in_shard::<Residence>(node.shards.of(number), number).await?;
         let moving_to = residence.and_then(Residence::moving_to);
-        Ok(Some(TenantRecords { tenant, totals, storage, suspension, moving_to }))
+        Ok(Some(TenantRecords { tenant, totals, storage, suspension, is_paused, moving_to }))
     }
 }
 
@@ -188,5 +197,6 @@ struct TenantRecords {
     totals: Totals,
     storage: TenantStorage,
     suspension: Option<Suspension>,
+    is_paused: bool,
     moving_to: Option<ShardId>,
 }

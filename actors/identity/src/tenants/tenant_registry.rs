@@ -25,7 +25,7 @@ use janua_state::identity::tenants::{Create, Tenant};
 use serde_json::Value;
 use zeroize::Zeroizing;
 
-use super::lifecycle::{require_tenant_shard, tenant_shards};
+use super::lifecycle::require_tenant_shard;
 use super::{LostTenantInfo, Tenants, merge_settings};
 
 /// Tenant to create.
@@ -138,7 +138,7 @@ impl Tenants<'_> {
         let key = self.runtime.cluster_idempotency_key();
         let candidates = match new.shard {
             Some(shard) => vec![require_tenant_shard(node, shard)?],
-            None => tenant_shards(node).collect(),
+            None => node.shards.for_tenants().collect(),
         };
         let (id, slug, shards) =
             (generated.id.clone(), new.slug.clone(), node.shards.iter().len() as u16);

@@ -25,6 +25,9 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         post("/admin/tenants/{tenantId}/reactivate", Access::Operator, Limit::Api, reactivate)
             .describes("End the suspension of a tenant, and cancel its deletion")
             .errors(&[Code::ResourceNotFound]),
+        post("/admin/tenants/{tenantId}/resume", Access::Operator, Limit::Api, resume)
+            .describes("Let a restored copy call its webhooks, hooks, mail server and directories")
+            .errors(&[Code::ResourceNotFound]),
         post("/admin/tenants/{tenantId}/move", Access::Operator, Limit::Api, start_move)
             .describes("Move a tenant to another shard while it serves")
             .errors(&[Code::ResourceNotFound, Code::MoveInProgress]),
@@ -58,6 +61,12 @@ async fn reactivate(
     described(&tenant).await.map(Data)
 }
 
+async fn resume(call: Call, _: OptionalJson<TenantStatusRequest>) -> Result<Data<Tenant>, Error> {
+    let tenant = addressed(&call).await?;
+    Tenants::of(call.app.runtime()?).resume(&call.context(), &tenant).await?;
+    described(&tenant).await.map(Data)
+}
+
 async fn start_move(
     call: Call,
     Json(body): Json<MoveTenantRequest>,
@@ -78,7 +87,7 @@ pub struct DeletionQuery {
     purge: bool,
 }
 
-/// Request to suspend or reactivate a tenant. It has no fields.
+/// Request to suspend, reactivate or resume a tenant. It has no fields.
 #[derive(Deserialize, Validate, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({})))]

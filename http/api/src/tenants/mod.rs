@@ -1,6 +1,7 @@
 //! Tenants: public signing keys for everyone, settings for the operator. The module `current` has the endpoints for a
 //! tenant's own servers and administrators.
 
+mod backup;
 mod current;
 mod export;
 mod lifecycle;
@@ -52,8 +53,11 @@ const TAG: Tag = Tag {
 
 /// The endpoints for tenants.
 pub fn capability() -> Capability {
-    let endpoints =
-        endpoints().into_iter().chain(lifecycle::endpoints()).chain([export::endpoint()]);
+    let endpoints = endpoints()
+        .into_iter()
+        .chain(lifecycle::endpoints())
+        .chain(backup::endpoints())
+        .chain([export::endpoint()]);
     Capability::new(endpoints.collect()).with_tag(TAG).with_path_example("tenantId", "default")
 }
 

@@ -32,6 +32,10 @@ pub struct Tenant {
     settings: Settings,
     /// Only the operator can use a `suspended` tenant. A recovery has found no data of a `lost` one.
     status: TenantStatus,
+    /// True for a restored copy that calls no receiver or directory until it is resumed. Otherwise absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = true, nullable = false)]
+    paused: Option<bool>,
     /// Time at which a deleted tenant is erased. Until then it can be reactivated.
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
@@ -119,6 +123,7 @@ impl From<ListedTenant> for Tenant {
             slug: entry.slug,
             settings: *settings,
             status: TenantStatus::Lost,
+            paused: None,
             purge_at: None,
             moving_to: None,
             moved_bytes: None,
@@ -144,6 +149,7 @@ impl From<TenantInfo> for Tenant {
             slug: info.tenant.slug,
             settings: Arc::unwrap_or_clone(info.settings),
             status: info.suspension.map_or(TenantStatus::Active, |_| TenantStatus::Suspended),
+            paused: info.is_paused.then_some(true),
             purge_at: info.suspension.and_then(|suspension| suspension.purge_at),
             moving_to: info.moving_to.map(|shard| shard.0),
             moved_bytes: None,

@@ -1233,6 +1233,8 @@ export default {
   'Users sign in with their username or their email address.': 'Los usuarios inician sesión con su nombre de usuario o su correo.',
   'Users too': 'También los usuarios',
   'Users were exported with their credentials': 'Se exportaron usuarios con sus credenciales',
+  'A backup of the tenant was created': 'Se creó una copia de seguridad del tenant',
+  'Outgoing calls of the restored copy were resumed': 'Se reanudaron las llamadas salientes de la copia restaurada',
   'Uses {used} of {quota}. Empty restores the default.': 'Usa {used} de {quota}. Vacío restaura el valor por defecto.',
   'Using the link replaces all login methods of {name} and ends all sessions. Earlier links stop working.': 'Usar el enlace reemplaza todos los métodos de acceso de {name} y cierra sus sesiones. Los enlaces anteriores dejan de funcionar.',
   'Value': 'Valor',

@@ -1,4 +1,4 @@
-//! `janua backup`: writes an encrypted backup of a running cluster to one file, or to standard output.
+//! `janua backup`: writes an encrypted backup of a running cluster or of one tenant to a file, or to standard output.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{IsTerminal, Write};
@@ -7,16 +7,17 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use janua_base::ids::TenantId;
 use janua_engine::backup::Checksum;
 use janua_engine::backup::recovery_key::{Recipient, RecoveryKey, RecoveryPublicKey};
 use janua_services::clock::{Clock, SystemClock};
-use reqwest::Method;
+use reqwest::{Method, Response};
 use serde_json::{Value, json};
 
 use crate::failure::{Failure, failed};
 use crate::offline::block_on;
 use crate::output::{print_error, print_result};
-use crate::remote::{OperatorClient, Remote};
+use crate::remote::{OperatorClient, Remote, tenant_name};
 
 /// Interval between progress messages.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
@@ -32,6 +33,9 @@ pub struct Backup {
     /// Switch to another recovery key, which is generated and printed unless one is given
     #[arg(long)]
     new_recovery_key: bool,
+    /// Back up only this tenant, under a new recovery key that is printed; the file can be handed to its customer
+    #[arg(long, value_parser = tenant_name, conflicts_with = "new_recovery_key")]
+    tenant: Option<TenantId>,
     /// The node to contact.
     #[command(flatten)]
     remote: Remote,
@@ -65,8 +69,14 @@ pub struct KeySource {
 }
 
 impl KeySource {
+    /// Reads the key, which must be given.
+    pub fn require(&self) -> Result<RecoveryKey, Failure> {
+        let missing = "give the recovery key by --recovery-key-file or JANUA_RECOVERY_KEY";
+        self.read()?.ok_or_else(|| Failure::Usage(missing.into()))
+    }
+
     /// Reads the key, if one is given.
-    pub fn read(&self) -> Result<Option<RecoveryKey>, Failure> {
+    fn read(&self) -> Result<Option<RecoveryKey>, Failure> {
         let (text, from) = match &self.recovery_key_file {
             Some(path) => {
                 let text = fs::read_to_string(path).map_err(|error| {
@@ -126,6 +136,27 @@ pub fn run(command: &Backup) -> Result<(), Failure> {
     })
 }
 
+/// Requests the backup, and returns the key to which it is encrypted.
+async fn request_backup(
+    node: &OperatorClient,
+    given: Option<RecoveryKey>,
+    command: &Backup,
+) -> Result<(RecoveryPublicKey, Response), Failure> {
+    let Some(tenant) = &command.tenant else {
+        let to = ensure_recovery_key(node, given, command).await?;
+        return Ok((to, node.send(node.request(Method::GET, "/admin/backup")).await?));
+    };
+    if given.is_some() {
+        print_error("The given recovery key is not used: the backup of a tenant has a new one.");
+    }
+    let (key, to) = create_recovery_key()?;
+    let body = json!({ "publicKey": to.public.to_string(), "authenticationKey": *to.authentication_text() });
+    let request = node.request(Method::POST, &format!("/admin/tenants/{tenant}/backup"));
+    let response = node.send(request.json(&body)).await?;
+    print_recovery_key(command, &key, "this backup. Store it apart from the file")?;
+    Ok((to.public, response))
+}
+
 /// Returns the recovery key of the cluster, and creates one for the first backup.
 async fn ensure_recovery_key(
     node: &OperatorClient,
@@ -152,7 +183,11 @@ async fn ensure_recovery_key(
     }
     let recipient = match requested {
         Some(requested) => requested,
-        None => create_recovery_key(command)?,
+        None => {
+            let (key, recipient) = create_recovery_key()?;
+            print_recovery_key(command, &key, "the cluster's backups. Store it apart from them")?;
+            recipient
+        }
     };
     let body = json!({
         "publicKey": recipient.public.to_string(),
@@ -163,24 +198,21 @@ async fn ensure_recovery_key(
     Ok(recipient.public)
 }
 
-/// Creates a recovery key. It is printed first: without it, the backup could not be decrypted.
-fn create_recovery_key(command: &Backup) -> Result<Recipient, Failure> {
+fn create_recovery_key() -> Result<(RecoveryKey, Recipient), Failure> {
     let clock: &dyn Clock = &SystemClock::default();
     let key = RecoveryKey::new(clock.random());
     let recipient = key.recipient().map_err(failed)?;
-    let text = key.expose();
-    let object = json!({
-        "event": "recoveryKey",
-        "recoveryKey": *text,
-        "fingerprint": recipient.public.fingerprint(),
-    });
-    let text = format!(
-        "This recovery key decrypts the cluster's backups. Store it apart from them; it is shown \
-         only once:\n\n  {}\n\n",
-        *text
-    );
-    command.report(&object, &text)?;
-    Ok(recipient)
+    Ok((key, recipient))
+}
+
+/// Prints a new recovery key before the download: without it, the backup could not be decrypted.
+fn print_recovery_key(command: &Backup, key: &RecoveryKey, purpose: &str) -> Result<(), Failure> {
+    let (text, fingerprint) = (key.expose(), key.public().map_err(failed)?.fingerprint());
+    let object =
+        json!({ "event": "recoveryKey", "recoveryKey": *text, "fingerprint": fingerprint });
+    let text =
+        format!("This recovery key decrypts {purpose}; it is shown only once:\n\n  {}\n\n", *text);
+    command.report(&object, &text)
 }
 
 async fn pipe_backup(
@@ -189,8 +221,8 @@ async fn pipe_backup(
     command: &Backup,
 ) -> Result<(RecoveryPublicKey, BackupSummary), Failure> {
     let write_failure = |error| failed(format!("standard output cannot be written: {error}"));
-    let to = ensure_recovery_key(node, given, command).await?;
-    Ok((to, download(node, &mut std::io::stdout(), write_failure).await?))
+    let (to, response) = request_backup(node, given, command).await?;
+    Ok((to, download(node, response, &mut std::io::stdout(), write_failure).await?))
 }
 
 /// Downloads into a temporary file, and renames it when it is complete.
@@ -211,8 +243,8 @@ async fn write_backup(
     let out = options.write(true).create(true).truncate(true).mode(0o600).open(&partial);
     let mut out = out.map_err(write_failure)?;
     let written = async {
-        let to = ensure_recovery_key(node, given, command).await?;
-        let summary = download(node, &mut out, write_failure).await?;
+        let (to, response) = request_backup(node, given, command).await?;
+        let summary = download(node, response, &mut out, write_failure).await?;
         out.sync_all().map_err(write_failure)?;
         Ok::<_, Failure>((to, summary))
     };
@@ -234,11 +266,10 @@ async fn write_backup(
 
 async fn download(
     node: &OperatorClient,
+    mut response: Response,
     out: &mut impl Write,
     write_failure: impl Fn(std::io::Error) -> Failure,
 ) -> Result<BackupSummary, Failure> {
-    let request = node.request(Method::GET, "/admin/backup");
-    let mut response = node.send(request).await?;
     let mut checksum = Checksum::default();
     let (mut bytes, mut reported_at) = (0, Instant::now());
     let reports_progress = std::io::stderr().is_terminal();

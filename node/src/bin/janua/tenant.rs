@@ -14,6 +14,7 @@ use crate::failure::{Failure, failed};
 use crate::offline::block_on;
 use crate::output::{print_error, print_result};
 use crate::remote::{OperatorClient, Remote, tenant_name};
+use crate::restore::tenant::RestoreTenant;
 use crate::table::{self, Column, text};
 
 const PATH: &str = "/admin/tenants";
@@ -47,6 +48,14 @@ Examples:
   janua tenant set acme registration=invite tokens.accessTtl=600
   janua tenant set acme 'redirectUrls=[\"https://app.example.com/callback\"]'
   janua tenant set acme oauth.google.clientId=1234.apps oauth.google.clientSecret=@secret.txt";
+
+const RESTORE_EXAMPLES: &str = "\
+A backup of the cluster is unpacked in TMPDIR, which needs room for all its tenants.
+
+Examples:
+  janua tenant restore acme nightly.backup
+  janua tenant restore acme nightly.backup --replace --at 2026-01-15T10:30:00Z
+  janua tenant restore acme acme.backup --as staging";
 
 /// `janua tenant …`
 #[derive(Debug, Subcommand)]
@@ -136,6 +145,17 @@ pub enum TenantCommand {
         #[command(flatten)]
         named: Named,
     },
+    /// Restore one tenant from a backup, while the others serve
+    #[command(after_help = RESTORE_EXAMPLES)]
+    Restore {
+        #[command(flatten)]
+        restore: RestoreTenant,
+        #[command(flatten)]
+        options: Options,
+    },
+    /// Let a restored copy call its webhooks, hooks, mail server and directories
+    #[command(after_help = "Example:\n  janua tenant resume staging")]
+    Resume(Named),
 }
 
 /// The tenant of a command.
@@ -165,6 +185,8 @@ pub fn run(command: &TenantCommand) -> Result<(), Failure> {
     | TenantCommand::List { options, .. }
     | TenantCommand::Get { options, .. }
     | TenantCommand::Set { options, .. }
+    | TenantCommand::Restore { options, .. }
+    | TenantCommand::Resume(Named { options, .. })
     | TenantCommand::Suspend(Named { options, .. })
     | TenantCommand::Reactivate(Named { options, .. })
     | TenantCommand::Delete { named: Named { options, .. }, .. }
@@ -213,6 +235,12 @@ pub fn run(command: &TenantCommand) -> Result<(), Failure> {
                 let active =
                     node.call(Method::POST, &format!("{PATH}/{tenant}/reactivate"), None).await?;
                 (active, format!("Reactivated {tenant}.\n"))
+            }
+            TenantCommand::Restore { restore, .. } => restore.run(&node).await?,
+            TenantCommand::Resume(Named { tenant, .. }) => {
+                let resumed =
+                    node.call(Method::POST, &format!("{PATH}/{tenant}/resume"), None).await?;
+                (resumed, format!("{tenant} calls its receivers and directories.\n"))
             }
             TenantCommand::Delete { purge, named } => delete(&node, &named.tenant, *purge).await?,
             TenantCommand::Move { shard, no_wait, named } => {

@@ -77,6 +77,26 @@ export class Tenants extends Resource {
     return this.request('POST /admin/tenants/{tenantId}/reactivate', { path: { tenantId }, body: {} }, options);
   }
 
+  /** Lets a restored copy call its webhooks, hooks, mail server and directories. */
+  resume(tenantId: string, options?: CallOptions) {
+    return this.request('POST /admin/tenants/{tenantId}/resume', { path: { tenantId }, body: {} }, options);
+  }
+
+  /** Creates a backup of one tenant, encrypted to a recovery key of its own. */
+  backup(tenantId: string, key: Body<'POST /admin/tenants/{tenantId}/backup'>, options?: CallOptions) {
+    return this.client.open('POST /admin/tenants/{tenantId}/backup', { path: { tenantId }, body: key }, options);
+  }
+
+  /** Starts the restore of a tenant, as `janua tenant restore` does. */
+  beginRestore(restore: Body<'POST /admin/tenant-restores'>, options?: CallOptions) {
+    return this.request('POST /admin/tenant-restores', { body: restore }, options);
+  }
+
+  /** Sends the next records of a restore, or completes it. */
+  continueRestore(step: Body<'POST /admin/tenant-restores/continue'>, options?: CallOptions) {
+    return this.request('POST /admin/tenant-restores/continue', { body: step }, options);
+  }
+
   /** Starts to move a tenant to another shard. Its present shard cancels a move. */
   move(tenantId: string, target: Body<'POST /admin/tenants/{tenantId}/move'>, options?: CallOptions) {
     return this.request('POST /admin/tenants/{tenantId}/move', { path: { tenantId }, body: target }, options);

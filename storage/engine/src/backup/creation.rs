@@ -15,7 +15,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 
 use super::archive::{
-    ClusterHead, Encryption, Item, Plaintext, Position, ShardEnd, ShardHead, Writer,
+    ClusterHead, Encryption, Item, Plaintext, Position, ShardEnd, ShardHead, TenantHead, Writer,
 };
 use super::recovery_key::Recipient;
 use super::stream::Encryptor;
@@ -24,6 +24,7 @@ use crate::payload::payload_of;
 use crate::raft::{Entry, LogId, position};
 use crate::shard::Shard;
 use crate::snapshot::{SnapshotFile, snapshot_timeline};
+use crate::tree::RangeWalk;
 
 /// Number of entries read at once.
 const CHUNK: u64 = 256;
@@ -74,6 +75,33 @@ impl Archive {
         Ok(Self::writing(move |out| {
             out(head)?;
             write(&options, parts, Writer::new(encryptor, out))
+        }))
+    }
+
+    /// Writes the archive of a tenant, with the records whose keys `is_included` selects.
+    pub fn of_tenant(
+        tenant: TenantHead,
+        mut records: RangeWalk,
+        is_included: fn(&[u8]) -> bool,
+        to: &Recipient,
+        random: &[u8; 32],
+    ) -> Result<Self, StorageError> {
+        let (encryptor, head) = Encryptor::new(to, random)?;
+        Ok(Self::writing(move |out| {
+            out(head)?;
+            let mut archive = Writer::new(encryptor, out);
+            archive.item(&Item::Tenant(tenant))?;
+            while let Some(chunk) = records.next_chunk()? {
+                let mut content = Vec::new();
+                let included = chunk.iter().filter(|(key, _)| is_included(key));
+                for part in included.flat_map(|(key, value)| [key, value]) {
+                    content.extend((part.len() as u32).to_be_bytes());
+                    content.extend(part);
+                }
+                archive.item(&Item::Records(content.len() as u64))?;
+                archive.content(&content)?;
+            }
+            archive.finish()
         }))
     }
 

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use janua_base::ids::ShardId;
 
 use super::*;
+use crate::RangeWalk;
 use crate::raft::LogId;
 use crate::tree::store::Store;
 use crate::tree::{Tree, Writes};
@@ -263,7 +264,19 @@ fn holds_what_was_written(seed: u64) {
                 });
                 verified.expect("its records add up");
             }
-            4..12 => course.is_read_from(&tree),
+            4 => {
+                let mut expected = course.now.clone();
+                let prefix = expected.keys().next().map_or(vec![1], |key| key[..1].to_vec());
+                expected.retain(|key, _| key.starts_with(&prefix) && *key != prefix);
+                let (mut walk, mut found) = (RangeWalk::new(tree.clone(), prefix), BTreeMap::new());
+                course.goes_on(&tree);
+                while let Some(records) = walk.next_chunk().expect("a chunk") {
+                    found.extend(records);
+                    course.goes_on(&tree);
+                }
+                assert_eq!(found, expected);
+            }
+            5..12 => course.is_read_from(&tree),
             _ => course.goes_on(&tree),
         }
     }

@@ -30,7 +30,7 @@ mod watchdog;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 
 use janua_base::dependencies::Watches;
 use parking_lot::{Mutex, RwLock};
@@ -49,7 +49,7 @@ use self::online_verification::OnlineVerification;
 use self::pending::Pending;
 use self::store::guarded;
 use self::stored::ChangedBlocks;
-pub use self::walk::Walk;
+pub use self::walk::{RangeWalk, Walk};
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
 
@@ -72,6 +72,7 @@ struct Progress {
     /// Copy in the next database, which receives each batch too.
     mirror: Option<Mirror>,
     walk: Option<Walk>,
+    ranges: Vec<Weak<Mutex<Walk>>>,
     verification: Option<OnlineVerification>,
 }
 
@@ -252,6 +253,9 @@ impl Tree {
             if let Some(walk) = &mut progress.walk {
                 walk.save(key, before);
             }
+            progress.ranges.retain(|range| {
+                range.upgrade().map(|walk| walk.lock().save(key, before)).is_some()
+            });
             let now = value.as_ref().map(|value| digest::hash(key, value));
             if let Some(verification) = &progress.verification {
                 verification.follow(&mut verified, key, before_hash, now);

@@ -4,8 +4,10 @@
 
 use std::collections::BTreeMap;
 use std::ops::{Bound, ControlFlow};
+use std::sync::Arc;
 
 use janua_base::error::StorageError;
+use parking_lot::Mutex;
 
 use super::digest::{self, Digest};
 use super::{META, Meta, Record, Tree};
@@ -16,6 +18,7 @@ const CHUNK: usize = 256;
 /// State of a running iteration.
 #[derive(Default)]
 pub struct Walk {
+    prefix: Vec<u8>,
     cursor: Vec<u8>,
     before: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
 }
@@ -23,9 +26,42 @@ pub struct Walk {
 impl Walk {
     /// Saves the old value of a key that is about to change, if the iteration has not reached it.
     pub(super) fn save(&mut self, key: &[u8], value: Option<&[u8]>) {
-        if key > self.cursor.as_slice() && !self.before.contains_key(key) {
+        let is_ahead = key > self.cursor.as_slice() && key.starts_with(&self.prefix);
+        if is_ahead && !self.before.contains_key(key) {
             self.before.insert(key.to_vec(), value.map(<[u8]>::to_vec));
         }
+    }
+
+    /// Returns the next records, and true if others follow. No commit must run meanwhile.
+    fn advance(&mut self, tree: &Tree) -> Result<(Chunk, bool), StorageError> {
+        let mut now = BTreeMap::new();
+        let mut more = false;
+        tree.visit(Bound::Excluded(&self.cursor), &self.prefix, &mut |key, value| {
+            if now.len() == CHUNK {
+                more = true;
+                return ControlFlow::Break(());
+            }
+            now.insert(key.to_vec(), value.to_vec());
+            ControlFlow::Continue(())
+        })?;
+        // Records after the last current one may have been removed meanwhile.
+        let kept = match now.last_key_value().filter(|_| more) {
+            Some((last, _)) => {
+                self.cursor = last.clone();
+                let rest = self.before.split_off(&self.cursor);
+                let mut kept = std::mem::replace(&mut self.before, rest);
+                kept.extend(self.before.remove_entry(&self.cursor));
+                kept
+            }
+            None => std::mem::take(&mut self.before),
+        };
+        for (key, value) in kept {
+            match value {
+                Some(value) => now.insert(key, value),
+                None => now.remove(&key),
+            };
+        }
+        Ok((now.into_iter().collect(), more))
     }
 }
 
@@ -48,7 +84,7 @@ impl Tree {
             self.space.require_room(self.pending.disk_bytes() + self.bytes())?;
             // The log is purged up to here after the snapshot, so sled must have the data.
             self.write_down(&mut progress)?;
-            progress.walk = Some(Walk { cursor: META.to_vec(), before: BTreeMap::new() });
+            progress.walk = Some(Walk { cursor: META.to_vec(), ..Walk::default() });
             progress.meta.clone()
         };
         // After a crash, a tree that is older than its snapshot is loaded again. A full disk has no room for that.
@@ -84,36 +120,36 @@ impl Tree {
     fn next_chunk(&self) -> Result<Option<Chunk>, StorageError> {
         let mut progress = self.progress.lock();
         let Some(walk) = progress.walk.as_mut() else { return Ok(None) };
-        let mut now = BTreeMap::new();
-        let mut more = false;
-        self.visit(Bound::Excluded(&walk.cursor), b"", &mut |key, value| {
-            if now.len() == CHUNK {
-                more = true;
-                return ControlFlow::Break(());
-            }
-            now.insert(key.to_vec(), value.to_vec());
-            ControlFlow::Continue(())
-        })?;
-        // Records after the last current one may have been removed meanwhile.
-        let kept = match now.last_key_value().filter(|_| more) {
-            Some((last, _)) => {
-                walk.cursor = last.clone();
-                let rest = walk.before.split_off(&walk.cursor);
-                let mut kept = std::mem::replace(&mut walk.before, rest);
-                kept.extend(walk.before.remove_entry(&walk.cursor));
-                kept
-            }
-            None => std::mem::take(&mut walk.before),
-        };
-        for (key, value) in kept {
-            match value {
-                Some(value) => now.insert(key, value),
-                None => now.remove(&key),
-            };
-        }
+        let (chunk, more) = walk.advance(self)?;
         if !more {
             progress.walk = None;
         }
-        Ok(Some(now.into_iter().collect()))
+        Ok(Some(chunk))
+    }
+}
+
+/// The records with a prefix, as of the time at which the walk was created. Any number of them can run at once.
+pub struct RangeWalk {
+    tree: Arc<Tree>,
+    /// `None` after the last chunk.
+    walk: Option<Arc<Mutex<Walk>>>,
+}
+
+impl RangeWalk {
+    pub(crate) fn new(tree: Arc<Tree>, prefix: Vec<u8>) -> Self {
+        let walk = Arc::new(Mutex::new(Walk { cursor: prefix.clone(), prefix, ..Walk::default() }));
+        tree.progress.lock().ranges.push(Arc::downgrade(&walk));
+        Self { tree, walk: Some(walk) }
+    }
+
+    /// Returns the next records; `None` after the last one. It may read from the disk.
+    pub fn next_chunk(&mut self) -> Result<Option<Chunk>, StorageError> {
+        let Some(walk) = &self.walk else { return Ok(None) };
+        let _no_commit = self.tree.progress.lock();
+        let (chunk, more) = walk.lock().advance(&self.tree)?;
+        if !more {
+            self.walk = None;
+        }
+        Ok(Some(chunk))
     }
 }

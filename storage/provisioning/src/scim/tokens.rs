@@ -8,7 +8,7 @@ use janua_state::frame::authorization::Principal;
 use janua_state::frame::command::{ApplyError, Class, Command, Rejection, Reply};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::feature_set::Feature;
-use janua_state::frame::record::{Bound, Record};
+use janua_state::frame::record::{Bound, Record, Restoration};
 use janua_state::frame::view::View;
 use janua_state::identity::authorship::Ending;
 use janua_state::identity::organizations;
@@ -50,6 +50,7 @@ pub struct CurrentScimToken {
 impl Record for CurrentScimToken {
     const KIND: u16 = 106;
     const BOUND: Bound = Bound::Per("Organization");
+    const RESTORATION: Restoration = Restoration::Credential("scimTokens");
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = OrganizationId;
 

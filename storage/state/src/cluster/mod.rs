@@ -12,6 +12,7 @@ mod founding;
 pub mod moves;
 mod placement;
 pub mod recovery;
+pub mod restores;
 mod settings;
 mod shard_time;
 pub mod tenant_registry;

@@ -33,7 +33,7 @@ pub const CAPABILITY: Capability = Capability {
 };
 
 /// Maximum number of records that one command erases.
-const ERASED_AT_ONCE: usize = 500;
+pub(super) const ERASED_AT_ONCE: usize = 500;
 
 const SHARD: &[DetailType] = &[TENANT_ID, DetailType::number("shard", "The target of the move", 3)];
 const STARTED: EventType = EventType::new("tenant.move_started", "Move to another shard started")
@@ -238,8 +238,10 @@ impl Command for EraseCopy {
             return Ok(true);
         }
         let is_empty = erase_part(context, self.0)?;
-        // The operator deletes a lost tenant in this shard.
-        if is_empty && context.contains::<LostTenant>(self.0)? {
+        // This shard answers for a lost or erased tenant.
+        if is_empty
+            && (context.contains::<LostTenant>(self.0)? || context.is_tenant_erased(self.0)?)
+        {
             context.set_residence(Residence { state: ResidenceState::Active, ..residence })?;
         }
         Ok(is_empty)

@@ -24,6 +24,8 @@ use crate::identity::tenants::{CREATED, DELETED};
 pub const CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<Reserve>(),
+        CommandType::of::<AssignNumber>(),
+        CommandType::of::<ClaimName>(),
         CommandType::of::<Publish>(),
         CommandType::of::<Rename>(),
         CommandType::of::<Locate>(),
@@ -124,7 +126,7 @@ impl Location {
 
 /// Number of a tenant, by its slug.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct SlugOwner(pub(super) TenantNumber);
+pub struct SlugOwner(pub TenantNumber);
 
 impl Record for SlugOwner {
     const KIND: u16 = 7;
@@ -191,6 +193,23 @@ pub struct Reserve {
     pub shards: u16,
 }
 
+/// Assigns the number of a tenant that is being restored, if its id and slug are free. It reserves neither, so a restore
+/// that is given up blocks no other.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AssignNumber {
+    pub name: Reserve,
+    /// The number that the tenant had in this cluster. It keeps it, unless another tenant has it.
+    pub former: Option<TenantNumber>,
+}
+
+/// Reserves the id and slug of a restored tenant, until it is published.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClaimName {
+    pub name: Reserve,
+    pub number: TenantNumber,
+    pub shard: ShardId,
+}
+
 /// Records the shard of a tenant that has moved, unless a later one is known.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Locate(pub Location);
@@ -251,6 +270,57 @@ impl Command for Reserve {
     /// Invariant: id and slug are reserved from here until their tenant is removed, so that no two
     /// tenants have the same.
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<TenantNumber, ApplyError> {
+        self.require_free(context)?;
+        let number = self.next_number(context)?;
+        let shard = number.shard(self.shards);
+        self.claim(context, number, shard).map(|()| number)
+    }
+}
+
+impl Command for AssignNumber {
+    const NAME: &'static str = "tenants.assign_number";
+    const CLASS: Class = Class::Bulk;
+    type Reply = TenantNumber;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<TenantNumber, ApplyError> {
+        self.name.require_free(context)?;
+        let assigned = TenantNumber::DEFAULT..=LastTenantNumber::load(context)?;
+        match self.former {
+            Some(former) if assigned.contains(&former) && !is_in_use(context, former)? => {
+                Ok(former)
+            }
+            _ => self.name.next_number(context),
+        }
+    }
+}
+
+impl Command for ClaimName {
+    const NAME: &'static str = "tenants.claim_name";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let Self { name, number, shard } = self;
+        if context
+            .get::<IncompleteTenant>(number)?
+            .is_some_and(|one| one.id == name.id && !one.leaving)
+        {
+            return Ok(());
+        }
+        name.require_free(context)?;
+        if is_in_use(context, number)? {
+            return Err(Rejection::SlugTaken.into());
+        }
+        name.claim(context, number, shard)
+    }
+}
+
+fn is_in_use(context: &ApplyContext<'_, '_>, number: TenantNumber) -> Result<bool, StorageError> {
+    Ok(context.contains::<IncompleteTenant>(number)?
+        || context.view().tenant_registry()?.iter().any(|(_, known)| *known == number))
+}
+
+impl Reserve {
+    fn require_free(&self, context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         require_complete_registry(context)?;
         let is_taken = [self.id.as_str(), self.slug.as_str()]
             .contains(&TenantId::console().as_str())
@@ -259,27 +329,34 @@ impl Command for Reserve {
             || context.contains::<TenantRegistryEntry>(self.id.as_str())?
             || context.contains::<SlugOwner>(self.id.as_str())?
             || self.is_incomplete(context)?;
-        if is_taken {
-            return Err(Rejection::SlugTaken.into());
-        }
+        if is_taken { Err(Rejection::SlugTaken.into()) } else { Ok(()) }
+    }
+
+    /// Decision: the number selects the shard, so that a new tenant needs no location.
+    fn next_number(&self, context: &mut ApplyContext<'_, '_>) -> Result<TenantNumber, ApplyError> {
         let last = LastTenantNumber::load(context)?;
         let shard = self.choose_shard(context)?;
-        // Decision: the number selects the shard, so that a new tenant needs no location.
         let mut next =
             (1..=self.shards).filter_map(|step| last.0.checked_add(step.into())).map(TenantNumber);
         let number =
             next.find(|number| number.shard(self.shards) == shard).ok_or(Rejection::SlugTaken)?;
         context.put::<LastTenantNumber>((), &LastTenantNumber(number))?;
+        Ok(number)
+    }
+
+    fn claim(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        number: TenantNumber,
+        shard: ShardId,
+    ) -> Result<(), ApplyError> {
         context.put::<SlugOwner>(&self.slug, &SlugOwner(number))?;
         let Self { id, slug, .. } = self;
         let unsettled =
             IncompleteTenant { id, number, slug, since: context.now, leaving: false, shard };
-        context.put::<IncompleteTenant>(number, &unsettled)?;
-        Ok(number)
+        Ok(context.put::<IncompleteTenant>(number, &unsettled)?)
     }
-}
 
-impl Reserve {
     fn choose_shard(&self, context: &ApplyContext<'_, '_>) -> Result<ShardId, ApplyError> {
         let (unsettled, mut counts) = (context.list::<IncompleteTenant>(())?, Vec::new());
         for &shard in &self.candidates {

@@ -3,7 +3,7 @@
 mod change_notices;
 pub mod state_machine;
 
-use crate::cluster::{self, backups, moves, tenant_registry};
+use crate::cluster::{self, backups, moves, restores, tenant_registry};
 use crate::features::{
     accounts, email_codes, magic_links, mfa, passkeys, password_login, password_reset, phones,
     upstream,
@@ -58,6 +58,7 @@ pub(crate) static CORE: &[&Capability] = &[
     &proofs::CAPABILITY,
     &tenant_registry::CAPABILITY,
     &moves::CAPABILITY,
+    &restores::CAPABILITY,
     &tenants::CAPABILITY,
     &users::CAPABILITY,
     &accounts::CAPABILITY,

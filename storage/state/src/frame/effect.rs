@@ -24,7 +24,7 @@ pub enum Effect {
     Route { tenant: TenantNumber, generation: u32, shard: Option<ShardId> },
     /// The record with this key has changed, in a tenant that is being copied.
     Changed(TenantNumber, Vec<u8>),
-    /// A tenant was suspended or reactivated.
+    /// A tenant was suspended, reactivated or resumed.
     Suspension(TenantNumber),
     /// All records of the shard: a snapshot of the leader has replaced them.
     Everything,

@@ -137,7 +137,8 @@ fn remove(
 ) -> Result<bool, ApplyError> {
     let mut is_removed = false;
     if let Some((tenant, kind)) = record::type_of(key)
-        && !context.is_tenant_erased(tenant)?
+        // A restore keeps the mark of an erasure until its copy is complete.
+        && (!context.is_tenant_erased(tenant)? || !context.residence(tenant)?.is_writable())
         && let Some(value) = context.records().get(key)?
     {
         let record_type = capability::registry().record(kind)?;

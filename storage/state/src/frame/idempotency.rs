@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use crate::frame::capability::{Capability, EncodedReply, RecordType};
 use crate::frame::command::{ApplyError, Outcome, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::record::{self, Bound, Record};
+use crate::frame::record::{self, Bound, Record, Restoration};
 use crate::frame::view::View;
 
 /// Registration of the records.
@@ -72,6 +72,7 @@ pub struct RecordedOutcome {
 impl Record for RecordedOutcome {
     const KIND: u16 = 64;
     const BOUND: Bound = Bound::Expiry(&["authentication", "account_changes"]);
+    const RESTORATION: Restoration = Restoration::Omitted;
     type Key<'a> = [u8; 32];
 
     fn expires(&self) -> Option<Timestamp> {
@@ -94,6 +95,7 @@ pub struct OutcomeOfUser;
 impl Record for OutcomeOfUser {
     const KIND: u16 = 65;
     const BOUND: Bound = Bound::Per("RecordedOutcome");
+    const RESTORATION: Restoration = Restoration::Omitted;
     type Key<'a> = (UserId, [u8; 32]);
 }
 

@@ -82,6 +82,13 @@ impl Record for StoredJob {
     const KIND: u16 = 14;
     const BOUND: Bound = Bound::Index;
     type Key<'a> = &'a [u8];
+
+    fn check(&self, key: &[u8]) -> Result<(), StorageError> {
+        let is_own_key = (registry().job(self.kind)?.id)(&self.cursor)?.0 == record::rest_of(key);
+        is_own_key
+            .then_some(())
+            .ok_or_else(|| StorageError::Damaged("a job under another key".into()))
+    }
 }
 
 /// An entry of the queue. It belongs to the shard's own records.

@@ -60,6 +60,21 @@ pub struct QuotaShare {
     pub bytes: usize,
 }
 
+/// The treatment of the records of a type when one tenant is restored.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Restoration {
+    Restored,
+    /// They end with any restore, so the backup of a tenant omits them.
+    Omitted,
+    /// Each is a credential whose secret contains the tenant's number. They end unless the tenant returns to its own
+    /// cluster and id. The report counts them under this name.
+    Credential(&'static str),
+    /// They belong to API keys, which end like credentials. A replaced tenant keeps its present ones.
+    ApiKey,
+    /// A replaced tenant keeps its present ones.
+    Status,
+}
+
 /// A type of record.
 pub trait Record: Serialize + DeserializeOwned {
     /// Number of the type in keys. A released number is never reused.
@@ -77,6 +92,10 @@ pub trait Record: Serialize + DeserializeOwned {
     /// True for single-use records, and for the messages that contain them. A restored cluster may
     /// have lost the record of their use, and therefore deletes them.
     const SINGLE_USE: bool = false;
+
+    /// The treatment of these records when one tenant is restored.
+    const RESTORATION: Restoration =
+        if Self::SINGLE_USE { Restoration::Omitted } else { Restoration::Restored };
 
     /// True if the key begins with the organization to which the record belongs. The record is removed with it.
     const OF_ORGANIZATION: bool = false;
@@ -105,6 +124,11 @@ pub trait Record: Serialize + DeserializeOwned {
         let organization = rest_of(key).first_chunk().copied().map(OrganizationId::from_bytes);
         Ok(organization
             .map(|organization| QuotaShare { organization, bytes: key.len() + value.len() }))
+    }
+
+    /// Checks the encoded parts of a record from a file. A later failure to read them would stop the shard.
+    fn check(&self, _key: &[u8]) -> Result<(), StorageError> {
+        Ok(())
     }
 
     /// Time from which the record may be removed.
@@ -156,6 +180,16 @@ pub fn kind_range(tenant: TenantNumber, kind: u16) -> Vec<u8> {
 /// Prefix of the keys of all records of a tenant.
 pub fn all_of(tenant: TenantNumber) -> Vec<u8> {
     tenant.0.to_be_bytes().to_vec()
+}
+
+/// Part of a key behind its tenant. A record refers to another one by this part, so that its tenant can change its number.
+pub fn without_tenant(key: &[u8]) -> &[u8] {
+    key.get(size_of::<u32>()..).unwrap_or_default()
+}
+
+/// The complete key for a part that [`without_tenant`] has returned.
+pub fn in_tenant(tenant: TenantNumber, part: &[u8]) -> Vec<u8> {
+    [&tenant.0.to_be_bytes(), part].concat()
 }
 
 /// Tenant and kind of a record, by its key.

@@ -59,8 +59,12 @@ impl Residence {
             TenantNumber::CLUSTER => None,
             _ => View::new(records, TenantNumber::CLUSTER).get(tenant)?,
         };
-        let (state, since) = (ResidenceState::Active, Timestamp::default());
-        Ok(stored.unwrap_or(Self { tenant, generation: 0, state, since }))
+        Ok(stored.unwrap_or(Self::initial(tenant)))
+    }
+
+    /// The residence of a tenant without a record.
+    pub fn initial(tenant: TenantNumber) -> Self {
+        Self { tenant, generation: 0, state: ResidenceState::Active, since: Timestamp::default() }
     }
 
     /// Reads the residences of all tenants that have moved to or from a shard.

@@ -82,7 +82,7 @@ pub(crate) fn is_revoked(
 ) -> Result<bool, StorageError> {
     let key = record::key::<OneTimeToken>(context.tenant, token);
     let pending = context.view().jobs::<PendingRemoval>()?;
-    Ok(pending.iter().any(|pending| pending.targets.contains(&key[size_of::<u32>()..])))
+    Ok(pending.iter().any(|pending| pending.targets.contains(record::without_tenant(&key))))
 }
 
 /// The person to whom a record belongs.
@@ -126,7 +126,7 @@ pub(crate) fn add<R: Record>(
     expires: Timestamp,
 ) -> Result<(), StorageError> {
     let key = record::key::<R>(context.tenant, key);
-    let target = &key[size_of::<u32>()..];
+    let target = record::without_tenant(&key);
     context.put::<SubjectEntry>((subject.to_bytes(), target), &SubjectEntry { expires })
 }
 
@@ -156,7 +156,7 @@ pub(crate) fn tokens(
 ) -> Result<Vec<OneTimeToken>, StorageError> {
     let mut tokens = Vec::new();
     for target in targets(view, subject.to_bytes())? {
-        let key = [record::all_of(view.tenant).as_slice(), &target].concat();
+        let key = record::in_tenant(view.tenant, &target);
         if record::type_of(&key).is_some_and(|(_, kind)| kind == OneTimeToken::KIND)
             && let Some(value) = view.records.get(&key)?
         {
@@ -197,7 +197,7 @@ fn remove(
     let subject = subject.to_bytes();
     let mut later = BTreeSet::new();
     for target in targets(&context.view(), subject)? {
-        let key = [record::all_of(context.tenant).as_slice(), &target].concat();
+        let key = record::in_tenant(context.tenant, &target);
         let kind = record::type_of(&key).map_or(0, |(_, kind)| kind);
         match context.records().get(&key)? {
             Some(value) if !selects(context, (kind, &value))? => {}
@@ -221,7 +221,7 @@ fn remove_target(
     subject: [u8; 17],
     target: &[u8],
 ) -> Result<(), ApplyError> {
-    let key = [record::all_of(context.tenant).as_slice(), target].concat();
+    let key = record::in_tenant(context.tenant, target);
     if let (Some((_, kind)), Some(value)) = (record::type_of(&key), context.records().get(&key)?) {
         capability::registry().record(kind)?.remove(context, &key, &value)?;
     }

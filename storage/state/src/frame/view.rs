@@ -53,7 +53,8 @@ impl<'a> View<'a> {
         self.next(parts, None, max)
     }
 
-    /// Does the same as `first`, behind the complete key `after`.
+    /// Does the same as `first`, behind the complete key `after`. Its tenant does not count: a restore may have
+    /// changed the number since a job has stored the key.
     pub fn next<R: Record>(
         &self,
         parts: impl KeyPart,
@@ -61,9 +62,11 @@ impl<'a> View<'a> {
         max: usize,
     ) -> Result<Vec<(Vec<u8>, R)>, StorageError> {
         let range = record::range::<R>(self.tenant, parts);
+        let after =
+            after.map(|after| record::in_tenant(self.tenant, record::without_tenant(after)));
         let mut found = Vec::new();
         if max > 0 {
-            self.records.scan(&range, after, &mut |key, value| {
+            self.records.scan(&range, after.as_deref(), &mut |key, value| {
                 found.push((key.to_vec(), value.to_vec()));
                 if found.len() < max { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             })?;

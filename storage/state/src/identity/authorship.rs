@@ -5,7 +5,8 @@
 
 use std::time::Duration;
 
-use janua_base::ids::OrganizationId;
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, TenantNumber};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -55,7 +56,7 @@ impl Ending {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Authorship {
     administrator: AdministratorId,
-    /// The complete key of the record.
+    /// The key of the record, without its tenant.
     key: Vec<u8>,
     ending: Ending,
     pub created: Timestamp,
@@ -68,12 +69,24 @@ impl Record for Authorship {
     const BOUND: Bound = Bound::Expiry(&["api"]);
     type Key<'a> = (AdministratorId, &'a [u8]);
 
+    fn check(&self, _: &[u8]) -> Result<(), StorageError> {
+        let kind = record::type_of(&record::in_tenant(TenantNumber::CLUSTER, &self.key))
+            .map(|(_, kind)| kind);
+        let is_valid = match self.ending {
+            Ending::Impersonation => kind == Some(Impersonation::KIND),
+            Ending::Invitation => kind == Some(Invitation::KIND),
+            Ending::Credential { kind, .. } => registry().credential(kind).is_ok(),
+            Ending::Listed { .. } | Ending::Token => true,
+        };
+        is_valid.then_some(()).ok_or_else(|| StorageError::Damaged("an invalid authorship".into()))
+    }
+
     fn expires(&self) -> Option<Timestamp> {
         Some(self.next_check)
     }
 
     fn remove(self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
-        if context.records().get(&self.key)?.is_some() {
+        if context.records().get(&record::in_tenant(context.tenant, &self.key))?.is_some() {
             return Self { next_check: context.now.after(CHECK_INTERVAL), ..self }.save(context);
         }
         context.delete_key(key.to_vec());
@@ -91,7 +104,8 @@ impl Authorship {
         self,
         context: &mut ApplyContext<'_, '_>,
     ) -> Result<Option<RemainingAccess>, ApplyError> {
-        let Some(value) = context.records().get(&self.key)? else { return Ok(None) };
+        let key = record::in_tenant(context.tenant, &self.key);
+        let Some(value) = context.records().get(&key)? else { return Ok(None) };
         match self.ending {
             Ending::Listed { kind, id } => {
                 let tenant = context.get::<Tenant>(())?.map(|tenant| tenant.id.to_string());
@@ -102,7 +116,7 @@ impl Authorship {
                 return Ok(None);
             }
             Ending::Token => {
-                context.delete_key(self.key);
+                context.delete_key(key);
                 return Ok(None);
             }
             Ending::Invitation => record::decode::<Invitation>(&value)?.withdraw(context)?,
@@ -142,7 +156,8 @@ impl ApplyContext<'_, '_> {
             (None, listed @ Ending::Listed { .. }) => (self.inherited_author()?, listed),
         };
         let Some(administrator) = author else { return Ok(()) };
-        let (key, created) = (record::key::<R>(self.tenant, key), self.now);
+        let key = record::without_tenant(&record::key::<R>(self.tenant, key)).to_vec();
+        let created = self.now;
         let next_check = created.after(CHECK_INTERVAL);
         Authorship { administrator, key, ending, created, next_check }.save(self)
     }
@@ -161,7 +176,7 @@ impl ApplyContext<'_, '_> {
         while let Some((_, entry)) = self.view().next::<Authorship>((), after.as_deref(), 1)?.pop()
         {
             let author = entry.administrator;
-            if self.contains::<Authorship>((author, key.as_slice()))? {
+            if self.contains::<Authorship>((author, record::without_tenant(&key)))? {
                 return Ok(Some(author));
             }
             after = Some(record::key::<Authorship>(self.tenant, (author, AFTER_ALL_KEYS)));

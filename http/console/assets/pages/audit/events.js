@@ -115,6 +115,8 @@ export const TENANT_EVENTS = {
   'tenant.suspended': t('The tenant was suspended'),
   'tenant.reactivated': t('The tenant was reactivated'),
   'tenant.users_exported': t('Users were exported with their credentials'),
+  'tenant.backed_up': t('A backup of the tenant was created'),
+  'tenant.resumed': t('Outgoing calls of the restored copy were resumed'),
   'tenant.move_started': t('The move to shard {shard} began'),
   'tenant.move_cancelled': t('The move to shard {shard} was cancelled'),
   'tenant.moved': t('The tenant moved to shard {shard}'),

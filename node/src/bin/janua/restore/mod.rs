@@ -2,6 +2,7 @@
 
 mod consequences;
 mod source;
+pub mod tenant;
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -77,9 +78,7 @@ pub fn run(command: &Restore) -> Result<(), Failure> {
     if command.source.list {
         return source::list(&config, command.json);
     }
-    let key = command.key.read()?.ok_or_else(|| {
-        Failure::Usage("give the recovery key by --recovery-key-file or JANUA_RECOVERY_KEY".into())
-    })?;
+    let key = command.key.require()?;
     let cut = command.at.clone().unwrap_or(RestorePoint::End);
     let directory = &config.node.data_dir;
     let wrapping = wiring::wrapping_keys(&config)?;

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::frame::authorization::Principal;
 use crate::frame::context::ApplyContext;
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{Bound, Record, Restoration};
 use crate::frame::view::View;
 
 /// The number of times that a key has ended its authority.
@@ -20,6 +20,7 @@ pub(super) struct Generation(u32);
 impl Record for Generation {
     const KIND: u16 = 118;
     const BOUND: Bound = Bound::Per("ApiKey");
+    const RESTORATION: Restoration = Restoration::ApiKey;
     type Key<'a> = ApiKeyId;
 }
 

@@ -24,7 +24,7 @@ use crate::frame::definition::{Define, Definition};
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
 use crate::frame::permission::{Permission, Permissions};
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{Bound, Record, Restoration};
 use crate::identity::audit::resources;
 use crate::identity::authorship::Ending;
 use crate::identity::sessions::Impersonation;
@@ -107,6 +107,7 @@ pub struct ApiKey {
 impl Record for ApiKey {
     const KIND: u16 = 18;
     const BOUND: Bound = Bound::Servers;
+    const RESTORATION: Restoration = Restoration::ApiKey;
     const DEFINE: Option<Define<Self>> = Some(|key, _| {
         // An export has whole seconds, and must describe the same key.
         let expires = key.expires.map(Timestamp::unix_seconds);
@@ -125,6 +126,7 @@ pub struct CurrentSecret(pub SecretHash);
 impl Record for CurrentSecret {
     const KIND: u16 = 19;
     const BOUND: Bound = Bound::Per("ApiKey");
+    const RESTORATION: Restoration = Restoration::ApiKey;
     type Key<'a> = ApiKeyId;
 }
 
@@ -135,6 +137,7 @@ struct ReplacedSecret(SecretHash);
 impl Record for ReplacedSecret {
     const KIND: u16 = 21;
     const BOUND: Bound = Bound::Per("ApiKey");
+    const RESTORATION: Restoration = Restoration::ApiKey;
     type Key<'a> = ApiKeyId;
 }
 
@@ -220,7 +223,7 @@ impl ApiKey {
     }
 
     /// Writes a new key.
-    pub(super) fn create(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+    pub(crate) fn create(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         self.save(context)?;
         record(context, CREATED, self.id);
         context.record_author::<Self>(self.hash, Ending::listed("api_key", self.id))

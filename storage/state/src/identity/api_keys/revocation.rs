@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::{ApiKey, CurrentSecret, Generation, REVOKED, ReplacedSecret, Usage, record};
 use crate::frame::command::{ApplyError, Class, Command};
 use crate::frame::context::ApplyContext;
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{Bound, Record, Restoration};
 use crate::identity::sessions::Impersonation;
 
 /// A revoked or rotated secret. No document gives it again.
@@ -17,6 +17,7 @@ pub struct RevokedSecret(pub ApiKeyId);
 impl Record for RevokedSecret {
     const KIND: u16 = 237;
     const BOUND: Bound = Bound::Servers;
+    const RESTORATION: Restoration = Restoration::ApiKey;
     type Key<'a> = SecretHash;
 }
 

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::CurrentSecret;
 use crate::frame::command::{ApplyError, Class, Command};
 use crate::frame::context::ApplyContext;
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{Bound, Record, Restoration};
 
 /// Prefix and last use of a key.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,6 +21,7 @@ pub struct Usage {
 impl Record for Usage {
     const KIND: u16 = 24;
     const BOUND: Bound = Bound::Per("ApiKey");
+    const RESTORATION: Restoration = Restoration::ApiKey;
     type Key<'a> = ApiKeyId;
 }
 

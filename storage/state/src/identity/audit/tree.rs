@@ -43,7 +43,8 @@ pub(super) fn add_nodes(
 ) -> Result<(), StorageError> {
     let mut size = BLOCK;
     while sequence.is_multiple_of(size) {
-        let root = context.view().subtree(sequence - size, sequence)?;
+        // A restored file may lack events. That fails its proofs, and must not stop the shard.
+        let Some(root) = context.view().find_subtree(sequence - size, sequence)? else { break };
         context.put::<MerkleNode>((size, sequence / size - 1), &MerkleNode(root))?;
         size *= 2;
     }
@@ -105,22 +106,34 @@ impl View<'_> {
 
     /// Root of the subtree over the leaves from `start` to `end`, which is not included.
     fn subtree(&self, start: u64, end: u64) -> Result<[u8; 32], StorageError> {
+        let missing =
+            || StorageError::Damaged(format!("an event up to {end} is missing in the audit log"));
+        self.find_subtree(start, end)?.ok_or_else(missing)
+    }
+
+    fn find_subtree(&self, start: u64, end: u64) -> Result<Option<[u8; 32]>, StorageError> {
         let size = end - start;
         if size == 1 {
-            let missing =
-                || StorageError::Damaged(format!("event {end} is missing in the audit log"));
-            let hash = self.chain_hash_of(end)?.ok_or_else(missing)?;
-            return Ok(Sha256::new().chain_update([0]).chain_update(hash).finalize().into());
+            let leaf = |hash| Sha256::new().chain_update([0]).chain_update(hash).finalize().into();
+            return Ok(self.chain_hash_of(end)?.map(leaf));
         }
         if size >= BLOCK
             && size.is_power_of_two()
             && let Some(MerkleNode(root)) = self.get::<MerkleNode>((size, start / size))?
         {
-            return Ok(root);
+            return Ok(Some(root));
         }
         let middle = start + size.div_ceil(2).next_power_of_two();
-        let (left, right) = (self.subtree(start, middle)?, self.subtree(middle, end)?);
-        Ok(Sha256::new().chain_update([1]).chain_update(left).chain_update(right).finalize().into())
+        let Some(left) = self.find_subtree(start, middle)? else { return Ok(None) };
+        let Some(right) = self.find_subtree(middle, end)? else { return Ok(None) };
+        Ok(Some(
+            Sha256::new()
+                .chain_update([1])
+                .chain_update(left)
+                .chain_update(right)
+                .finalize()
+                .into(),
+        ))
     }
 }
 

@@ -22,7 +22,7 @@ use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
 use crate::frame::outbox::{TokenMail, Urgency};
 use crate::frame::permission::Permissions;
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{Bound, Record, Restoration};
 use crate::frame::subject_index;
 use crate::frame::subject_index::Subject;
 use crate::identity::authorship::Ending;
@@ -61,6 +61,7 @@ pub struct Invitation {
 impl Record for Invitation {
     const KIND: u16 = 30;
     const BOUND: Bound = Bound::Quota;
+    const RESTORATION: Restoration = Restoration::Credential("invitations");
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, InvitationId);
 

@@ -7,13 +7,13 @@ mod suspension;
 mod texts;
 
 pub use configuration::{Configure, is_secret_setting, is_switched_off, setting_values};
-use janua_base::encryption::Encrypted;
+use janua_base::encryption::{Encrypted, Key};
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 pub use reset::{Cause, Erase, LostTenant, PendingReset, RESTORED, ResetTenant};
 use serde::{Deserialize, Serialize};
-pub use suspension::{Reactivate, Suspend, Suspension};
+pub use suspension::{Pause, Reactivate, Resume, Suspend, Suspension};
 pub use texts::{OwnLanguages, OwnTexts, SetTexts};
 
 use super::audit;
@@ -26,7 +26,7 @@ use crate::frame::event_type::DetailType;
 use crate::frame::event_type::details::FIELDS;
 use crate::frame::expiry::PartialErasure;
 use crate::frame::outbox::OwnDelivery;
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{Bound, Record, Restoration};
 use crate::frame::view::View;
 use crate::identity::api_keys::ApiKey;
 use crate::identity::audit::resources;
@@ -47,7 +47,9 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<ResetTenant>(),
         CommandType::of::<Suspend>(),
         CommandType::of::<Reactivate>(),
+        CommandType::of::<Resume>(),
         CommandType::of::<RecordExport>(),
+        CommandType::of::<RecordBackup>(),
     ],
     records: &[
         RecordType::of::<Tenant>(),
@@ -61,6 +63,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<PendingReset>(),
         RecordType::of::<LostTenant>(),
         RecordType::of::<Suspension>(),
+        RecordType::of::<Pause>(),
     ],
     events: &[
         CREATED,
@@ -70,7 +73,9 @@ pub const CAPABILITY: Capability = Capability {
         RESTORED,
         suspension::SUSPENDED,
         suspension::REACTIVATED,
+        suspension::RESUMED,
         USERS_EXPORTED,
+        BACKED_UP,
     ],
     ..Capability::EMPTY
 };
@@ -104,6 +109,12 @@ const USERS_EXPORTED: EventType =
             TENANT_ID,
             DetailType::number("count", "Number of users on this page of the export", 500),
         ]);
+
+const BACKED_UP: EventType =
+    EventType::new("tenant.backed_up", "Backup of the tenant started").about("tenantId").with(&[
+        TENANT_ID,
+        DetailType::text("keyFingerprint", "Fingerprint of its recovery key", "300c9c9603b92a4b"),
+    ]);
 
 /// A tenant.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -171,6 +182,7 @@ pub struct SigningKey {
 impl Record for SigningKey {
     const KIND: u16 = 17;
     const BOUND: Bound = Bound::Servers;
+    const RESTORATION: Restoration = Restoration::Omitted;
     type Key<'a> = u32;
 
     fn expires(&self) -> Option<Timestamp> {
@@ -218,7 +230,25 @@ pub struct RevokeSigningKeys {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordExport(pub u64);
 
+/// Records that the operator receives a backup of the tenant.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordBackup {
+    /// Fingerprint of its recovery key.
+    pub fingerprint: String,
+}
+
 impl Tenant {
+    /// Context under which the cluster key encrypts a tenant's key.
+    pub const KEY_CONTEXT: &[u8] = b"tenant key";
+
+    /// Decrypts the key of a tenant with the cluster key.
+    pub fn decrypt_key(cluster: &Key, key: &Encrypted) -> Result<Key, StorageError> {
+        let bytes = cluster.decrypt(Self::KEY_CONTEXT, key)?.try_into();
+        bytes
+            .map(Key::new)
+            .map_err(|_| StorageError::Damaged("a tenant key of wrong length".into()))
+    }
+
     pub(super) fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         context.put::<Self>((), self)?;
         context.tenant_changed();
@@ -322,6 +352,17 @@ impl Command for RecordExport {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
         context.record(tenant.event(USERS_EXPORTED).with("count", Detail::Number(self.0)));
+        Ok(())
+    }
+}
+
+impl Command for RecordBackup {
+    const NAME: &'static str = "tenants.record_backup";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
+        context.record(tenant.event(BACKED_UP).with("keyFingerprint", self.fingerprint.as_str()));
         Ok(())
     }
 }

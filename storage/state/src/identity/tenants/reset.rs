@@ -138,16 +138,27 @@ impl Command for ResetTenant {
         if ended > 0 {
             return Ok(ended);
         }
-        let tenant = Tenant::replace_keys(context, &self.key)?;
-        let epoch = context.get::<Epoch>(())?.unwrap_or_default();
-        let epoch = Epoch { number: epoch.number + 1, opened: context.now };
-        context.put::<Epoch>((), &epoch)?;
-        context.record(
-            tenant.event(RESTORED).with("cause", cause.as_str()).with("epoch", epoch.number),
-        );
+        Tenant::begin_epoch(context, &self.key, cause, 0)?;
         let next = context.view().tenant_after(context.tenant)?;
         PendingReset::continue_at(context, next, cause)?;
         Ok(0)
+    }
+}
+
+impl Tenant {
+    /// Replaces the signing keys, and starts an epoch of the audit log after its own one and after `earlier`.
+    pub(crate) fn begin_epoch(
+        context: &mut ApplyContext<'_, '_>,
+        key: &SigningKey,
+        cause: Cause,
+        earlier: u32,
+    ) -> Result<(), ApplyError> {
+        let tenant = Self::replace_keys(context, key)?;
+        let number =
+            context.get::<Epoch>(())?.unwrap_or_default().number.max(earlier).saturating_add(1);
+        context.put::<Epoch>((), &Epoch { number, opened: context.now })?;
+        context.record(tenant.event(RESTORED).with("cause", cause.as_str()).with("epoch", number));
+        Ok(())
     }
 }
 

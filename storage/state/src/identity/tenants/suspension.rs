@@ -1,4 +1,4 @@
-//! Suspension of a tenant, and its deletion after a waiting time.
+//! Suspension of a tenant, its deletion after a waiting time, and the pause of a restored copy.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::effect::Effect;
 use crate::frame::event::EventType;
 use crate::frame::event_type::DetailType;
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{Bound, Record, Restoration};
 
 /// Time after which an erasure that has not started is attempted again.
 const PURGE_AGAIN: Duration = Duration::from_secs(60);
@@ -28,6 +28,11 @@ pub(super) const SUSPENDED: EventType =
 
 pub(super) const REACTIVATED: EventType =
     EventType::new("tenant.reactivated", "Tenant reactivated").about("tenantId").with(&[TENANT_ID]);
+
+pub(super) const RESUMED: EventType =
+    EventType::new("tenant.resumed", "Outgoing calls of a restored copy resumed")
+        .about("tenantId")
+        .with(&[TENANT_ID]);
 
 /// The suspension of a tenant. The record exists only while it lasts. Its expiry is the timer of the erasure.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,6 +53,7 @@ impl Suspension {
 impl Record for Suspension {
     const KIND: u16 = 195;
     const BOUND: Bound = Bound::Single;
+    const RESTORATION: Restoration = Restoration::Status;
     type Key<'a> = ();
 
     fn expires(&self) -> Option<Timestamp> {
@@ -58,6 +64,20 @@ impl Record for Suspension {
         Ok(context.put((), &Self { purge_again: Some(context.now.after(PURGE_AGAIN)), ..self })?)
     }
 }
+
+/// The pause of a restored copy. It calls no receiver or directory, because its original may still do so.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Pause;
+
+impl Record for Pause {
+    const KIND: u16 = 179;
+    const BOUND: Bound = Bound::Single;
+    type Key<'a> = ();
+}
+
+/// Ends the pause of a restored copy.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Resume;
 
 /// Suspends a tenant. An earlier time of the erasure remains.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -108,6 +128,21 @@ impl Command for Reactivate {
         context.delete::<Suspension>(());
         context.record(tenant.event(REACTIVATED));
         context.transaction.effect(Effect::Suspension(tenant.number));
+        Ok(())
+    }
+}
+
+impl Command for Resume {
+    const NAME: &'static str = "tenants.resume";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
+        if context.contains::<Pause>(())? {
+            context.delete::<Pause>(());
+            context.record(tenant.event(RESUMED));
+            context.transaction.effect(Effect::Suspension(tenant.number));
+        }
         Ok(())
     }
 }

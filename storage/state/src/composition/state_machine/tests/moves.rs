@@ -17,7 +17,7 @@ const TARGET: ShardId = ShardId(2);
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
 impl World {
-    fn with_tenant() -> Self {
+    pub(super) fn with_tenant() -> Self {
         let mut world = Self::new();
         let tenant = Tenant {
             id: "default".parse().expect("an id"),
@@ -35,12 +35,12 @@ impl World {
         world
     }
 
-    fn change_residence(&mut self, generation: u32, state: ResidenceState) {
+    pub(super) fn change_residence(&mut self, generation: u32, state: ResidenceState) {
         let from = Residence::load(&self.records, TENANT).expect("no fault");
         assert_eq!(self.propose_for(CLUSTER, Advance { from, generation, state }), Ok(self.now));
     }
 
-    fn tenant_records(&self) -> Vec<CopiedRecord> {
+    pub(super) fn tenant_records(&self) -> Vec<CopiedRecord> {
         let own = self.records.iter().filter(|(key, _)| key.starts_with(&record::all_of(TENANT)));
         own.map(|(key, value)| CopiedRecord { key: key.clone(), value: value.clone() }).collect()
     }

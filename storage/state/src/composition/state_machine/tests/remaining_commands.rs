@@ -62,7 +62,7 @@ fn changes_of_accounts_have_events() {
     ]);
 }
 
-fn key(number: u32) -> SigningKey {
+pub(super) fn key(number: u32) -> SigningKey {
     SigningKey {
         number,
         kid: format!("key-{number}"),

@@ -2,6 +2,8 @@
 //! twice: first completely, without a write, so that an unusable archive leaves no trace. The
 //! second pass unpacks it.
 
+pub mod tenant;
+
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{BufReader, Read, Write};
@@ -28,7 +30,7 @@ pub enum RestoreError {
     /// The archive cannot be used.
     #[error(transparent)]
     Archive(#[from] ArchiveError),
-    /// The archive does not contain the requested position or time.
+    /// The archive does not contain the requested position, time or tenant.
     #[error("{0}")]
     OutOfReach(String),
     /// The directory cannot be used.
@@ -141,7 +143,7 @@ pub fn inspect(file: &Path, key: &RecoveryKey) -> Result<ArchiveSummary, Archive
                 shards.push(range(head, end));
             }
             Item::End => break,
-            Item::Cluster(_) => return Err(misplaced()),
+            Item::Cluster(_) | Item::Tenant(_) | Item::Records(_) => return Err(misplaced()),
         }
     }
     archive.end()?;
@@ -182,13 +184,26 @@ async fn unpack_shards(
     let mut archive = open(file, key)?;
     cluster(&mut archive)?;
     let mut reached = Vec::new();
+    while let Some(shard) = next_shard(&mut archive, restore_point, target, received)? {
+        reached.push(target.finish(shard).await?);
+    }
+    Ok(reached)
+}
+
+/// Loads the snapshot of the next shard, and applies its log.
+fn next_shard(
+    archive: &mut Reader<BufReader<File>>,
+    restore_point: &RestorePoint,
+    target: &RecoveryTarget,
+    received: &Path,
+) -> Result<Option<RecoveringShard>, RestoreError> {
     let mut current: Option<(ShardHead, Option<RecoveringShard>)> = None;
     loop {
         match archive.item()? {
             Item::Shard(head) => current = Some((head, None)),
             Item::Snapshot(bytes) => {
                 let (head, shard) = current.as_mut().ok_or_else(misplaced)?;
-                receive(&mut archive, bytes, received)?;
+                receive(archive, bytes, received)?;
                 *shard = Some(target.shard(head.shard, Some(received))?);
             }
             Item::Entries(bytes) => {
@@ -202,10 +217,10 @@ async fn unpack_shards(
             }
             Item::ShardEnd(_) => {
                 let (_, shard) = current.take().ok_or_else(misplaced)?;
-                reached.push(target.finish(shard.ok_or_else(misplaced)?).await?);
+                return Ok(Some(shard.ok_or_else(misplaced)?));
             }
-            Item::End => return Ok(reached),
-            Item::Cluster(_) => return Err(misplaced().into()),
+            Item::End => return Ok(None),
+            Item::Cluster(_) | Item::Tenant(_) | Item::Records(_) => return Err(misplaced().into()),
         }
     }
 }
@@ -223,6 +238,7 @@ fn open(file: &Path, key: &RecoveryKey) -> Result<Reader<BufReader<File>>, Archi
 fn cluster(archive: &mut Reader<impl Read>) -> Result<ClusterHead, ArchiveError> {
     match archive.item()? {
         Item::Cluster(head) => Ok(head),
+        Item::Tenant(_) => Err(ArchiveError::OfTenant),
         _ => Err(misplaced()),
     }
 }

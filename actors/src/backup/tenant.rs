@@ -1,0 +1,56 @@
+//! The backup of one tenant, for a recipient of its own.
+
+use janua_base::ids::TenantNumber;
+use janua_engine::backup::Archive;
+use janua_engine::backup::archive::TenantHead;
+use janua_engine::backup::recovery_key::Recipient;
+use janua_state::cluster::restores::restoration;
+use janua_state::cluster::{Cluster, agreed};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::expiry::PartialErasure;
+use janua_state::frame::record::{self, Restoration};
+use janua_state::frame::view::View;
+use janua_state::identity::tenants::RecordBackup;
+
+use crate::context::Context;
+use crate::error::RequestError;
+use crate::runtime::LocalNode;
+use crate::shard::answers_for;
+use crate::tenant::TenantRef;
+
+impl TenantRef {
+    /// Records a backup in the tenant's audit log, and starts to write its present records.
+    ///
+    /// Decision: the archive omits what a restore ends. Its holder therefore has no signing key and no mailed link.
+    pub async fn back_up(
+        &self,
+        context: &Context,
+        to: &Recipient,
+    ) -> Result<Archive, RequestError> {
+        let (node, number) = (self.node(), self.number());
+        let (cluster, data_version) = node.cluster_and_version().await?;
+        let key = *self.cached().await?.key.expose();
+        self.propose(context, RecordBackup { fingerprint: to.public.fingerprint() }).await?;
+        let records = self.read().await?;
+        let walk = records.walk(record::all_of(number));
+        // An erasure before the start of the walk would leave a part of the records.
+        let is_erased =
+            View::new(&records, TenantNumber::CLUSTER).contains::<PartialErasure>(number)?;
+        if is_erased || !answers_for(&records, number)? {
+            return Err(Rejection::TenantMoving.into());
+        }
+        let head = TenantHead { cluster, data_version, key, begun: node.clock.now() };
+        let is_included = |key: &[u8]| restoration(key) != Restoration::Omitted;
+        Ok(Archive::of_tenant(head, walk, is_included, to, &node.clock.random())?)
+    }
+}
+
+impl LocalNode {
+    /// The id of the cluster, and the version of records that it has agreed on.
+    pub(crate) async fn cluster_and_version(&self) -> Result<([u8; 16], u32), RequestError> {
+        let cluster = self.get_anywhere::<Cluster>(TenantNumber::CLUSTER, ()).await?;
+        let cluster =
+            cluster.ok_or_else(|| RequestError::unavailable("there is no cluster yet"))?;
+        Ok((cluster.id, agreed(&self.shards.of(TenantNumber::CLUSTER).follow()?)?.into()))
+    }
+}

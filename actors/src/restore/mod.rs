@@ -1,0 +1,255 @@
+//! Restore of one tenant into the running cluster, in requests that any node can answer. `docs/internals/moves.md`
+//! describes the steps.
+//!
+//! Decision: the client carries the state of a restore in an encrypted ticket. A restore therefore survives the loss of
+//! a node, and one that is given up leaves only a copy that its shard erases.
+
+mod plan;
+
+use std::sync::Arc;
+
+use janua_base::codec;
+use janua_base::encryption::Key;
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::payer::Payer;
+use janua_base::secret::{Purpose, Secret};
+use janua_state::cluster::moves::{CopiedRecord, CopyRecords};
+use janua_state::cluster::restores::{
+    self, CLEARED, ClearCopy, EndAccess, FinishRestore, HandOver, Present, RestoredCopy,
+};
+use janua_state::cluster::tenant_registry::{ClaimName, Publish, Rename, TenantRegistryEntry};
+use janua_state::frame::command::{Command, Rejection};
+use janua_state::frame::record::{self, Record, Restoration};
+use janua_state::frame::residence::ResidenceState;
+use janua_state::identity::api_keys::ApiKeyKind;
+use janua_state::identity::tenants::Tenant;
+use zeroize::Zeroizing;
+
+pub use self::plan::RestoreRequest;
+use self::plan::{Plan, reservation, residence};
+use crate::bootstrap::api_key_record;
+use crate::context::Context;
+use crate::error::RequestError;
+use crate::moves::{STEP_BYTES, STEP_RECORDS};
+use crate::runtime::LocalNode;
+use crate::tokens;
+
+/// Maximum number of commands that erase or end records in one request.
+const COMMANDS_IN_REQUEST: usize = 20;
+
+/// A running restore.
+pub struct Restore {
+    node: Arc<LocalNode>,
+    plan: Plan,
+}
+
+/// The result of a restore.
+pub struct RestoredTenant {
+    pub tenant: Tenant,
+    /// True if the access keys, SCIM tokens and invitations of the backup have ended.
+    pub has_ended_credentials: bool,
+    /// A publishable key and a secret key, if the tenant has kept no API key.
+    pub new_keys: Option<[Secret; 2]>,
+}
+
+impl Restore {
+    /// Continues the restore that a ticket describes.
+    pub fn resume(node: &Arc<LocalNode>, ticket: &[u8]) -> Result<Self, RequestError> {
+        let decrypted =
+            codec::decode(ticket).and_then(|ticket| ticket_key(node).decrypt(&[], &ticket));
+        let plan = decrypted.map(Zeroizing::new).and_then(|plan| codec::decode(&plan));
+        let plan = plan.map_err(|_| RequestError::field("ticket", "is not of this cluster"))?;
+        Ok(Self { node: node.clone(), plan })
+    }
+
+    /// Returns the ticket for the next request.
+    pub fn ticket(&self) -> Result<Vec<u8>, RequestError> {
+        let plan = Zeroizing::new(codec::encode(&self.plan)?);
+        Ok(codec::encode(&ticket_key(&self.node).encrypt(self.node.clock.random(), &[], &plan)?)?)
+    }
+
+    /// Adds records of the backup. Returns false, and adds none, while an earlier copy is still being erased.
+    pub async fn add(&mut self, records: Vec<CopiedRecord>) -> Result<bool, RequestError> {
+        let (own, mut accepted) = (record::all_of(self.plan.copy.tenant), Vec::new());
+        for CopiedRecord { key, value } in records {
+            let invalid = |_| RequestError::field("records", "has a record that cannot be read");
+            let is_accepted = match restores::check_record(&key, &value).map_err(invalid)? {
+                Restoration::Omitted => false,
+                Restoration::ApiKey => {
+                    self.plan.keeps_credentials && !self.plan.copy.present.has_records()
+                }
+                Restoration::Status => !self.plan.copy.present.has_records(),
+                Restoration::Restored | Restoration::Credential(_) => {
+                    record::type_of(&key).is_some_and(|(_, kind)| kind != Tenant::KIND)
+                }
+            };
+            if is_accepted {
+                accepted.push(CopiedRecord { key: [&own, &key[own.len()..]].concat(), value });
+            }
+        }
+        if self.plan.steps == 0 {
+            if !self.repeat(&ClearCopy(self.plan.copy)).await? {
+                return Ok(false);
+            }
+            self.plan.steps = CLEARED;
+            let key = record::key::<Tenant>(self.plan.copy.tenant, ());
+            accepted.push(CopiedRecord { key, value: self.plan.tenant.encode()? });
+        }
+        self.send(accepted).await.map(|()| true)
+    }
+
+    /// Ends the sessions of the copy, and lets it serve. Repeated until it returns the tenant.
+    pub async fn complete(
+        mut self,
+        context: &Context,
+    ) -> Result<Option<RestoredTenant>, RequestError> {
+        let RestoredCopy { tenant, generation, present } = self.plan.copy;
+        let in_target = residence(&self.node, self.plan.shard, tenant).await?;
+        let is_active =
+            in_target.serves() && in_target.generation == generation && self.plan.steps > 0;
+        if !is_active {
+            if let Present::Elsewhere(source) = present {
+                let in_source = residence(&self.node, source, tenant).await?;
+                if in_source.generation == generation && !in_source.serves() {
+                    return Ok(None);
+                }
+            }
+            if in_target.state != (ResidenceState::Incoming { steps: self.plan.steps }) {
+                return Err(ended(Rejection::Stale.into()));
+            }
+            let ends_credentials = !self.plan.keeps_credentials;
+            if !self.repeat(&EndAccess { copy: self.plan.copy, ends_credentials }).await? {
+                return Ok(None);
+            }
+        }
+        let context = context.for_step();
+        // A client that hangs up must not leave a tenant that serves without a name.
+        let last_steps = ractor::concurrency::spawn(async move {
+            if !is_active && !self.finish(&context).await? {
+                return Ok(None);
+            }
+            self.publish(&context).await.map(Some)
+        });
+        last_steps.await.map_err(|error| RequestError::unavailable(error.to_string()))?
+    }
+
+    /// Proposes the last step. Returns false if the copy serves only after its handover.
+    async fn finish(&mut self, context: &Context) -> Result<bool, RequestError> {
+        let (node, copy, shard) = (self.node.clone(), self.plan.copy, self.plan.shard);
+        let Tenant { id, slug, settings, key, signing_key, .. } = self.plan.tenant.clone();
+        let algorithm = node.defaults.with(&settings)?.tokens.signing_algorithm.into();
+        let (key, clock) = (Tenant::decrypt_key(&node.cluster_key, &key)?, node.clock.clone());
+        let generate =
+            move || Ok(tokens::generate(algorithm, copy.tenant, signing_key + 1, &key, &*clock)?);
+        let signing_key = node.signatures.run(Payer::of_backend(copy.tenant), generate).await?;
+        let mut kept = [0; 32];
+        match copy.present {
+            Present::Absent => {
+                let claim =
+                    ClaimName { name: reservation(&node, &id, &slug), number: copy.tenant, shard };
+                node.propose_anywhere(TenantNumber::CLUSTER, context, &claim).await?;
+            }
+            Present::Elsewhere(_) => {
+                let records =
+                    restores::kept_records(&node.shards.read(copy.tenant).await?, copy.tenant)?;
+                kept = restores::digest(&records);
+                self.send(records).await?;
+            }
+            Present::Lost | Present::InTarget => {}
+        }
+        let new_keys = self
+            .new_keys()
+            .into_iter()
+            .flatten()
+            .zip([ApiKeyKind::Publishable, ApiKeyKind::Secret]);
+        let finish = FinishRestore {
+            copy,
+            step: self.plan.steps + 1,
+            signing_key,
+            api_keys: new_keys.map(|(secret, kind)| api_key_record(&node, &secret, kind)).collect(),
+            replaced_epoch: self.plan.replaced_epoch,
+            quota: self.plan.quota,
+            is_paused: self.plan.is_copy,
+        };
+        self.propose(shard, &finish).await?;
+        let Present::Elsewhere(source) = copy.present else { return Ok(true) };
+        self.propose(source, &HandOver { copy, to: shard, steps: finish.step, kept }).await?;
+        node.continue_moves();
+        Ok(false)
+    }
+
+    /// Writes the name of a tenant that serves into the registry.
+    async fn publish(self, context: &Context) -> Result<RestoredTenant, RequestError> {
+        let (node, shard) = (&self.node, self.plan.shard);
+        let Tenant { id, number, slug, name, revision, .. } = self.plan.tenant.clone();
+        if self.plan.copy.present == Present::Absent {
+            node.propose_anywhere(TenantNumber::CLUSTER, context, &Publish { id, number, name })
+                .await?;
+        } else {
+            let rename = Rename(TenantRegistryEntry { id, number, slug, name, revision, shard });
+            node.propose_anywhere(TenantNumber::CLUSTER, context, &rename).await?;
+        }
+        tracing::info!(tenant = %number, %shard, "a tenant is restored");
+        let (new_keys, has_ended_credentials) = (self.new_keys(), !self.plan.keeps_credentials);
+        Ok(RestoredTenant { tenant: self.plan.tenant, has_ended_credentials, new_keys })
+    }
+
+    fn new_keys(&self) -> Option<[Secret; 2]> {
+        let Plan { copy, keeps_credentials, new_keys: [publishable, secret], .. } = &self.plan;
+        (!keeps_credentials && !copy.present.has_records()).then(|| {
+            [(Purpose::PublishableKey, publishable), (Purpose::SecretKey, secret)]
+                .map(|(purpose, random)| Secret::new(purpose, copy.tenant, random))
+        })
+    }
+
+    /// Sends records in steps. The same records give the same steps, so a repeated request changes nothing.
+    async fn send(&mut self, records: Vec<CopiedRecord>) -> Result<(), RequestError> {
+        let RestoredCopy { tenant, generation, .. } = self.plan.copy;
+        let mut rest = records.into_iter().peekable();
+        while rest.peek().is_some() {
+            let (mut records, mut bytes) = (Vec::new(), 0);
+            while let Some(next) =
+                rest.next_if(|_| records.len() < STEP_RECORDS && bytes < STEP_BYTES)
+            {
+                bytes += next.key.len() + next.value.len();
+                records.push(next);
+            }
+            let step = CopyRecords { tenant, generation, step: self.plan.steps + 1, records };
+            self.propose(self.plan.shard, &step).await?;
+            self.plan.steps += 1;
+        }
+        Ok(())
+    }
+
+    /// Proposes a command until it returns true, or this request has done its share.
+    async fn repeat(&self, command: &impl Command<Reply = bool>) -> Result<bool, RequestError> {
+        for _ in 0..COMMANDS_IN_REQUEST {
+            if self.propose(self.plan.shard, command).await? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    async fn propose<C: Command>(
+        &self,
+        shard: ShardId,
+        command: &C,
+    ) -> Result<C::Reply, RequestError> {
+        self.node.propose_to_any_shard(shard, command).await.map_err(ended)
+    }
+}
+
+/// Tells the client that a restore cannot continue, because a repeated request would fail again.
+fn ended(error: RequestError) -> RequestError {
+    let reason = "is of a restore that has ended: it was idle for a minute, or the tenant was moved or \
+        changed meanwhile; start it again";
+    match error {
+        RequestError::Rejected(Rejection::Stale, _) => RequestError::field("ticket", reason),
+        error => error,
+    }
+}
+
+fn ticket_key(node: &LocalNode) -> Key {
+    node.cluster_key.derive("restore of a tenant")
+}

@@ -1,0 +1,233 @@
+//! The start of a restore: the choice of number, shard and generation.
+
+use std::sync::Arc;
+
+use janua_base::encryption::Key;
+use janua_base::ids::{ShardId, TenantId, TenantNumber};
+use janua_state::cluster::moves::Advance;
+use janua_state::cluster::restores::{BeginRestore, Present, RestoredCopy};
+use janua_state::cluster::tenant_registry::{
+    AssignNumber, Location, Reserve, SlugOwner, TenantRegistryEntry,
+};
+use janua_state::frame::command::Rejection;
+use janua_state::frame::residence::{Residence, ResidenceState};
+use janua_state::frame::view::View;
+use janua_state::identity::audit::Epoch;
+use janua_state::identity::tenants::{LostTenant, Tenant};
+use janua_state::space::TenantStorage;
+use serde::{Deserialize, Serialize};
+
+use super::Restore;
+use crate::context::Context;
+use crate::error::RequestError;
+use crate::runtime::LocalNode;
+
+/// The tenant of a backup, and the names that it receives.
+pub struct RestoreRequest {
+    /// The tenant's record in the backup.
+    pub source: Tenant,
+    /// The tenant's own key.
+    pub key: Key,
+    /// Id of the cluster that wrote the backup, and the version of its records.
+    pub cluster: [u8; 16],
+    pub data_version: u32,
+    pub id: TenantId,
+    pub slug: String,
+    pub name: String,
+    /// True if it may replace a tenant with this id or slug, whose names it then keeps.
+    pub replace: bool,
+}
+
+/// The decisions of a restore, and its progress.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Plan {
+    /// The record of the restored tenant.
+    pub tenant: Tenant,
+    pub copy: RestoredCopy,
+    pub shard: ShardId,
+    /// The steps that the copy has received; 0 until it is cleared.
+    pub steps: u64,
+    pub replaced_epoch: u32,
+    /// The storage quota, if that of the backup does not apply.
+    pub quota: Option<Option<u64>>,
+    /// True if the tenant has another id, or is in another cluster.
+    pub is_copy: bool,
+    /// True if the credentials of the backup stay valid.
+    pub keeps_credentials: bool,
+    /// Random bytes of a new publishable key and a new secret key.
+    pub new_keys: [[u8; 32]; 2],
+}
+
+impl Restore {
+    /// Starts a restore. No client notices it, unless it replaces a tenant in the only shard for tenants.
+    ///
+    /// # Errors
+    ///
+    /// `SlugTaken` if the tenant exists and must not be replaced, and `MoveInProgress` if it moves.
+    pub async fn begin(
+        node: &Arc<LocalNode>,
+        context: &Context,
+        request: RestoreRequest,
+    ) -> Result<Self, RequestError> {
+        let RestoreRequest { source, key, id, slug, name, replace, .. } = request;
+        let (cluster, data_version) = node.cluster_and_version().await?;
+        if request.data_version > data_version {
+            let problem = "is newer than this cluster; upgrade all nodes first";
+            return Err(RequestError::field("dataVersion", problem));
+        }
+        if node.defaults.with(&source.settings).is_err() {
+            return Err(RequestError::field("record", "has settings that this cluster rejects"));
+        }
+        let registered = find(node, &id, &slug).await?;
+        let (id, slug) =
+            registered.as_ref().map_or((id, slug), |entry| (entry.id.clone(), entry.slug.clone()));
+        let is_copy = request.cluster != cluster || id != source.id;
+        let number = match &registered {
+            Some(entry) => entry.number,
+            None => {
+                let (name, former) =
+                    (reservation(node, &id, &slug), (!is_copy).then_some(source.number));
+                let assign = AssignNumber { name, former };
+                node.propose_anywhere(TenantNumber::CLUSTER, &context.for_step(), &assign).await?
+            }
+        };
+        let home = home_shard(node, number).await?;
+        let replaced = match registered {
+            Some(_) => Replaced::read(node, number, home).await?,
+            None => None,
+        };
+        let present = match (&registered, &replaced) {
+            (None, _) => Present::Absent,
+            (Some(_), None) => Present::Lost,
+            (Some(_), Some(_)) if !replace => return Err(Rejection::SlugTaken.into()),
+            (Some(_), Some(_)) if node.shards.for_tenants().count() == 1 => Present::InTarget,
+            (Some(_), Some(_)) => Present::Elsewhere(home),
+        };
+        let (copy, shard) = begin_copy(node, number, home, present).await?;
+        let former = replaced.as_ref().map(|replaced| &replaced.tenant);
+        // Caches find keys by their numbers. The time exceeds those of an erased tenant too.
+        let seconds = u32::try_from(node.clock.now().unix_seconds()).unwrap_or_default();
+        let revision =
+            former.map(|former| former.revision).or(registered.map(|entry| entry.revision));
+        let tenant = Tenant {
+            revision: revision.map_or(0, |revision| revision + 1),
+            signing_key: former.map_or(seconds, |former| former.signing_key.max(seconds)),
+            key: node.encrypt_tenant_key(&key)?,
+            id,
+            number,
+            slug,
+            name,
+            ..source
+        };
+        let default_quota = node.default_storage_quota.filter(|_| request.cluster != cluster);
+        let plan = Plan {
+            tenant,
+            copy,
+            shard,
+            steps: 0,
+            replaced_epoch: replaced.as_ref().map_or(0, |replaced| replaced.epoch),
+            quota: replaced.map(|replaced| replaced.quota).or(default_quota.map(Some)),
+            is_copy,
+            keeps_credentials: !is_copy && number == source.number,
+            new_keys: [node.clock.random(), node.clock.random()],
+        };
+        Ok(Self { node: node.clone(), plan })
+    }
+}
+
+/// The values of a present tenant that its replacement continues.
+struct Replaced {
+    tenant: Tenant,
+    epoch: u32,
+    quota: Option<u64>,
+}
+
+impl Replaced {
+    /// Returns `None` for a lost tenant.
+    async fn read(
+        node: &LocalNode,
+        number: TenantNumber,
+        home: ShardId,
+    ) -> Result<Option<Self>, RequestError> {
+        let shard = node.shards.get(home).ok_or(Rejection::NotFound)?;
+        if node.get_in_shard::<LostTenant>(shard, number).await?.is_some() {
+            return Ok(None);
+        }
+        let tenant = node.get_anywhere(number, ()).await?.ok_or(Rejection::SlugTaken)?;
+        let epoch = node.get_anywhere::<Epoch>(number, ()).await?.unwrap_or_default();
+        let storage = node.get_anywhere::<TenantStorage>(number, ()).await?.unwrap_or_default();
+        Ok(Some(Self { tenant, epoch: epoch.number, quota: storage.quota }))
+    }
+}
+
+/// Finds the tenant with this id, or else with this slug.
+async fn find(
+    node: &LocalNode,
+    id: &TenantId,
+    slug: &str,
+) -> Result<Option<TenantRegistryEntry>, RequestError> {
+    if let Some(entry) = node.get_anywhere(TenantNumber::CLUSTER, id.as_str()).await? {
+        return Ok(Some(entry));
+    }
+    let owner = node.get_anywhere::<SlugOwner>(TenantNumber::CLUSTER, slug).await?;
+    let Some(SlugOwner(number)) = owner else { return Ok(None) };
+    let records = node.shards.of(TenantNumber::CLUSTER).read().await?;
+    let entries = View::new(&records, TenantNumber::CLUSTER).list::<TenantRegistryEntry>(())?;
+    Ok(entries.into_iter().find(|entry| entry.number == number))
+}
+
+pub(super) fn reservation(node: &LocalNode, id: &TenantId, slug: &str) -> Reserve {
+    let (candidates, shards) =
+        (node.shards.for_tenants().collect(), node.shards.iter().len() as u16);
+    Reserve { id: id.clone(), slug: slug.into(), candidates, shards }
+}
+
+/// The shard to which the requests for a number go.
+async fn home_shard(node: &LocalNode, number: TenantNumber) -> Result<ShardId, RequestError> {
+    let location = node.get_anywhere::<Location>(TenantNumber::CLUSTER, number).await?;
+    Ok(location.map_or(number.shard(node.shards.iter().len() as u16), |location| location.shard))
+}
+
+pub(super) async fn residence(
+    node: &LocalNode,
+    shard: ShardId,
+    tenant: TenantNumber,
+) -> Result<Residence, RequestError> {
+    let shard = node.shards.get(shard).ok_or(Rejection::NotFound)?;
+    Ok(node.get_in_shard(shard, tenant).await?.unwrap_or(Residence::initial(tenant)))
+}
+
+/// Opens the copy in its shard. Only a tenant that serves meanwhile changes its shard, so that no other route changes.
+async fn begin_copy(
+    node: &LocalNode,
+    tenant: TenantNumber,
+    home: ShardId,
+    present: Present,
+) -> Result<(RestoredCopy, ShardId), RequestError> {
+    let shard =
+        if matches!(present, Present::Elsewhere(_)) { emptiest_shard(node, home)? } else { home };
+    let mut generation = residence(node, shard, tenant).await?.generation + 1;
+    if shard != home {
+        let from = residence(node, home, tenant).await?;
+        if from.state != ResidenceState::Active {
+            return Err(Rejection::MoveInProgress.into());
+        }
+        // An earlier restore can then no longer hand the tenant over.
+        let advance =
+            Advance { from, generation: generation.max(from.generation + 1), state: from.state };
+        node.propose_to_any_shard(home, &advance).await?;
+        generation = advance.generation + 1;
+    }
+    let copy = RestoredCopy { tenant, generation, present };
+    node.propose_to_any_shard(shard, &BeginRestore(copy)).await?;
+    Ok((copy, shard))
+}
+
+/// The shard with the fewest tenants, other than `home`.
+fn emptiest_shard(node: &LocalNode, home: ShardId) -> Result<ShardId, RequestError> {
+    let (records, mut counts) = (node.shards.of(TenantNumber::CLUSTER).follow()?, Vec::new());
+    for shard in node.shards.for_tenants().filter(|shard| *shard != home) {
+        counts.push((View::new(&records, TenantNumber::CLUSTER).tenant_count_of(shard)?, shard));
+    }
+    Ok(counts.into_iter().min().ok_or(Rejection::InvalidInput)?.1)
+}

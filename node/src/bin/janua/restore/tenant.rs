@@ -1,0 +1,254 @@
+//! `janua tenant restore`: sends one tenant from a backup to a running cluster.
+//!
+//! Invariant: the whole backup is verified before the cluster receives anything, and its recovery key stays here.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, BufWriter, Seek, Write};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use clap::Args;
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::ids::TenantId;
+use janua_base::timestamp::Timestamp;
+use janua_engine::backup::archive::TenantHead;
+use janua_state::cluster::moves::CopiedRecord;
+use janua_state::cluster::restores::{check_record, credential_name};
+use janua_state::frame::record::{self, Record, Restoration};
+use janua_state::identity::tenants::Tenant;
+use janua_storage::restore::RestorePoint;
+use janua_storage::restore::tenant::{Selection, read_tenant};
+use reqwest::{Method, StatusCode};
+use serde_json::{Value, json};
+use tokio::time::{Instant, sleep};
+
+use crate::backup::KeySource;
+use crate::failure::{Failure, failed};
+use crate::output::print_error;
+use crate::remote::{OperatorClient, tenant_name};
+use crate::table::text;
+
+const PATH: &str = "/admin/tenant-restores";
+
+/// Size of records at which a request ends.
+const REQUEST_BYTES: usize = 256 * 1024;
+
+/// Pause before a request is repeated, and the interval between two lines about the progress.
+const POLL: Duration = Duration::from_millis(50);
+const PROGRESS: Duration = Duration::from_secs(2);
+
+/// The credentials that end with a tenant's number: their names in JSON and in text.
+const CREDENTIALS: [(&str, &str); 4] = [
+    ("apiKeys", "API keys"),
+    ("accessKeys", "access keys"),
+    ("scimTokens", "SCIM tokens"),
+    ("invitations", "invitations"),
+];
+
+/// `janua tenant restore`
+#[derive(Debug, Args)]
+pub struct RestoreTenant {
+    /// The tenant's slug or id in the backup
+    #[arg(value_parser = tenant_name)]
+    tenant: TenantId,
+    /// A backup of this tenant, or of its cluster
+    file: PathBuf,
+    /// Restore a copy with this id and slug, beside the original
+    #[arg(long = "as", value_name = "SLUG", value_parser = tenant_name)]
+    copy: Option<TenantId>,
+    /// Restore the state at this time (RFC 3339); it needs a backup of the cluster
+    #[arg(long, value_name = "TIME")]
+    at: Option<Timestamp>,
+    /// Replace the tenant if it exists; it keeps its API keys and its status
+    #[arg(long)]
+    replace: bool,
+    #[command(flatten)]
+    key: KeySource,
+}
+
+/// The verified records of a tenant, in a temporary file with one line for each request.
+struct Spool {
+    file: BufWriter<File>,
+    requests: usize,
+    pending: Vec<CopiedRecord>,
+    pending_bytes: usize,
+    tenant: Option<Tenant>,
+    credentials: BTreeMap<&'static str, u64>,
+}
+
+impl Spool {
+    fn new() -> io::Result<Self> {
+        let (pending, tenant, credentials) = Default::default();
+        let file = BufWriter::new(tempfile::tempfile()?);
+        Ok(Self { file, requests: 0, pending, pending_bytes: 0, tenant, credentials })
+    }
+
+    fn add(&mut self, key: &[u8], value: &[u8]) -> Result<(), StorageError> {
+        if check_record(key, value)? == Restoration::Omitted {
+            return Ok(());
+        }
+        if record::type_of(key).is_some_and(|(_, kind)| kind == Tenant::KIND) {
+            self.tenant = Some(record::decode(value)?);
+        }
+        if let Some(name) = credential_name(key) {
+            *self.credentials.entry(name).or_default() += 1;
+        }
+        if self.pending_bytes >= REQUEST_BYTES {
+            self.write_request()?;
+        }
+        self.pending_bytes += key.len() + value.len();
+        self.pending.push(CopiedRecord { key: key.to_vec(), value: value.to_vec() });
+        Ok(())
+    }
+
+    fn write_request(&mut self) -> Result<(), StorageError> {
+        let records = codec::encode(&std::mem::take(&mut self.pending))?;
+        (self.requests, self.pending_bytes) = (self.requests + 1, 0);
+        Ok(writeln!(self.file, "{}", STANDARD.encode(records))?)
+    }
+
+    fn lines(&mut self) -> io::Result<impl Iterator<Item = io::Result<String>>> {
+        self.file.rewind()?;
+        Ok(BufReader::new(self.file.get_ref()).lines())
+    }
+}
+
+impl RestoreTenant {
+    /// Restores the tenant, and returns the report as JSON and as text.
+    pub async fn run(&self, node: &OperatorClient) -> Result<(Value, String), Failure> {
+        let (head, tenant, mut spool) = self.read()?;
+        print_error(&format!("restoring {} from the backup of {}", self.tenant, head.begun));
+        let mut ticket = self.begin(node, &head, &tenant).await?;
+        let (requests, mut shown) = (spool.requests, Instant::now());
+        for (sent, records) in spool.lines().map_err(temporary)?.enumerate() {
+            if shown.elapsed() >= PROGRESS {
+                shown = Instant::now();
+                print_error(&format!("{}% sent", sent * 100 / requests));
+            }
+            let body = json!({ "ticket": ticket, "records": records.map_err(temporary)? });
+            ticket = proceed(node, &body).await?["ticket"].take();
+        }
+        let result = proceed(node, &json!({ "ticket": ticket })).await?["tenant"].take();
+        let path = format!("/admin/tenants/{}", text(&result["id"]));
+        let restored = node.data_with_retries(|| node.request(Method::GET, &path)).await;
+        // The new keys appear only here, so a failure of this read must not hide them.
+        let restored =
+            restored.unwrap_or_else(|_| json!({ "id": result["id"], "slug": result["id"] }));
+        Ok(report(restored, &result, &spool.credentials))
+    }
+
+    fn read(&self) -> Result<(TenantHead, Tenant, Spool), Failure> {
+        let key = self.key.require()?;
+        let about =
+            |error: &dyn std::fmt::Display| failed(format!("{}: {error}", self.file.display()));
+        let (scratch, mut spool) =
+            (tempfile::tempdir().map_err(temporary)?, Spool::new().map_err(temporary)?);
+        let name = self.tenant.as_str();
+        let restore_point = &self.at.map_or(RestorePoint::End, RestorePoint::Time);
+        let selection = Selection { name, restore_point, scratch: &scratch.path().join("backup") };
+        let head =
+            read_tenant(&self.file, &key, &selection, &mut |key, value| spool.add(key, value));
+        let head = head.map_err(|error| about(&error))?;
+        spool.write_request().map_err(temporary)?;
+        let tenant = spool.tenant.take().ok_or_else(|| about(&"it has no tenant"))?;
+        if ![tenant.id.as_str(), &tenant.slug].contains(&name) {
+            return Err(about(&format!("it has no tenant {name}, but {}", tenant.id)));
+        }
+        Ok((head, tenant, spool))
+    }
+
+    /// Starts the restore, and returns its ticket.
+    async fn begin(
+        &self,
+        node: &OperatorClient,
+        head: &TenantHead,
+        tenant: &Tenant,
+    ) -> Result<Value, Failure> {
+        let own = [tenant.id.as_str(), &tenant.slug];
+        let copy = self.copy.as_ref().map(TenantId::as_str).filter(|name| !own.contains(name));
+        let [id, slug] = copy.map_or(own, |name| [name, name]);
+        let body = json!({
+            "id": id,
+            "slug": slug,
+            "name": tenant.name,
+            "replace": self.replace,
+            "record": STANDARD.encode(tenant.encode().map_err(failed)?),
+            "key": STANDARD.encode(head.key),
+            "cluster": STANDARD.encode(head.cluster),
+            "dataVersion": head.data_version,
+        });
+        let response =
+            node.send_with_retries(|| node.request(Method::POST, PATH).json(&body)).await?;
+        if response.status() == StatusCode::CONFLICT && !self.replace {
+            return Err(failed(format!(
+                "{slug} exists, or is still being erased: replace it with --replace, or restore a copy with --as"
+            )));
+        }
+        Ok(node.data_of(response).await?["ticket"].take())
+    }
+}
+
+/// Repeats a request of the restore until it is done.
+async fn proceed(node: &OperatorClient, body: &Value) -> Result<Value, Failure> {
+    let (path, mut shown) = (format!("{PATH}/continue"), Instant::now());
+    loop {
+        let state = node.data_with_retries(|| node.request(Method::POST, &path).json(body)).await?;
+        if state["done"] == true {
+            return Ok(state);
+        }
+        if shown.elapsed() >= PROGRESS {
+            shown = Instant::now();
+            let is_last = body.get("records").is_none();
+            print_error(if is_last {
+                "ending the sessions of the backup"
+            } else {
+                "erasing an earlier copy"
+            });
+        }
+        sleep(POLL).await;
+    }
+}
+
+/// Adds the result to the tenant, and describes what the operator has to do next.
+fn report(mut tenant: Value, result: &Value, credentials: &BTreeMap<&str, u64>) -> (Value, String) {
+    let slug = text(&tenant["slug"]);
+    let mut lines = vec![
+        format!("Restored {slug}. Its users must sign in again."),
+        "Every change after the backup is lost. Revoke or change again what was revoked or changed since.".into(),
+    ];
+    let has_ended = result["credentialsEnded"] == true;
+    let count = |name| credentials.get(name).copied().filter(|_| has_ended).unwrap_or_default();
+    tenant["event"] = "restored".into();
+    tenant["ended"] = Value::from_iter(CREDENTIALS.map(|(name, _)| (name, count(name))));
+    if has_ended {
+        let counts = CREDENTIALS.map(|(name, label)| format!("{label}: {}", count(name)));
+        lines.push(format!(
+            "These credentials of the backup do not work here: {}.",
+            counts.join(", ")
+        ));
+    }
+    if let (Some(publishable), Some(secret)) =
+        (result.get("publishableKey"), result.get("secretKey"))
+    {
+        let (publishable, secret) = (text(publishable), text(secret));
+        lines.push(format!(
+            "Store its new keys; they are shown only once:\n\n  publishable key  {publishable}\n  secret key       {secret}\n"
+        ));
+        (tenant["publishableKey"], tenant["secretKey"]) = (publishable.into(), secret.into());
+    }
+    if tenant["paused"] == true {
+        lines.push(format!("It calls no webhook, hook, mail server or directory until `janua tenant resume {slug}`."));
+    }
+    if tenant["status"] == "suspended" {
+        lines.push(format!("It is suspended until `janua tenant reactivate {slug}`."));
+    }
+    (tenant, lines.join("\n") + "\n")
+}
+
+fn temporary(error: impl std::fmt::Display) -> Failure {
+    failed(format!("TMPDIR cannot be used: {error}"))
+}

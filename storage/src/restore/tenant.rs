@@ -1,0 +1,135 @@
+//! The records of one tenant, from its own backup or from that of a cluster.
+
+use std::io::Read;
+use std::ops::ControlFlow;
+use std::path::Path;
+
+use janua_base::encryption::Key;
+use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
+use janua_base::records::Records;
+use janua_engine::backup::ArchiveError;
+use janua_engine::backup::archive::{Item, Reader, TenantHead};
+use janua_engine::backup::recovery_key::RecoveryKey;
+use janua_engine::recovery::RecoveryTarget;
+use janua_engine::{DATA_VERSION, Options};
+use janua_state::frame::expiry::PartialErasure;
+use janua_state::frame::record;
+use janua_state::frame::residence::{Residence, ResidenceState};
+use janua_state::frame::view::View;
+use janua_state::identity::tenants::Tenant;
+
+use super::{RestoreError, RestorePoint, cluster, inspect, misplaced, next_shard, open};
+use crate::replication::StateMachine;
+
+/// Receiver of the key and the value of each record.
+pub type Visit<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> Result<(), StorageError>;
+
+/// The tenant to read from a backup.
+pub struct Selection<'a> {
+    /// Its id or slug. The backup of a tenant contains no other, and is read whatever the name is.
+    pub name: &'a str,
+    pub restore_point: &'a RestorePoint,
+    /// An empty directory, into which the backup of a cluster is unpacked.
+    pub scratch: &'a Path,
+}
+
+/// Visits the records of a tenant. They are complete and authentic only if it succeeds.
+pub fn read_tenant(
+    file: &Path,
+    key: &RecoveryKey,
+    selection: &Selection<'_>,
+    visit: Visit<'_>,
+) -> Result<TenantHead, RestoreError> {
+    let mut archive = open(file, key)?;
+    let Item::Tenant(head) = archive.item()? else {
+        return read_from_cluster(file, key, selection, visit);
+    };
+    if *selection.restore_point != RestorePoint::End {
+        let problem = "it is the backup of one tenant, which has no log for --at";
+        return Err(RestoreError::OutOfReach(problem.into()));
+    }
+    if head.data_version > DATA_VERSION {
+        return Err(ArchiveError::Newer { found: head.data_version, known: DATA_VERSION }.into());
+    }
+    read_records(archive, visit)?;
+    Ok(head)
+}
+
+fn read_records(mut archive: Reader<impl Read>, visit: Visit<'_>) -> Result<(), ArchiveError> {
+    let mut key: Option<Vec<u8>> = None;
+    loop {
+        match archive.item()? {
+            Item::Records(bytes) => archive.entries(bytes, |part| {
+                match key.take() {
+                    Some(key) => visit(&key, &part)?,
+                    None => key = Some(part),
+                }
+                Ok(())
+            })?,
+            Item::End if key.is_none() => return archive.end(),
+            _ => return Err(misplaced()),
+        }
+    }
+}
+
+fn read_from_cluster(
+    file: &Path,
+    key: &RecoveryKey,
+    selection: &Selection<'_>,
+    visit: Visit<'_>,
+) -> Result<TenantHead, RestoreError> {
+    let summary = inspect(file, key)?;
+    summary.check(selection.restore_point)?;
+    let options = Options { shards: summary.cluster.shards, ..Options::new(selection.scratch) };
+    let (target, received) =
+        (RecoveryTarget::begin(&options, StateMachine)?, selection.scratch.join("received"));
+    let (mut archive, mut copies) = (open(file, key)?, Vec::new());
+    let head = cluster(&mut archive)?;
+    while let Some(shard) = next_shard(&mut archive, selection.restore_point, &target, &received)? {
+        let records = shard.into_records()?;
+        let found = copies_in(&records, selection.name)?;
+        copies.extend(found.into_iter().map(|(rank, tenant)| (rank, tenant, records.clone())));
+    }
+    let missing = || RestoreError::OutOfReach(format!("it has no tenant {}", selection.name));
+    let (_, tenant, records) =
+        copies.into_iter().max_by_key(|(rank, ..)| *rank).ok_or_else(missing)?;
+    let mut visited = Ok(());
+    records.scan(&record::all_of(tenant.number), None, &mut |key, value| {
+        visited = visit(key, value);
+        if visited.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+    })?;
+    visited?;
+    let key = *Tenant::decrypt_key(&Key::new(head.key), &tenant.key)?.expose();
+    Ok(TenantHead {
+        cluster: head.cluster,
+        data_version: head.data_version,
+        key,
+        begun: head.begun,
+    })
+}
+
+/// The later tenant of a name wins, then the later copy of it.
+type Rank = (TenantNumber, u32, bool);
+
+/// Finds the complete copies of the tenants with a name. The backup may have read a target before a handover, and the
+/// source after it.
+fn copies_in(records: &dyn Records, name: &str) -> Result<Vec<(Rank, Tenant)>, StorageError> {
+    let (shard, mut copies) = (View::new(records, TenantNumber::CLUSTER), Vec::new());
+    let handed_over = Residence::all(records)?
+        .into_iter()
+        .filter(|residence| matches!(residence.state, ResidenceState::HandedOver { .. }));
+    for number in
+        shard.tenants_here()?.into_iter().chain(handed_over.map(|residence| residence.tenant))
+    {
+        let tenant = View::new(records, number).tenant()?;
+        if let Some(tenant) =
+            tenant.filter(|tenant| [tenant.id.as_str(), &tenant.slug].contains(&name))
+            && !shard.contains::<PartialErasure>(number)?
+        {
+            let residence = Residence::load(records, number)?;
+            copies.push(((number, residence.generation, residence.serves()), tenant));
+        }
+    }
+    Ok(copies)
+}

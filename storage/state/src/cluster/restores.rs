@@ -1,0 +1,351 @@
+//! Restore of one tenant into a running cluster. It is a [move](super::moves) whose source is a file: the records arrive
+//! in the same numbered steps, and the copy serves only when it is complete.
+//!
+//! Invariant: a file is bad input. Each record is [checked](check_record) before it is proposed, and no record names
+//! a key of another tenant.
+
+use std::ops::ControlFlow;
+
+use janua_base::error::StorageError;
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::records::Records;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use super::moves::{CopiedRecord, ERASED_AT_ONCE};
+use crate::frame::capability::{Capability, CommandType, RecordType, registry};
+use crate::frame::command::{ApplyError, Class, Command, Rejection};
+use crate::frame::context::ApplyContext;
+use crate::frame::expiry::PartialErasure;
+use crate::frame::record::{self, Record, Restoration};
+use crate::frame::residence::{Residence, ResidenceState};
+use crate::frame::view::View;
+use crate::identity::api_keys::{ApiKey, CurrentSecret, Usage};
+use crate::identity::sessions;
+use crate::identity::tenants::{Cause, LostTenant, Pause, SigningKey, Suspension, Tenant};
+use crate::space;
+
+/// Registration of the capability.
+pub const CAPABILITY: Capability = Capability {
+    commands: &[
+        CommandType::of::<BeginRestore>(),
+        CommandType::of::<ClearCopy>(),
+        CommandType::of::<EndAccess>(),
+        CommandType::of::<FinishRestore>(),
+        CommandType::of::<HandOver>(),
+    ],
+    ..Capability::EMPTY
+};
+
+/// The steps of a copy after [`BeginRestore`], and after [`ClearCopy`]. A move therefore never takes it for its own.
+const BEGUN: u64 = 1;
+pub const CLEARED: u64 = 2;
+
+/// Maximum length of a key in a file.
+const MAX_KEY_BYTES: usize = 8 * 1024;
+
+/// Maximum number of sessions or credentials that one command ends.
+const ENDED_AT_ONCE: usize = 250;
+
+/// The tenant that a restore finds in the cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Present {
+    /// There is none. The registry receives the name at the end.
+    Absent,
+    /// The tenant is registered, but has no records.
+    Lost,
+    /// The tenant is in the only shard for tenants. It is lost until the copy is complete.
+    InTarget,
+    /// The tenant serves in this shard until the handover.
+    Elsewhere(ShardId),
+}
+
+impl Present {
+    /// True if the restore keeps the tenant's present API keys and status.
+    pub fn has_records(self) -> bool {
+        matches!(self, Self::InTarget | Self::Elsewhere(_))
+    }
+}
+
+/// The copy of a tenant that a restore writes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RestoredCopy {
+    pub tenant: TenantNumber,
+    pub generation: u32,
+    pub present: Present,
+}
+
+/// Makes a shard the target of a restore, unless it has seen this generation.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BeginRestore(pub RestoredCopy);
+
+/// Erases a part of the tenant's earlier records in the target. Repeated until it returns true.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClearCopy(pub RestoredCopy);
+
+/// Ends some sessions of a complete copy. Repeated until it returns true.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EndAccess {
+    pub copy: RestoredCopy,
+    /// True if the [credentials](Restoration::Credential) end too.
+    pub ends_credentials: bool,
+}
+
+/// The last step of a copy. It then serves, unless it waits for a [`HandOver`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FinishRestore {
+    pub copy: RestoredCopy,
+    pub step: u64,
+    pub signing_key: SigningKey,
+    /// New API keys, for a tenant whose own ones have ended.
+    pub api_keys: Vec<ApiKey>,
+    /// Epoch of the audit log of the replaced tenant; 0 without one.
+    pub replaced_epoch: u32,
+    /// The storage quota, if that of the file does not apply.
+    pub quota: Option<Option<u64>>,
+    pub is_paused: bool,
+}
+
+/// Ends the service of a replaced tenant. The move's remaining steps activate the copy, and erase these records.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HandOver {
+    pub copy: RestoredCopy,
+    pub to: ShardId,
+    pub steps: u64,
+    /// The [`digest`] of the kept records that the copy has received.
+    pub kept: [u8; 32],
+}
+
+/// Checks that a record of a file can be read, and returns its treatment.
+pub fn check_record(key: &[u8], value: &[u8]) -> Result<Restoration, StorageError> {
+    let kind = record::type_of(key).filter(|_| key.len() <= MAX_KEY_BYTES);
+    let (_, kind) = kind.ok_or_else(|| StorageError::Damaged("an invalid key".into()))?;
+    let record_type = registry().record(kind)?;
+    record_type.check(key, value)?;
+    Ok(record_type.restoration)
+}
+
+/// The treatment of the record with this key.
+pub fn restoration(key: &[u8]) -> Restoration {
+    let known = record::type_of(key).and_then(|(_, kind)| registry().record(kind).ok());
+    known.map_or(Restoration::Restored, |known| known.restoration)
+}
+
+/// The name of the credential in a record, if it ends with the tenant's number.
+pub fn credential_name(key: &[u8]) -> Option<&'static str> {
+    match (record::type_of(key)?, restoration(key)) {
+        ((_, CurrentSecret::KIND), _) => Some("apiKeys"),
+        (_, Restoration::Credential(name)) => Some(name),
+        _ => None,
+    }
+}
+
+/// True for the records that a replaced tenant keeps: its API keys and its status.
+pub fn is_kept(key: &[u8]) -> bool {
+    matches!(restoration(key), Restoration::ApiKey | Restoration::Status)
+}
+
+/// Reads the records that a replaced tenant keeps.
+pub fn kept_records(
+    records: &dyn Records,
+    tenant: TenantNumber,
+) -> Result<Vec<CopiedRecord>, StorageError> {
+    let mut kept = Vec::new();
+    let ranges = registry().records().map(|known| record::kind_range(tenant, known.kind));
+    for range in ranges.filter(|range| is_kept(range)) {
+        records.scan(&range, None, &mut |key, value| {
+            kept.push(CopiedRecord { key: key.to_vec(), value: value.to_vec() });
+            ControlFlow::Continue(())
+        })?;
+    }
+    Ok(kept)
+}
+
+/// Hashes kept records. It omits the last use of keys, which changes all the time.
+pub fn digest(kept: &[CopiedRecord]) -> [u8; 32] {
+    let mut digest = Sha256::new();
+    for CopiedRecord { key, value } in kept {
+        if record::type_of(key).is_some_and(|(_, kind)| kind != Usage::KIND) {
+            digest.update(Sha256::digest(key));
+            digest.update(Sha256::digest(value));
+        }
+    }
+    digest.finalize().into()
+}
+
+impl RestoredCopy {
+    /// The number of steps that the copy has received. Fails if it was given up or replaced.
+    fn steps(self, context: &ApplyContext<'_, '_>) -> Result<u64, ApplyError> {
+        match context.residence(self.tenant)? {
+            Residence { generation, state: ResidenceState::Incoming { steps }, .. }
+                if generation == self.generation =>
+            {
+                Ok(steps)
+            }
+            _ => Err(Rejection::Stale.into()),
+        }
+    }
+
+    fn set_state(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        state: ResidenceState,
+    ) -> Result<(), StorageError> {
+        let Self { tenant, generation, .. } = self;
+        context.set_residence(Residence { tenant, generation, state, since: context.now })
+    }
+}
+
+impl Command for BeginRestore {
+    const NAME: &'static str = "restores.begin";
+    const CLASS: Class = Class::Bulk;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let Self(copy @ RestoredCopy { tenant, generation, present }) = self;
+        if !context.has_space() {
+            return Err(Rejection::InsufficientStorage.into());
+        }
+        let is_here = context.has_tenant(tenant)?;
+        if context.residence(tenant)?.generation >= generation
+            || is_here != (present == Present::InTarget)
+        {
+            return Err(Rejection::Stale.into());
+        }
+        // These marks describe the tenant if the restore is given up.
+        match present {
+            Present::Absent => context.put(tenant, &PartialErasure(tenant))?,
+            Present::InTarget => {
+                context.put(tenant, &LostTenant { number: tenant, since: context.now })?;
+            }
+            Present::Lost | Present::Elsewhere(_) => {}
+        }
+        Ok(copy.set_state(context, ResidenceState::Incoming { steps: BEGUN })?)
+    }
+}
+
+impl Command for ClearCopy {
+    const NAME: &'static str = "restores.clear_copy";
+    const CLASS: Class = Class::Bulk;
+    type Reply = bool;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
+        let Self(copy) = self;
+        if copy.steps(context)? >= CLEARED {
+            return Ok(true);
+        }
+        let mut keys = Vec::new();
+        context.records().scan(&record::all_of(copy.tenant), None, &mut |key, _| {
+            if copy.present != Present::InTarget || !is_kept(key) {
+                keys.push(key.to_vec());
+            }
+            if keys.len() < ERASED_AT_ONCE {
+                ControlFlow::Continue(())
+            } else {
+                ControlFlow::Break(())
+            }
+        })?;
+        let is_empty = keys.len() < ERASED_AT_ONCE;
+        keys.into_iter().for_each(|key| context.delete_key(key));
+        let steps = if is_empty { CLEARED } else { BEGUN };
+        copy.set_state(context, ResidenceState::Incoming { steps })?;
+        // No quota must count these deletions.
+        context.accept();
+        Ok(is_empty)
+    }
+}
+
+impl Command for EndAccess {
+    const NAME: &'static str = "restores.end_access";
+    const CLASS: Class = Class::Bulk;
+    type Reply = bool;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
+        // The target gives up a copy without recent steps.
+        let steps = self.copy.steps(context)?;
+        self.copy.set_state(context, ResidenceState::Incoming { steps })?;
+        context.tenant = self.copy.tenant;
+        if sessions::end_some(context, ENDED_AT_ONCE)? > 0 {
+            return Ok(false);
+        }
+        let is_credential =
+            |known: &&RecordType| matches!(known.restoration, Restoration::Credential(_));
+        for known in registry().records().filter(is_credential).filter(|_| self.ends_credentials) {
+            let range = record::kind_range(context.tenant, known.kind);
+            let keys = context.first_keys(&range, ENDED_AT_ONCE)?;
+            if keys.is_empty() {
+                continue;
+            }
+            for key in keys {
+                if let Some(value) = context.records().get(&key)? {
+                    known.remove(context, &key, &value)?;
+                    context.delete_key(key);
+                }
+            }
+            return Ok(false);
+        }
+        Ok(true)
+    }
+}
+
+impl Command for FinishRestore {
+    const NAME: &'static str = "restores.finish";
+    const CLASS: Class = Class::Removal;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let (copy, tenant) = (self.copy, self.copy.tenant);
+        let residence = context.residence(tenant)?;
+        let finished = match copy.present {
+            Present::Elsewhere(_) => ResidenceState::Incoming { steps: self.step },
+            _ => ResidenceState::Active,
+        };
+        if (residence.generation, residence.state) == (copy.generation, finished) {
+            return Ok(());
+        }
+        if copy.steps(context)? + 1 != self.step {
+            return Err(Rejection::Stale.into());
+        }
+        context.delete::<PartialErasure>(tenant);
+        context.delete::<LostTenant>(tenant);
+        context.tenant = tenant;
+        Tenant::begin_epoch(context, &self.signing_key, Cause::Restored, self.replaced_epoch)?;
+        self.api_keys.iter().try_for_each(|key| key.create(context))?;
+        if let Some(quota) = self.quota {
+            space::set_quota(context, quota)?;
+        }
+        if context.contains::<Suspension>(())? {
+            context.put((), &Suspension::default())?;
+        }
+        if self.is_paused {
+            context.put((), &Pause)?;
+        }
+        Ok(copy.set_state(context, finished)?)
+    }
+}
+
+impl Command for HandOver {
+    const NAME: &'static str = "restores.hand_over";
+    const CLASS: Class = Class::Removal;
+    type Reply = ();
+
+    /// Invariant: the restore has raised the tenant's generation at its start, to one below that of the copy. A later
+    /// move or restore raises it again.
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let Self { copy, to, steps, kept } = self;
+        let (tenant, handed_over) = (copy.tenant, ResidenceState::HandedOver { to, steps });
+        let Residence { generation, state, .. } = context.residence(tenant)?;
+        if (generation, state) == (copy.generation, handed_over) {
+            return Ok(());
+        }
+        let suspension = View::new(context.records(), tenant).get::<Suspension>(())?;
+        if (generation + 1, state) != (copy.generation, ResidenceState::Active)
+            || !context.has_tenant(tenant)?
+            || suspension.is_some_and(Suspension::is_purging)
+            || digest(&kept_records(context.records(), tenant)?) != kept
+        {
+            return Err(Rejection::Stale.into());
+        }
+        Ok(copy.set_state(context, handed_over)?)
+    }
+}
