@@ -97,7 +97,9 @@ impl Runtime {
         let found = found.filter(|key| key.expires.is_none_or(|expires| expires > now));
         let Some(key) = found else { return require_not_lost(&records, number).map(|()| None) };
         let Some(tenant) = self.tenant(number).await? else { return Ok(None) };
-        self.node().key_uses.note(number, key.id, now);
+        if key.application.is_none() {
+            self.node().key_uses.note(number, key.id, now);
+        }
         Ok(Some(ApiKeyCaller { tenant, key: key.into() }))
     }
 }

@@ -160,5 +160,6 @@ pub fn api_key_record(node: &LocalNode, secret: &Secret, kind: ApiKeyKind) -> Ap
         expires: None,
         rate_limit: None,
         is_configurable: false,
+        application: None,
     }
 }

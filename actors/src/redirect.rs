@@ -2,7 +2,10 @@
 //! own entry. Thus no spelling (`//evil`, `/\evil`, a tab, a user before the host) can redirect to
 //! another site.
 
+use std::sync::Arc;
+
 use janua_services::outbound::is_loopback;
+use janua_state::identity::applications::Application;
 use url::Url;
 
 use crate::error::RequestError;
@@ -11,32 +14,35 @@ use crate::unlisted;
 
 /// A permitted redirect URL.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ReturnUrl(Url);
+pub struct ReturnUrl {
+    url: Url,
+    application: Option<Arc<Application>>,
+}
 
 impl ReturnUrl {
     /// Finds the entry of `listed` that matches `given`: the same scheme, host, port and path, and
     /// no other components (RFC 9700 §4.1.3). On loopback, any port matches, because an application
     /// on a device listens on a free one (RFC 8252 §7.3).
     pub fn find<'a>(listed: impl IntoIterator<Item = &'a str>, given: &str) -> Option<Self> {
-        // Parsers tolerate these characters in different ways.
-        let plain = |byte: u8| byte.is_ascii_graphic() && byte != b'\\';
-        if !given.bytes().all(plain) || !is_listable(given) {
-            return None;
-        }
-        let given = Url::parse(given).ok()?;
+        let given = parse_given(given)?;
         let mut listed = listed.into_iter().filter(|entry| is_listable(entry));
         listed.find_map(|entry| {
             let mut entry = Url::parse(entry).ok()?;
             if entry.scheme() == "http" {
                 entry.set_port(given.port()).ok()?;
             }
-            (entry == given).then_some(Self(entry))
+            (entry == given).then_some(Self { url: entry, application: None })
         })
+    }
+
+    /// The application whose callback this is. Only [`checked_for_page`] finds one.
+    pub fn application(&self) -> Option<&Application> {
+        self.application.as_deref()
     }
 
     /// The text of the URL. It is checked against the list again when it is read from storage.
     pub fn as_str(&self) -> &str {
-        self.0.as_str()
+        self.url.as_str()
     }
 
     /// Returns the URL with these query parameters.
@@ -44,11 +50,17 @@ impl ReturnUrl {
         &self,
         parameters: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> String {
-        let mut url = self.0.clone();
-        let own = self.0.query().filter(|own| !own.is_empty()).map(|own| format!("{own}&"));
+        let mut url = self.url.clone();
+        let own = self.url.query().filter(|own| !own.is_empty()).map(|own| format!("{own}&"));
         url.set_query(Some(&(own.unwrap_or_default() + &query(parameters))));
         url.into()
     }
+}
+
+fn parse_given(given: &str) -> Option<Url> {
+    // Parsers tolerate these characters in different ways.
+    let plain = |byte: u8| byte.is_ascii_graphic() && byte != b'\\';
+    Url::parse(given).ok().filter(|_| given.bytes().all(plain) && is_listable(given))
 }
 
 /// Encodes the parameters of a redirect. Unlike in a form, `~` stays as it is, like every unreserved character.
@@ -61,6 +73,23 @@ pub fn query<'a>(parameters: impl IntoIterator<Item = (&'a str, &'a str)>) -> St
 pub fn checked(settings: &Settings, field: &str, given: &str) -> Result<ReturnUrl, RequestError> {
     let listed = settings.redirect_urls.iter().map(String::as_str);
     ReturnUrl::find(listed, given).ok_or_else(|| not_listed(field, given))
+}
+
+/// As [`checked`], for a hosted page. It also accepts the callback of an application.
+///
+/// Invariant: the callback wins over `redirectUrls`, in every spelling that the list would accept. Otherwise a login
+/// would escape the access rule of the application.
+pub fn checked_for_page(
+    settings: &Settings,
+    field: &str,
+    given: &str,
+) -> Result<ReturnUrl, RequestError> {
+    if let Some(url) = parse_given(given)
+        && let Some(application) = settings.applications.with_callback(url.as_str())
+    {
+        return Ok(ReturnUrl { url, application: Some(application.clone()) });
+    }
+    checked(settings, field, given)
 }
 
 /// Logs a URL that is not in the tenant's list, and returns its error.

@@ -110,6 +110,11 @@ pub trait Protocol: Sync {
         false
     }
 
+    /// True if this protocol formats the error of a request that matches no route and no other protocol.
+    fn formats_unknown_paths(&self) -> bool {
+        false
+    }
+
     /// Creates the response for an error. `endpoint` is `None` if the request has matched no route.
     fn error_response(
         &self,
@@ -182,7 +187,11 @@ impl Protocols {
     ) -> Response {
         let protocol = match endpoint {
             Some(endpoint) => self.for_errors_of(endpoint),
-            None => self.at(request.uri.path()),
+            None => {
+                let path = request.uri.path();
+                let own = self.iter().find(|protocol| protocol.contains_path(path));
+                own.or_else(|| self.iter().find(|it| it.formats_unknown_paths())).unwrap_or(&Rest)
+            }
         };
         protocol.error_response(app, endpoint, request, error)
     }

@@ -214,6 +214,11 @@ async fn groups_organizations_clients_and_hooks_are_managed_by_their_names() {
             "/forwardAuth/origin",
             json!("https://blog.example"),
         ),
+        (
+            "client create Shop --client-id shop --sdk https://shop.example/ --callback-path /back",
+            "/callback",
+            json!("https://shop.example/back"),
+        ),
         ("group create Staff --external-id 7", "/externalId", json!("7")),
         ("group update staff name=ops", "/name", json!("ops")),
         ("group add ops ada@example.com", "/effective", json!(true)),
@@ -238,7 +243,7 @@ async fn groups_organizations_clients_and_hooks_are_managed_by_their_names() {
         ("trusted-issuer list", "/trustedIssuers", json!([])),
         (create, "/clientId", json!("wiki")),
         (&update, "/access/mfa", json!("required")),
-        ("client check wiki ada@example.com", "/reason", json!("group")),
+        ("client check wiki ada@example.com", "/reason", json!("mfa_required")),
         ("client preview wiki ada@example.com", "/claims/teams", json!(["ops"])),
     ] {
         assert_eq!(object(&node, line).await.pointer(field), Some(&expected), "{line}");
@@ -259,6 +264,7 @@ async fn groups_organizations_clients_and_hooks_are_managed_by_their_names() {
     for (line, row) in [
         ("group remove ops ada@example.com", ["Removed", "ada@example.com"]),
         ("client check wiki ada@example.com", ["granted", "false"]),
+        ("client rotate-secret shop", ["secret", "key"]),
         ("client get wiki", ["access.mfa", "required"]),
         ("group delete ops", ["Deleted", "the"]),
         ("hook delete login", ["Deleted", "the"]),

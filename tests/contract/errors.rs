@@ -12,6 +12,7 @@ use janua_tests::endpoints;
 use janua_tests::issuer::Issuer;
 use janua_tests::node::answer;
 use janua_tests::users::PASSWORD;
+use janua_tests::visitor::Visitor;
 use janua_tests::{Browser, Node, Response, Session};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -40,6 +41,7 @@ async fn every_documented_error_occurs_with_its_status() {
         of_hooks().boxed_local(),
         of_ldap().boxed_local(),
         of_resource_servers().boxed_local(),
+        of_applications().boxed_local(),
         of_storage().boxed_local(),
     ];
     let mut met: Vec<_> = stream::iter(groups).buffer_unordered(3).collect().await;
@@ -287,6 +289,20 @@ async fn of_resource_servers() -> Vec<(u16, String)> {
     let body = json!({ "name": "API", "identifier": "https://api.example" });
     node.manage(Method::POST, "/resource-servers", body.clone()).await.expect_ok(201);
     vec![met(node.manage(Method::POST, "/resource-servers", body).await)]
+}
+
+async fn of_applications() -> Vec<(u16, String)> {
+    let node = Node::start().await;
+    let shop =
+        json!({ "name": "Shop", "clientId": "shop", "sdk": { "origin": "https://shop.example" } });
+    node.manage(Method::POST, "/clients", shop).await.expect_ok(201);
+    let alice = node.register("alice").await;
+    let start = "/ui/sign-in?redirect_uri=https://shop.example/auth/callback";
+    let mut browser = Visitor::open(&node, start).await;
+    browser.submit("/ui/sign-in", &[("email", &alice.email), ("password", PASSWORD)]).await;
+    let code = parameter(&browser.redirect_target().parse().expect("a URL"), "code");
+    node.manage(Method::PATCH, "/clients/shop", json!({ "enabled": false })).await.expect_ok(200);
+    vec![met(node.api.post("/auth/oauth/exchange", json!({ "code": code })).await)]
 }
 
 /// Returns a refresh token with two successors.

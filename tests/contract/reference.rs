@@ -24,6 +24,7 @@ const SERVED: &[(&str, &str)] = &[
     ("POST", "/users/{userId}/reactivate"),
     ("POST", "/users/{userId}/unlock"),
     ("GET", "/users/{userId}/sessions"),
+    ("GET", "/users/{userId}/applications"),
     ("DELETE", "/users/{userId}/sessions"),
     ("GET", "/users/me/export"),
     ("POST", "/users/me/verify-phone/send"),

@@ -30,6 +30,7 @@ mod protocols;
 mod round_trips;
 mod schemas;
 mod scopes;
+mod sdk_applications;
 mod server;
 mod sessions;
 mod support;

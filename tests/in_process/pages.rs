@@ -150,3 +150,12 @@ async fn a_link_cannot_forge_the_name_of_the_application() {
         assert_eq!(text.contains("signing in to bank.example"), is_named, "{target}");
     }
 }
+
+#[tokio::test]
+async fn an_unknown_path_shows_a_browser_a_page() {
+    let server = TestServer::new().await;
+    let page = send(&server.app, Request::get("/sing-in").header("accept", "text/html"), "").await;
+    assert_eq!((page.status, page.header("content-type")), (404, "text/html; charset=utf-8"));
+    let program = Request::get("/sing-in").header("accept", "*/*");
+    send(&server.app, program, "").await.expect_error(404, "resource_not_found");
+}

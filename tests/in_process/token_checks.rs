@@ -227,6 +227,32 @@ async fn the_allocations_of_each_check_do_not_grow() {
 }
 
 #[tokio::test]
+async fn the_check_of_an_application_s_session_costs_at_most_a_tenth_more() {
+    let Scene { server, .. } = Scene::new().await;
+    let user = server.register("bob@example.com").await["user"]["id"].take();
+    let access = json!({ "allow": { "userIds": [user] } });
+    let client =
+        json!({ "name": "Shop", "sdk": { "origin": "https://shop.example" }, "access": access });
+    manage(&server, "POST", "/clients", client).await;
+    let cookies = server.sign_in("bob@example.com").await;
+    let path = "/ui/continue?redirect_uri=https://shop.example/auth/callback";
+    let page = Check::new(path, &[("cookie", &cookies), FORM], "formToken=f").send(&server).await;
+    let code = json!({ "code": page.header("refresh").split_once("code=").unwrap().1 });
+    let of_shop = server.post("/auth/oauth/exchange", code).await.json()["data"].take();
+    let mut costs = Vec::new();
+    for login in [server.log_in("bob@example.com").await, of_shop] {
+        let bearer = format!("Bearer {}", token(&login));
+        let check = Check::new("/users/me", &[("authorization", &bearer)], "");
+        check.warm(&server).await;
+        let variant = |number| Check { path: format!("/users/me?n={number}"), ..check.clone() };
+        let computed = (0..100).map(|number| variant(number).allocations(&server)).min().unwrap();
+        costs.push((check.allocations(&server), computed));
+    }
+    println!("allocations from the cache and without it: {costs:?}");
+    assert!(costs[1].0 * 10 <= costs[0].0 * 11, "{costs:?}");
+}
+
+#[tokio::test]
 async fn a_cached_check_shows_each_change_at_once() {
     let Scene { server, user, checks, .. } = Scene::warm().await;
     let [session, _, userinfo, _, proxy, _] = &checks;

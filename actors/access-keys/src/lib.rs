@@ -13,6 +13,7 @@ use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::permission::Permission;
+use janua_state::identity::applications::ApplicationId;
 use janua_state::identity::users::User;
 use zeroize::Zeroizing;
 
@@ -96,10 +97,13 @@ impl<'a> AccessKeys<'a> {
     }
 
     /// Returns a valid key with its present permissions. It only reads, so every replica can run it.
+    ///
+    /// The key must also pass the access rule of `application`, whose own key has sent the request.
     pub async fn verify(
         self,
         hash: SecretHash,
         address: Option<IpAddr>,
+        application: Option<ApplicationId>,
     ) -> Result<Option<(AccessKey, Vec<Permission>)>, RequestError> {
         if !self.settings().await?.is_enabled {
             return Ok(None);
@@ -107,6 +111,11 @@ impl<'a> AccessKeys<'a> {
         let records = self.tenant.read().await?;
         let (view, now) = (self.tenant.view(&records), self.tenant.node().clock.now());
         let Some(key) = AccessKey::live(&view, hash, now)? else { return Ok(None) };
+        if let Some(application) = application
+            && !key.is_admitted_by(&view, application, address)?
+        {
+            return Ok(None);
+        }
         Ok(key.verify(&view, address, now)?.map(|permissions| (key, permissions)))
     }
 

@@ -77,9 +77,17 @@ impl Hooks<'_> {
             }
             None => node.clock.random(),
         };
-        let pending =
-            context.hosted_login.as_ref().and_then(|login| login.redirect.pending.as_deref());
-        let client_id = WaitingClient::of(self.tenant, pending).await?.map(|client| client.id);
+        let flow = context.hosted_login.as_ref().map(|login| &*login.redirect);
+        let pending = flow.and_then(|flow| flow.pending.as_deref());
+        let client_id = match WaitingClient::of(self.tenant, pending).await? {
+            Some(client) => Some(client.id),
+            None => {
+                let settings = self.tenant.settings().await?;
+                let callback = flow.and_then(|flow| flow.redirect_uri.as_deref());
+                let found = callback.and_then(|url| settings.applications.with_callback(url));
+                found.map(|application| application.client_id.clone())
+            }
+        };
         let origin = context.origin();
         Ok(Request {
             id: digest[..16].iter().fold("msg_".to_owned(), |id, byte| id + &format!("{byte:02x}")),

@@ -115,6 +115,7 @@ impl<'a> ApiKeys<'a> {
             expires: new.expires,
             rate_limit: new.rate_limit,
             is_configurable: true,
+            application: None,
         };
         Ok((Create { key, prefix: shown(&secret) }, secret))
     }

@@ -32,7 +32,7 @@ pub const TTL_SECONDS: std::ops::RangeInclusive<u64> = 60..=86_400;
 pub struct LinkRequest {
     /// Address of the user who logs in.
     pub email: EmailAddress,
-    /// Parameters with which the login continues.
+    /// Parameters with which the login continues. The caller has checked their redirect URL.
     pub post_login_redirect: PostLoginRedirect,
     /// Validity of the link.
     pub ttl: Duration,
@@ -67,10 +67,7 @@ impl<'a> MagicLinks<'a> {
         request: LinkRequest,
     ) -> Result<MailRequested, RequestError> {
         let settings = self.tenant.settings().await?;
-        let LinkRequest { email, mut post_login_redirect, ttl } = request;
-        if let Some(url) = &mut post_login_redirect.redirect_uri {
-            *url = redirect::checked(&settings, "redirectUrl", url)?.as_str().to_owned();
-        }
+        let LinkRequest { email, post_login_redirect, ttl } = request;
         let protected = ProofOfWork::of(self.tenant, ProtectedAction::MagicLink);
         let requested = protected.propose_with(context, async {
             let name = self.tenant.first_name(&email).await?;

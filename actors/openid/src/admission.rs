@@ -1,5 +1,7 @@
 //! The access rules of clients, for servers and for the pages of users.
 
+use std::ops::ControlFlow;
+
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
@@ -7,6 +9,8 @@ use janua_base::ids::UserId;
 use janua_base::payer::Payer;
 use janua_openid_state::{AccessReason, Client, ClientId, RecordDenial};
 use janua_state::frame::command::Rejection;
+use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::identity::applications::ApplicationBlocker;
 use janua_state::identity::users::User;
 
 use crate::Provider;
@@ -18,11 +22,27 @@ impl Provider {
         client: ClientId,
         user: UserId,
     ) -> Result<AccessReason, RequestError> {
-        let reason = self.read(|view| {
+        let diagnosis = self.read(|view| {
             let found = view.get::<Client>(client)?.zip(view.get::<User>(user)?);
-            found.map(|(client, user)| client.check_user(view, &user)).transpose()
+            found.map(|(client, user)| client.diagnose(view, &user, None)).transpose()
         });
-        Ok(reason.await?.ok_or(Rejection::NotFound)?)
+        Ok(diagnosis.await?.ok_or(Rejection::NotFound)?.reason())
+    }
+
+    /// Lists the stored clients, oldest first, each with the rules by which it refuses a user.
+    pub async fn applications_of(
+        &self,
+        user: UserId,
+        request: &PageRequest,
+    ) -> Result<Page<(Client, Vec<ApplicationBlocker>)>, RequestError> {
+        let records = self.tenant.read().await?;
+        let view = self.tenant.view(&records);
+        let user = view.get::<User>(user)?.ok_or(Rejection::NotFound)?;
+        let page = view.page((), request, |_: &Client| ControlFlow::Continue(true))?;
+        page.try_filter_map(|client| {
+            let blockers = client.diagnose(&view, &user, None)?.blockers();
+            Ok(Some((client, blockers)))
+        })
     }
 
     /// Lists the name and the `homeUrl` of each client that admits the current user.

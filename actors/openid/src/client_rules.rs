@@ -140,7 +140,10 @@ impl Provider {
         settings: &ClientSettings,
         source: UrlSource,
     ) -> Result<(), RequestError> {
-        let mut details = crate::forward_auth::rules::check(settings);
+        let mut details = match &settings.sdk {
+            Some(sdk) => crate::sdk_rules::check(settings, sdk),
+            None => crate::forward_auth::rules::check(settings),
+        };
         let mut check = |field: &str, result: Check| {
             details.extend(result.err().map(|rule| Detail::new(field, rule)));
         };
@@ -199,7 +202,8 @@ impl Provider {
                 require(is_https && url.len() <= MAX_URI_BYTES, "must be an https URL"),
             );
         }
-        if let Some(url) = &settings.home_url {
+        let origin = settings.sdk.as_ref().map(|sdk| &sdk.origin);
+        if let Some(url) = settings.home_url.as_ref().filter(|url| Some(*url) != origin) {
             // The link may have a fragment.
             let page = url.split('#').next().unwrap_or_default();
             let is_web = page.starts_with("https://") || page.starts_with("http://");

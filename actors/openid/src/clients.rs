@@ -19,6 +19,7 @@ use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::view::View;
 
 use crate::client_rules::knows_scope;
+use crate::sdk_rules::{NOT_WITH_SDK, require_same_kind};
 use crate::{ErrorCode, OAuthError, Provider, RequestedServers};
 
 /// Maximum number of attempts of a change that conflicts with concurrent ones.
@@ -38,6 +39,7 @@ impl ChosenCredentials {
             return Err(RequestError::field("clientId", rule));
         }
         let rule = match self.secret.as_ref().map(|secret| secret.expose().chars().count()) {
+            Some(_) if settings.sdk.is_some() => NOT_WITH_SDK,
             Some(_) if !settings.auth_method.has_secret() => "needs an authMethod with a secret",
             None | Some(32..=256) => return Ok(()),
             Some(_) => "must have 32 to 256 characters",
@@ -116,12 +118,13 @@ pub fn explain_organization(error: RequestError) -> RequestError {
 }
 
 impl Provider {
-    /// Finds the client with a `client_id`, if it may act now.
+    /// Finds the client with a `client_id`, if it may act now. The provider serves no application with an SDK.
     pub async fn client(&self, client_id: &str) -> Result<Client, OAuthError> {
         if !client_id.contains("://") {
             let found = self.read(|view| Client::find(view, client_id)).await?;
             if let Some(client) =
                 found.filter(|it| it.can_act(self.now()) && it.client_id() == client_id)
+                && client.settings.sdk.is_none()
             {
                 return Ok(client);
             }
@@ -197,7 +200,7 @@ impl Provider {
         chosen.check(settings)?;
         self.check_with_addresses(settings, before, self.payer(false), Source::Api.of_urls())
             .await?;
-        Ok(chosen.secret.unwrap_or_else(|| self.new_secret(Purpose::ClientSecret)))
+        Ok(chosen.secret.unwrap_or_else(|| self.new_client_secret(settings)))
     }
 
     /// Creates a client that registers itself.
@@ -227,10 +230,12 @@ impl Provider {
             let payer = self.payer(registration.is_some());
             let source = context.authorization.principal.url_source();
             self.check_with_addresses(&settings, &ClientSettings::default(), payer, source).await?;
-            // The first login then need not wait for them.
-            self.current_keys().await?;
+            if settings.sdk.is_none() {
+                // The first login then need not wait for them.
+                self.current_keys().await?;
+            }
             let (id, chosen_id) = (self.new_id(ClientId::new), chosen.client_id);
-            let secret = chosen.secret.unwrap_or_else(|| self.new_secret(Purpose::ClientSecret));
+            let secret = chosen.secret.unwrap_or_else(|| self.new_client_secret(&settings));
             let create =
                 CreateClient { id, chosen_id, settings, secret: secret.hash(), registration };
             Ok(PreparedCommand::new(&create)?.with_secrets(secret))
@@ -255,6 +260,7 @@ impl Provider {
                     without_deleted(&view, stored.clone())?;
                 let mut settings = before.clone();
                 change(&mut settings);
+                require_same_kind(&before, &settings)?;
                 servers.resolve(&view, &mut settings)?;
                 if source != Source::Api {
                     check_self_registered(&settings)?;
@@ -271,7 +277,7 @@ impl Provider {
                     )
                     .await?;
                 }
-                let secret = self.new_secret(Purpose::ClientSecret);
+                let secret = self.new_client_secret(&settings);
                 let update = UpdateClient { id, revision, settings, secret: secret.hash() };
                 Ok(PreparedCommand::new(&update)?.with_secrets(secret))
             });
@@ -293,14 +299,21 @@ impl Provider {
         id: ClientId,
     ) -> Result<Secret, RequestError> {
         let rotated = self.tenant.propose_with(context, async {
-            if self.stored_client(id).await?.secret.is_none() {
+            let client = self.stored_client(id).await?;
+            if client.secret.is_none() {
                 return Err(RequestError::field("authMethod", "of this client uses no secret"));
             }
-            let secret = self.new_secret(Purpose::ClientSecret);
+            let secret = self.new_client_secret(&client.settings);
             let rotate = RotateSecret { id, secret: secret.hash(), has_grace: true };
             Ok(PreparedCommand::new(&rotate)?.with_secrets(secret))
         });
         Ok(rotated.await?.with_secrets()?.1)
+    }
+
+    /// Generates the secret of a client. That of an application with an SDK is a secret key.
+    fn new_client_secret(&self, settings: &ClientSettings) -> Secret {
+        let is_key = settings.sdk.is_some();
+        self.new_secret(if is_key { Purpose::SecretKey } else { Purpose::ClientSecret })
     }
 
     /// Deletes a client, which ends its tokens.

@@ -24,6 +24,7 @@ mod jwt;
 mod keys;
 mod logout;
 mod resources;
+mod sdk_rules;
 mod token;
 mod trusted_issuers;
 mod workloads;
@@ -70,6 +71,7 @@ pub use self::forward_auth::{CookieCheck, IdentityHeaders, LoginState, ProxiedSi
 pub use self::jwt::{CLIENT_ALGORITHMS, claimed_response_mode};
 use self::logout::{LogoutMessage, LogoutSender};
 pub use self::resources::NewResourceServer;
+pub use self::sdk_rules::require_same_kind;
 pub use self::token::{TokenGrant, TokenRequest, Tokens};
 pub use self::trusted_issuers::TrustedIssuerFields;
 

@@ -69,9 +69,11 @@ impl TenantRef {
         let now = self.0.node.clock.now();
         let records = self.read().await?;
         let mut active = self.load_session(&records, user, session)?;
-        if active.timeouts.has_ended(&active.session, now) {
+        if active.timeouts.has_ended(&active.session, now)
+            || active.session.is_denied(&self.0.view(&records), Some(&active.user))?
+        {
             // Boxed to keep the future small, because this is rare.
-            return Box::pin(self.expire_session(user, session)).await.map(Arc::new);
+            return Box::pin(self.end_session(user, session)).await.map(Arc::new);
         }
         if usage == Usage::Passive {
             return Ok(Arc::new(active));
@@ -118,20 +120,18 @@ impl TenantRef {
         self.load_session(&self.read().await?, user, session)
     }
 
-    /// Ends a session that has expired.
+    /// Ends a session that has expired, or that its application denies.
     ///
-    /// Invariant: an expiry is committed before it is reported, so that no node treats the session as valid afterwards.
-    async fn expire_session(
+    /// Invariant: the end is committed before it is reported, so that no node treats the session as valid afterwards.
+    async fn end_session(
         &self,
         user: UserId,
         session: SessionId,
     ) -> Result<ActiveSession, RequestError> {
         match self.propose(&Context::system(), Expire { user, session }).await {
-            Ok(()) => Err(Rejection::SessionExpired.into()),
-            // A concurrent refresh has extended the session.
-            Err(RequestError::Rejected(Rejection::Stale, _)) => {
-                let records = self.read().await?;
-                self.load_session(&records, user, session)
+            // The marker of the session has the reason. With `Stale`, a concurrent change has saved the session.
+            Ok(()) | Err(RequestError::Rejected(Rejection::Stale, _)) => {
+                self.load_session(&self.read().await?, user, session)
             }
             Err(error) => Err(error),
         }

@@ -9,8 +9,9 @@ use janua_base::timestamp::Timestamp;
 use janua_services::geoip::GeoLocation;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::device_tokens::DeviceTokenHashes;
+use janua_state::identity::hooks::application_rules;
 use janua_state::identity::sessions::{AccessGrant, Claims, NewSession, StartedSession};
-use janua_state::identity::tenants::claims::SESSION_TOKENS;
+use janua_state::identity::tenants::claims::{ClaimDefinition, SESSION_TOKENS};
 use janua_state::identity::users::Profile;
 use sha2::{Digest, Sha256};
 
@@ -148,24 +149,43 @@ impl TenantRef {
         let records = self.read().await?;
         let organization = OrganizationClaims::read(&self.0.view(&records), claims)?;
         let audience = &cached.settings.tokens.audience;
-        let mut custom = serde_json::Map::new();
-        if !cached.settings.tokens.claims.is_empty() {
-            let inputs = ClaimInputs {
-                user: Some(claims.user),
-                has_groups: organization.as_ref().is_none_or(|it| !it.is_restricted),
-                organization: claims.organization,
-                grants: Some(&claims.grants),
-                login: Some((&claims.methods, claims.authenticated)),
-                ..ClaimInputs::default()
-            };
-            let lists = [(SESSION_TOKENS, cached.settings.tokens.claims.as_slice())];
-            Box::pin(CustomClaims::of(self).build(&lists, &inputs))
-                .await?
-                .add_to(&mut custom, None);
+        let (shared, mut custom) = (&cached.settings.tokens.claims, serde_json::Map::new());
+        if !shared.is_empty() || claims.application.is_some() {
+            let has_groups = organization.as_ref().is_none_or(|it| !it.is_restricted);
+            custom = Box::pin(self.custom_claims(claims, shared, has_groups)).await?;
         }
         let token = cached.keys.sign(claims, audience, organization, custom, repeatable)?;
         self.0.node.tokens.add(TokenDigest::of(&token), claims.expires, claims.issued);
         Ok(token)
+    }
+
+    /// Evaluates the claims of the setting `tokens.claims`, and then those of the application, which replace them.
+    async fn custom_claims(
+        &self,
+        claims: &Claims,
+        shared: &[ClaimDefinition],
+        has_groups: bool,
+    ) -> Result<serde_json::Map<String, serde_json::Value>, RequestError> {
+        let (application, records) = (claims.application.as_deref(), self.read().await?);
+        let (owner, own) = match application.zip(application_rules()) {
+            Some((it, rules)) => (*it.id.as_bytes(), rules.claims(&self.0.view(&records), it.id)?),
+            None => Default::default(),
+        };
+        let inputs = ClaimInputs {
+            user: Some(claims.user),
+            has_groups,
+            organization: claims.organization,
+            grants: Some(&claims.grants),
+            login: Some((&claims.methods, claims.authenticated)),
+            client_id: application.map(|it| it.client_id.clone()),
+            ..ClaimInputs::default()
+        };
+        let (lists, mut custom) =
+            ([(SESSION_TOKENS, shared), (owner, own.as_slice())], serde_json::Map::new());
+        if lists.iter().any(|(_, list)| !list.is_empty()) {
+            CustomClaims::of(self).build(&lists, &inputs).await?.add_to(&mut custom, None);
+        }
+        Ok(custom)
     }
 
     /// The id and the lifetime of a new access token.

@@ -20,6 +20,7 @@ use janua_state::space::organizations::DEFAULT_QUOTA;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+pub use self::applications::Applications;
 pub use self::branding::Branding;
 pub(crate) use self::catalogues::Catalogues;
 pub use self::catalogues::own_catalogue;
@@ -122,6 +123,9 @@ pub struct Settings {
     /// Texts of hosted pages and mails. The tenant's own ones have separate records.
     #[serde(skip)]
     pub texts: Catalogue,
+    /// The clients with `sdk`. They add to `redirect_urls` and `allowed_origins`, and have separate records.
+    #[serde(skip)]
+    pub applications: Applications,
     /// Delivery of text messages.
     pub sms: Sms,
     /// Retention of audit events in days; 0 keeps them for ever.
@@ -271,6 +275,7 @@ impl Default for Settings {
             mail: Mail::default(),
             branding: Branding::default(),
             texts: Catalogue::default(),
+            applications: Applications::default(),
             sms: Sms::default(),
             audit_retention_days: DEFAULT_RETENTION_DAYS,
         }
@@ -355,6 +360,7 @@ impl From<AlgorithmName> for Algorithm {
     }
 }
 
+mod applications;
 mod branding;
 mod catalogues;
 mod checks;

@@ -12,7 +12,7 @@ use super::TenantInner;
 use crate::error::RequestError;
 use crate::recovery::require_not_lost;
 use crate::runtime::LocalNode;
-use crate::settings::Settings;
+use crate::settings::{Applications, Settings};
 use crate::tokens::Keys;
 
 /// Context under which the cluster key encrypts a tenant's key.
@@ -68,6 +68,7 @@ impl CachedTenant {
             },
             _ => Settings {
                 texts: shared.node.catalogues.of(shared.number, &view)?,
+                applications: Applications::read(&view)?,
                 ..shared.node.defaults.with(&tenant.settings)?
             },
         });

@@ -328,6 +328,7 @@ mod tests {
             issued: NOW,
             expires: NOW.after_ms(3_600_000),
             impersonator: None,
+            application: None,
             token_id: [5; 16],
         }
     }

@@ -40,6 +40,9 @@ pub struct TokenClaims {
     pub aud: String,
     /// Id of the tenant.
     pub tid: String,
+    /// The `clientId` of the application to which the session belongs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub client_id: Option<String>,
     /// Id of the organization in which the session acts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub org: Option<String>,
@@ -63,7 +66,7 @@ pub struct TokenClaims {
     pub iat: u64,
     /// Id of the token.
     pub jti: String,
-    /// The claims of the setting `tokens.claims`.
+    /// The claims of the setting `tokens.claims`, and those of the application.
     #[serde(flatten)]
     pub custom: Map<String, Value>,
 }
@@ -93,6 +96,7 @@ impl TokenClaims {
             aud: audience.into(),
             sub: claims.user.to_string(),
             tid: tenant.into(),
+            client_id: claims.application.as_ref().map(|it| it.client_id.clone()),
             sid: claims.session.to_string(),
             amr: Method::amr(&claims.methods).into_iter().map(Into::into).collect(),
             auth_time: claims.authenticated.unix_seconds(),

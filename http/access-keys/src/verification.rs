@@ -98,7 +98,8 @@ async fn verify(
     let address =
         body.ip_address.as_deref().map(str::parse::<IpAddr>).transpose().map_err(malformed)?;
     let (tenant, hash) = (call.tenant()?, SecretHash::of(&body.key));
-    let verified = AccessKeys::of(tenant).verify(hash, address).await?;
+    let application = call.caller.api_key.as_ref().and_then(|caller| caller.key.application);
+    let verified = AccessKeys::of(tenant).verify(hash, address, application).await?;
     let number = tenant.number().0;
     let in_tenant =
         |bytes: [u8; 16]| (u128::from_be_bytes(bytes) ^ u128::from(number)).to_be_bytes();

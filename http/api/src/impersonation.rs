@@ -42,7 +42,7 @@ pub struct ImpersonationRequest {
     #[garde(range(min = 1, max = MAX_TTL))]
     #[schema(minimum = 1, maximum = 3600, example = 900)]
     ttl: Option<u32>,
-    /// One of `redirectUrls`; by default the account page.
+    /// The callback of an application with an SDK, or one of `redirectUrls`; by default the account page.
     #[garde(length(max = 2048))]
     #[schema(max_length = 2048, example = "https://app.example.com/auth/callback")]
     redirect_url: Option<String>,

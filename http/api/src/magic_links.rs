@@ -9,7 +9,7 @@ use std::time::Duration;
 use garde::Validate;
 use http::StatusCode;
 use janua_actors::mail::PostLoginRedirect;
-use janua_actors::pkce;
+use janua_actors::{pkce, redirect};
 use janua_base::ids::{MagicLinkId, UserId};
 use janua_base::secret::Purpose;
 use janua_base::timestamp::Timestamp;
@@ -148,10 +148,12 @@ async fn send(
     call: Call,
     Json(body): Json<SendLinkRequest>,
 ) -> Result<Counted<Data<SentLink>>, Error> {
+    let (email, settings) = (body.email.value()?, call.tenant()?.settings().await?);
+    let redirect = body.redirect_url.map(|url| redirect::checked(&settings, "redirectUrl", &url));
     let request = LinkRequest {
-        email: body.email.value()?,
+        email,
         post_login_redirect: PostLoginRedirect {
-            redirect_uri: body.redirect_url,
+            redirect_uri: redirect.transpose()?.map(|url| url.as_str().to_owned()),
             ..PostLoginRedirect::default()
         },
         ttl: body.expires_in.map_or(USUAL_TTL, Duration::from_secs),

@@ -1,10 +1,13 @@
-//! The last part of a login for an application with an SDK: the steps of organizations, and the code.
+//! The last part of a login for an application with an SDK: its access rule, the steps of organizations, and the code.
 //!
 //! Invariant: only [`Page::redirect_with_code`] issues the code of a login, and it computes the open step each time.
 
 use garde::Validate;
 use http::StatusCode;
+use janua_actors::error::RequestError;
 use janua_actors::redirect::ReturnUrl;
+use janua_actors::runtime::SessionCaller;
+use janua_actors::session::Usage;
 use janua_base::ids::{SessionId, UserId};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -14,11 +17,14 @@ use janua_http::response::output::Raw;
 use janua_identity::organizations::Organizations;
 use janua_identity::organizations::steps::{OrganizationStep, Selection};
 use janua_identity::sessions::{BrowserSession, Sessions};
+use janua_state::frame::command::Rejection;
+use janua_state::identity::applications::AccessStep;
 use janua_state::identity::sessions::OrganizationChoice;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use crate::hosted_flow::{HostedFlow, checked_organization};
+use crate::notice::Anchor;
 use crate::page::{Page, see_other};
 use crate::requirement::{Button, Requirement, Visitor};
 use crate::sign_in;
@@ -34,7 +40,7 @@ const NONE: &str = "none";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         get(PATH, Access::Session, Limit::Api, show)
-            .describes("Hosted page: the step that an organization requires before the application")
+            .describes("Hosted page: the step that an application or an organization requires")
             .allows_restricted_session(),
         post(PATH, Access::Session, Limit::Api, go_on)
             .with_impersonation(true)
@@ -52,13 +58,21 @@ pub struct ContinueForm {
     form_token: String,
     /// Id of the selected organization, or `none`.
     organization: String,
+    /// Action: `continue`, or `verify` to send a verification mail.
+    action: String,
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
-    let (page, caller) = (Page::of(&call, PATH).await?, call.session()?);
-    let (frame, t) = (&page.frame, &page.frame.t);
+    render(&Page::of(&call, PATH).await?, &call).await
+}
+
+async fn render(page: &Page, call: &Call) -> Result<Raw, Error> {
+    let (frame, t, caller) = (&page.frame, &page.frame.t, call.session()?);
     let Some(host) = frame.flow.receiver() else { return page.go_to("/ui/account").map(Raw) };
-    let selection = match page.select_organization(&call, caller.user(), caller.session()).await {
+    if let Some(step) = page.access_step(call, caller.user(), caller.session()).await? {
+        return render_access_step(page, call, step, &host);
+    }
+    let selection = match page.select_organization(call, caller.user(), caller.session()).await {
         // A rule rejects the browser's login itself.
         Err(error) if error.code().status() == StatusCode::FORBIDDEN => Selection::NeedsLogin,
         selection => selection?,
@@ -96,9 +110,41 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     page.show(status, &template)
 }
 
+/// Shows a condition of the application with this name.
+fn render_access_step(
+    page: &Page,
+    call: &Call,
+    step: AccessStep,
+    name: &str,
+) -> Result<Raw, Error> {
+    let (frame, caller) = (&page.frame, call.session()?);
+    if step == AccessStep::UseSecondFactor {
+        return see_other(&frame.sign_in_again()).map(Raw);
+    }
+    let mut template =
+        Requirement::new(frame, Visitor::of(frame, &caller.active.user.profile), PATH);
+    template.show_access_step(step, name, &call.query);
+    let AccessStep::Denied(_) = step else { return page.show(StatusCode::OK, &template) };
+    template.links.extend(frame.flow.sdk_application().map(|application| Anchor {
+        address: application.home_url.clone(),
+        label: frame.t.openid.denied_return.clone(),
+    }));
+    page.show(StatusCode::FORBIDDEN, &template)
+}
+
 /// Continues to the application that sent the visitor here, with the existing session of this browser.
 async fn go_on(call: Call, Form(form): Form<ContinueForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, sign_in::PATH, &form.form_token).await?;
+    if form.action == "verify" {
+        return match page.send_verification(&call, call.session()?, PATH).await {
+            Err(error) => {
+                page.add_error(error)?;
+                page.frame.path = Some(PATH);
+                render(&page, &call).await
+            }
+            sent => sent,
+        };
+    }
     if let Some(chosen) = checked_organization(form.organization)? {
         page.frame.flow.organization = Some(chosen);
     }
@@ -119,20 +165,27 @@ impl Page {
         redirect: &ReturnUrl,
         (user, session, cookie): BrowserSession,
     ) -> Result<Raw, Error> {
-        let flow = &self.frame.flow;
-        let choice = match self.select_organization(call, user, session).await? {
-            Selection::Done(Some(organization)) => OrganizationChoice::Selected(organization.id),
-            Selection::Done(None) if flow.organization.is_some() => OrganizationChoice::Personal,
-            Selection::Done(None) => OrganizationChoice::Inherited,
-            _ => {
-                return see_other(&HostedFlow { return_page: None, ..flow.clone() }.to(PATH))
-                    .map(Raw);
+        let is_named = self.frame.flow.organization.is_some();
+        let choice = match self.access_step(call, user, session).await? {
+            // The request for the code records the denial, before the user has to select an organization.
+            Some(AccessStep::Denied(_)) => OrganizationChoice::Inherited,
+            Some(AccessStep::VerifyEmail) => {
+                return self.go_to_verification(call, user, session).await;
             }
+            Some(_) => return self.go_to_step(),
+            None => match self.select_organization(call, user, session).await? {
+                Selection::Done(Some(organization)) => {
+                    OrganizationChoice::Selected(organization.id)
+                }
+                Selection::Done(None) if is_named => OrganizationChoice::Personal,
+                Selection::Done(None) => OrganizationChoice::Inherited,
+                _ => return self.go_to_step(),
+            },
         };
         self.leave_with_code(call, redirect, (user, session, cookie), choice).await
     }
 
-    /// Issues the code for a selected organization, and redirects to the application.
+    /// Issues the code for a selected organization, and redirects to the application, unless that refuses the login.
     pub(crate) async fn leave_with_code(
         &self,
         call: &Call,
@@ -140,14 +193,51 @@ impl Page {
         session: BrowserSession,
         choice: OrganizationChoice,
     ) -> Result<Raw, Error> {
-        let (flow, t) = (&self.frame.flow, &self.frame.t);
-        let code = Sessions::of(&self.owner)
-            .issue_transfer_code(&call.context(), session, flow.challenge, choice)
-            .await?;
+        let (flow, t, application) = (&self.frame.flow, &self.frame.t, redirect.application());
+        let (context, id) = (call.context(), application.map(|application| application.id));
+        let sessions = Sessions::of(&self.owner);
+        let code = match sessions
+            .issue_transfer_code(&context, session, flow.challenge, choice, id)
+            .await
+        {
+            Err(RequestError::Rejected(Rejection::AccessDenied, _)) => return self.go_to_step(),
+            issued => issued?,
+        };
         let end = flow
             .end(&code)
             .ok_or_else(|| Error::internal("a login for an application has no redirect URL"))?;
-        self.redirect_to_site(&t.leaving_title, &t.leaving_lead, redirect.as_str(), end)
+        let named = application.map(|application| fill(&t.leaving_lead, "host", &application.name));
+        let lead = named.as_deref().unwrap_or(&t.leaving_lead);
+        self.redirect_to_site(&t.leaving_title, lead, redirect.as_str(), end)
+    }
+
+    fn go_to_step(&self) -> Result<Raw, Error> {
+        see_other(&HostedFlow { return_page: None, ..self.frame.flow.clone() }.to(PATH)).map(Raw)
+    }
+
+    /// Sends the mail before the redirect, so that the `GET` of its page changes nothing.
+    async fn go_to_verification(
+        &self,
+        call: &Call,
+        user: UserId,
+        session: SessionId,
+    ) -> Result<Raw, Error> {
+        let active = self.owner.check(user, session, Usage::Passive).await?;
+        let caller = SessionCaller { tenant: self.owner.clone(), active, token_expires: None };
+        let sent = self.send_first_verification(call, &caller, PATH).await?;
+        sent.map_or_else(|| self.go_to_step(), Ok)
+    }
+
+    /// Returns the first condition of the flow's application that a session does not meet.
+    async fn access_step(
+        &self,
+        call: &Call,
+        user: UserId,
+        session: SessionId,
+    ) -> Result<Option<AccessStep>, Error> {
+        let Some(application) = self.frame.flow.sdk_application() else { return Ok(None) };
+        let sessions = Sessions::of(&self.owner);
+        Ok(sessions.access_step((user, session), application.id, call.client).await?)
     }
 
     async fn select_organization(

@@ -242,6 +242,11 @@ impl Frame {
         Some(Anchor { address, label: fill(label, "host", &host) })
     }
 
+    /// True if a text of the page names the application with an SDK. The layout then omits that name.
+    pub fn names_application(&self, text: &str) -> bool {
+        self.flow.sdk_application().is_some_and(|application| text.contains(&application.name))
+    }
+
     /// Returns the entries of the language menu.
     pub fn languages(&self) -> Vec<Choice<'_>> {
         let choices = self.catalogue.languages().iter().map(|texts| Choice {

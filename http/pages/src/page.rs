@@ -286,10 +286,15 @@ impl Page {
             // The site that waits for the login may have opened this page in a popup.
             response.headers_mut().remove(OPENER_POLICY);
         }
+        Ok(self.with_form_cookie(response))
+    }
+
+    /// Adds the cookie that binds forms and mailed links to this browser, unless it has one.
+    pub(crate) fn with_form_cookie(&self, mut response: Response) -> Raw {
         if !self.has_cookie {
             Cookie::Form.set(&self.app, &mut response, &self.frame.form_token, FORM_TTL);
         }
-        Ok(Raw(response))
+        Raw(response)
     }
 
     /// Redirects to another page of the flow after a submitted form.

@@ -193,8 +193,8 @@ async fn act(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error> {
     match register(&call, &form.credential).await {
         Ok(cookie) => {
             let flow = &page.frame.flow;
-            let next =
-                if flow.pending.is_some() { flow.next_page() } else { flow.with(PATH, "done=1") };
+            let is_step = flow.pending.is_some() || flow.sdk_application().is_some();
+            let next = if is_step { flow.next_page() } else { flow.with(PATH, "done=1") };
             Ok(page.with_new_cookie(&call, see_other(&next)?, cookie))
         }
         Err(error) if needs_login(&error) => page.sign_in_again(),

@@ -68,6 +68,11 @@ impl Protocol for PageProtocol {
         endpoint.consumes_token && endpoint.protocol.name() == Rest.name()
     }
 
+    /// People mistype paths.
+    fn formats_unknown_paths(&self) -> bool {
+        true
+    }
+
     /// Creates an HTML page for a person, and the JSON envelope for a program.
     fn error_response(
         &self,

@@ -196,7 +196,7 @@ async fn receive_callback(call: Call, _: Empty) -> Result<Raw, Error> {
         let (context, code) = (page.login_context(&call), Secret::given(&code));
         let proof = Proof::Verifier(Challenge::of(&page.verifier()));
         let redeemed =
-            UpstreamLogins::of(&page.owner).redeem(&context, &code, proof, session.as_ref());
+            UpstreamLogins::of(&page.owner).redeem(&context, &code, proof, session.as_ref(), None);
         return match redeemed.await {
             Ok(ProviderLogin::LoggedIn { login_result, .. }) => {
                 page.frame.flow.provider = None;

@@ -119,6 +119,9 @@ catalogue! {
     /// The directory demands another password.
     PasswordExpired(PasswordExpired) = row(S::FORBIDDEN, "password_expired",
         "The password has expired; change it in the directory").form(None);
+    /// The application to which a code belongs does not admit the login.
+    AccessDenied(AccessDenied) = row(S::FORBIDDEN, "access_denied",
+        "The application does not admit this user; check its access rule");
     /// A hook has denied the registration or login.
     DeniedByHook(DeniedByHook) = row(S::FORBIDDEN, "denied_by_hook",
         "The application has denied this; contact its support")

@@ -8,6 +8,8 @@ use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::permission::Permission;
 use janua_state::frame::view::View;
+use janua_state::identity::applications::{ApplicationId, KeyHolder};
+use janua_state::identity::hooks::application_rules;
 use janua_state::identity::organizations::access::{self, Authentication};
 use janua_state::identity::organizations::{Member, Organization};
 use janua_state::identity::roles::{Grants, Role, RoleId};
@@ -27,6 +29,21 @@ impl AccessKey {
             Err(ApplyError::Storage(error)) => Err(error),
             checked => Ok(checked.ok()),
         }
+    }
+
+    /// True if the access rule of an application admits a request with this key from this IP address.
+    pub fn is_admitted_by(
+        &self,
+        view: &View<'_>,
+        application: ApplicationId,
+        address: Option<IpAddr>,
+    ) -> Result<bool, StorageError> {
+        let holder = match self.authority {
+            Authority::User { user, .. } => KeyHolder::User(user),
+            Authority::Role { organization, .. } => KeyHolder::Organization(organization),
+        };
+        let rules = application_rules();
+        rules.map_or(Ok(false), |rules| rules.admits_key(view, application, holder, address))
     }
 
     /// Returns the permissions, or the rule that rejects the key. `is_within` judges `allowedIpRanges`.

@@ -1,6 +1,7 @@
 //! The rule that decides who may use a client.
 //!
-//! Invariant: [`AccessRule::refusal`] is the only evaluation of the rule. Approvals and each use of a token pass it.
+//! Invariant: this module has the only evaluation of the rule. Each use of a token or session passes
+//! [`AccessRule::refusal`], and [`Client::diagnose`] consists of the same two parts.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -16,7 +17,7 @@ use janua_state::identity::groups::{Group, GroupId, Scope};
 use janua_state::identity::organizations::access::{self, SessionRequest, allows_address};
 use janua_state::identity::organizations::{Member, Organization};
 use janua_state::identity::sessions::{Method, Session};
-use janua_state::identity::users::{Status, User};
+use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -58,6 +59,7 @@ named_enum! {
         IpNotAllowed = "ip_not_allowed",
         MfaRequired = "mfa_required",
         ImpersonationNotAllowed = "impersonation_not_allowed",
+        EmailNotVerified = "email_not_verified",
     }
 }
 
@@ -84,6 +86,15 @@ impl<'a> Applicant<'a> {
     pub fn of(session: &'a Session, address: Option<IpAddr>) -> Self {
         let addresses = [login_address(session), address];
         Self { user: session.user, account: None, methods: &session.methods, addresses }
+    }
+
+    /// The same login, with the record of its user if the caller has read it.
+    pub(crate) fn with_account(self, account: Option<&'a User>) -> Self {
+        Self { account, ..self }
+    }
+
+    fn is_impersonated(&self) -> bool {
+        self.methods.contains(&Method::Impersonation)
     }
 }
 
@@ -161,22 +172,31 @@ impl AccessRule {
         view: &View<'_>,
         applicant: Applicant<'_>,
     ) -> Result<Option<AccessReason>, StorageError> {
-        let is_impersonated = applicant.methods.contains(&Method::Impersonation);
-        if !self.find_user(view, applicant.user, applicant.account, is_impersonated)?.is_granted() {
+        let Applicant { user, account, .. } = applicant;
+        if !self.find_user(view, user, account, applicant.is_impersonated())?.is_granted() {
             return Ok(Some(AccessReason::NotAllowed));
         }
-        if !applicant.addresses.iter().all(|address| allows_address(&self.ip_ranges, *address)) {
-            return Ok(Some(AccessReason::IpNotAllowed));
-        }
-        if is_impersonated {
-            return Ok(
-                (!self.allows_impersonation).then_some(AccessReason::ImpersonationNotAllowed)
-            );
-        }
-        Ok((!self.mfa.is_met(applicant.methods)).then_some(AccessReason::MfaRequired))
+        Ok(self.login_refusal(applicant))
     }
 
-    fn find_user(
+    /// The part of the rule that concerns the network and the methods of a login.
+    pub(crate) fn login_refusal(&self, applicant: Applicant<'_>) -> Option<AccessReason> {
+        if !applicant.addresses.iter().all(|address| allows_address(&self.ip_ranges, *address)) {
+            return Some(AccessReason::IpNotAllowed);
+        }
+        if applicant.is_impersonated() {
+            return (!self.allows_impersonation).then_some(AccessReason::ImpersonationNotAllowed);
+        }
+        (!self.mfa.is_met(applicant.methods)).then_some(AccessReason::MfaRequired)
+    }
+
+    /// True if `allow` admits an organization as a whole.
+    pub(crate) fn admits_organization(&self, id: OrganizationId) -> bool {
+        self.allow.as_ref().is_none_or(|allow| allow.organizations.contains(&id))
+    }
+
+    /// The part of the rule that concerns the account: the entry of `allow` that admits it, or `NotAllowed`.
+    pub(crate) fn find_user(
         &self,
         view: &View<'_>,
         user: UserId,
@@ -255,7 +275,7 @@ fn prune<T: Copy + Ord>(
     Ok(ids.len() < seen.len())
 }
 
-fn is_active_member(
+pub(crate) fn is_active_member(
     view: &View<'_>,
     id: OrganizationId,
     user: UserId,
@@ -305,19 +325,7 @@ impl Client {
         Ok(member)
     }
 
-    /// Checks the conditions that do not depend on a login.
-    pub fn check_user(&self, view: &View<'_>, user: &User) -> Result<AccessReason, StorageError> {
-        match self.settings.organization {
-            _ if !self.settings.is_enabled => Ok(AccessReason::ClientDisabled),
-            _ if user.status != Status::Active => Ok(AccessReason::UserInactive),
-            Some(id) if !is_active_member(view, id, user.profile.id)? => {
-                Ok(AccessReason::NotMember)
-            }
-            _ => self.settings.access.find_user(view, user.profile.id, Some(user), false),
-        }
-    }
-
-    fn denial_event(&self, user: UserId, reason: AccessReason) -> PendingEvent {
+    pub(crate) fn denial_event(&self, user: UserId, reason: AccessReason) -> PendingEvent {
         PendingEvent::new(ACCESS_DENIED, user)
             .with("clientId", self.event_id().as_str())
             .with("reason", reason.name())

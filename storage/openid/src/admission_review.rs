@@ -1,4 +1,4 @@
-//! The end of families after a change of their user, in steps of limited size.
+//! The end of families, and of the sessions of applications, after a change of their user, in steps of limited size.
 //!
 //! Invariant: the tokens are invalid without it, because each use checks the rule. The review stores and announces their
 //! end, also to an application that never refreshes.
@@ -8,6 +8,8 @@ use janua_base::ids::UserId;
 use janua_state::frame::command::ApplyError;
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::job::Job;
+use janua_state::identity::applications::Application;
+use janua_state::identity::sessions::Session;
 use serde::{Deserialize, Serialize};
 
 use crate::client_index::ListedClient;
@@ -48,13 +50,19 @@ impl AdmissionReview {
             let is_done = review.review_clients(context)?;
             return context.save_job(&review, is_done);
         }
-        if !context.view().first::<Family>(user, 1)?.is_empty() {
+        let view = context.view();
+        if !view.first::<Family>(user, 1)?.is_empty()
+            || (Application::exists(&view)? && !view.first::<Session>(user, 1)?.is_empty())
+        {
             context.queue_job(&review)?;
         }
         Ok(())
     }
 
     fn review_clients(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, StorageError> {
+        if self.after.is_none() {
+            Application::review_user(context, self.user)?;
+        }
         for Grant { client: id, .. } in context.list::<Grant>(self.user)? {
             if self.after < Some(id)
                 && context.contains::<ListedClient>((ListedClient::SELECTIVE, id))?

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     AccessRule, AuthMethod, ClientId, ExchangeRule, ForwardAuth, GrantType, ResourceServerId,
-    RightsHistory, SubjectSource, Username, Workload,
+    RightsHistory, Sdk, SubjectSource, Username, Workload,
 };
 
 /// Origin of a client. Append-only.
@@ -66,6 +66,8 @@ pub struct ClientSettings {
     pub post_logout_redirect_uris: Vec<String>,
     pub backchannel_logout_uri: Option<String>,
     pub forward_auth: Option<ForwardAuth>,
+    /// Set for the whole life of an application with an SDK, and never for another client.
+    pub sdk: Option<Sdk>,
     /// Public keys: a JWK Set in text form.
     pub jwks: Option<String>,
     pub jwks_uri: Option<String>,
@@ -113,6 +115,7 @@ impl Default for ClientSettings {
             post_logout_redirect_uris: Vec::new(),
             backchannel_logout_uri: None,
             forward_auth: None,
+            sdk: None,
             jwks: None,
             jwks_uri: None,
             federation: Vec::new(),
@@ -150,7 +153,7 @@ impl ClientSettings {
 
     /// Removes the privileges that a self-registered client never has.
     pub(crate) fn restrict(&mut self) {
-        self.forward_auth = None;
+        (self.forward_auth, self.sdk) = (None, None);
         (self.is_first_party, self.requires_pkce) = (false, true);
         self.grant_types.retain(|grant_type| !grant_type.is_for_services());
         self.exchanges.clear();

@@ -10,6 +10,7 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::{EventType, PendingEvent};
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::snapshot::Snapshot;
+use janua_state::identity::applications::ApplicationId;
 use janua_state::identity::authorship::Ending;
 use janua_state::identity::organizations::{Organization, access};
 use serde::{Deserialize, Serialize};
@@ -150,6 +151,9 @@ impl Command for UpdateClient {
         if client.revision != self.revision {
             return Err(Rejection::Stale.into());
         }
+        if client.settings.sdk.is_some() != self.settings.sdk.is_some() {
+            return Err(Rejection::InvalidInput.into());
+        }
         if client.settings.organization != self.settings.organization {
             require_organization(context, &self.settings)?;
         }
@@ -176,7 +180,7 @@ impl Command for UpdateClient {
         let has_lost_right = client.history.record(&rights, &client.rights());
         client.save(context, CLIENT_UPDATED)?;
         if has_lost_right || has_other_users {
-            ClientRemoval::start(context, client.id)?;
+            client.review_access(context)?;
         }
         Ok(client)
     }
@@ -202,7 +206,7 @@ impl Command for RotateSecret {
         let previous = client.secret.replace(self.secret).ok_or(Rejection::InvalidInput)?;
         client.previous_secret =
             self.has_grace.then_some((previous, context.now.after(SECRET_GRACE)));
-        Ok(client.save(context, CLIENT_UPDATED)?)
+        client.save(context, CLIENT_UPDATED)
     }
 }
 
@@ -262,23 +266,29 @@ impl Client {
 
     pub(crate) fn delete(mut self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         self.set_unused(context, false)?;
+        self.publish(context, false)?;
         context.delete::<Self>(self.id);
         if let Some(chosen) = &self.chosen_id {
             context.delete::<ChosenIdOwner>(chosen);
         }
         self.update_lists(context, false)?;
         context.record(self.event(CLIENT_DELETED));
-        ClientRemoval::start(context, self.id)
+        self.review_access(context)
     }
 
-    fn save(
-        &self,
-        context: &mut ApplyContext<'_, '_>,
-        event: EventType,
-    ) -> Result<(), StorageError> {
+    /// Ends the tokens or sessions that the client no longer admits.
+    fn review_access(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        match self.settings.sdk {
+            Some(_) => ApplicationId::from(self.id).review_sessions(context),
+            None => ClientRemoval::start(context, self.id),
+        }
+    }
+
+    fn save(&self, context: &mut ApplyContext<'_, '_>, event: EventType) -> Result<(), ApplyError> {
         context.record(self.event(event));
         self.update_lists(context, true)?;
-        context.put::<Self>(self.id, self)
+        self.publish(context, true)?;
+        Ok(context.put::<Self>(self.id, self)?)
     }
 
     /// Creates an event with the fields that `GET` returns, except the keys.
@@ -304,6 +314,7 @@ impl Client {
             .with("postLogoutRedirectUris", &settings.post_logout_redirect_uris)
             .with("backchannelLogoutUri", &settings.backchannel_logout_uri)
             .with("forwardAuth", &settings.forward_auth)
+            .with("sdk", &settings.sdk)
             .with("jwksUri", &settings.jwks_uri)
             .with("logoUrl", &settings.logo_url)
             .with("homeUrl", &settings.home_url)

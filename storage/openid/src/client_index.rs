@@ -127,7 +127,7 @@ impl Client {
             view.first::<ListedClient>(ListedClient::WITH_HOME, MAX_HOMES)?
         {
             if let Some(client) = view.get::<Self>(id)?
-                && client.check_user(view, user)?.is_granted()
+                && client.diagnose(view, user, None)?.is_listed()
                 && let Some(url) = client.settings.home_url
             {
                 homes.push((client.settings.name, url));
@@ -148,7 +148,7 @@ pub(crate) fn relies_on_factor(
     for (_, ListedClient(id)) in &listed {
         if let Some(client) = view.get::<Client>(*id)?
             && !client.settings.access.mfa.is_met(methods)
-            && client.check_user(view, user)?.is_granted()
+            && client.diagnose(view, user, None)?.is_listed()
         {
             return Ok(true);
         }

@@ -16,8 +16,11 @@ const SERVER_ID: DetailType = DetailType::text(
 );
 const ISSUER_ID: DetailType =
     DetailType::text("issuerId", "Id of the trusted issuer", "iss_01jhmvcca0000000000000000t");
-const REASON: DetailType =
-    DetailType::text("reason", "`not_allowed`, `ip_not_allowed` or `mfa_required`", "not_allowed");
+const REASON: DetailType = DetailType::text(
+    "reason",
+    "The rule, such as `not_allowed`, `ip_not_allowed` or `client_disabled`",
+    "not_allowed",
+);
 const GRANT_ID: DetailType =
     DetailType::text("grantId", "Id of the grant", "grt_01jhmvcca0000000000000000g");
 

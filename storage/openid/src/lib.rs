@@ -15,6 +15,7 @@ mod client_options;
 mod client_removal;
 mod code;
 mod device;
+mod diagnosis;
 mod events;
 mod exchange;
 mod family;
@@ -29,6 +30,7 @@ mod pushed;
 mod refresh;
 mod resource;
 mod rights;
+mod sdk;
 mod settings;
 mod single_use;
 #[cfg(test)]
@@ -52,6 +54,7 @@ pub use self::code::{CodeBinding, IssueCode, RedeemCode};
 pub use self::device::{
     DEVICE_TTL, DecideDevice, DeviceAuthorization, DeviceRequest, RedeemDevice, StartDevice,
 };
+pub use self::diagnosis::Diagnosis;
 pub use self::exchange::{Exchange, ExchangeRule, LiveExchange};
 pub use self::family::{Family, FamilyKey, Issuance, Lifetimes, NewFamily, RevokeFamily};
 pub use self::family_end::EndRejectedFamily;
@@ -68,6 +71,7 @@ pub use self::resource::{
     same_identifier,
 };
 pub use self::rights::{Epochs, RightsHistory};
+pub use self::sdk::Sdk;
 pub use self::settings::ProviderSettings;
 pub use self::single_use::{Spend, SpendInLogin, SpentId};
 pub use self::trusted_issuer::{
@@ -153,6 +157,7 @@ pub static CAPABILITY: Capability = Capability {
         review_access: Some(admission_review::AdmissionReview::start),
         end_session: Some(logout::end_session),
         end_membership: Some(family_end::end_membership),
+        application_rules: Some(&sdk::ClientRules),
         ..Hooks::NONE
     },
     settings: &[settings::SECTION],

@@ -120,8 +120,14 @@ impl Client {
         self.settings.forward_auth.as_ref().map(|site| Right::Origin(site.origin.clone()))
     }
 
-    fn has_stayed_enabled(&self, since: Epochs) -> bool {
-        self.settings.is_enabled && self.history.has_kept(&Right::Enabled, since.client)
+    /// The current epoch of the client.
+    pub(crate) fn epoch(&self) -> u32 {
+        self.history.epoch
+    }
+
+    /// True if the client has been enabled since one of its epochs.
+    pub(crate) fn has_stayed_enabled(&self, since: u32) -> bool {
+        self.settings.is_enabled && self.history.has_kept(&Right::Enabled, since)
     }
 
     /// True if the client has had a grant type since an authorization.
@@ -172,7 +178,7 @@ impl Client {
             || server.is_some_and(|server| self.kept_scopes(server, *epochs).is_some());
         let has_origin = !authorization.is_for_cookie
             || self.origin_right().is_some_and(|it| self.history.has_kept(&it, epochs.client));
-        self.has_stayed_enabled(*epochs)
+        self.has_stayed_enabled(epochs.client)
             && has_origin
             && has_organization
             && has_refresh
@@ -213,7 +219,7 @@ impl Client {
         let has_kept =
             |scope| self.history.has_kept(&Right::Exchange(from, to.id, scope), since.client);
         let has_rights = self.is_trusted()
-            && self.has_stayed_enabled(since)
+            && self.has_stayed_enabled(since.client)
             && self.has_kept_grant_type(GrantType::TokenExchange, since)
             && has_kept(None)
             && self.has_kept_workloads(view, since)?;
@@ -240,7 +246,7 @@ impl Client {
             view.get::<Organization>(id)?.ok_or(Denial::Ended)?;
         }
         let server = ResourceServer::find(view, audience)?.ok_or(Denial::Ended)?;
-        let has_rights = self.has_stayed_enabled(since)
+        let has_rights = self.has_stayed_enabled(since.client)
             && self.has_kept_grant_type(GrantType::ClientCredentials, since)
             && self.history.has_kept(&Right::Organization(organization), since.client)
             && self.has_kept_workloads(view, since)?;

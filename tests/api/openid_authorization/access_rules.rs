@@ -43,19 +43,23 @@ async fn a_refused_user_sees_a_page_and_the_client_an_error() {
     notes.post("token", &poll).await.expect_oauth_error(400, "access_denied");
 
     let path = format!("/clients/{}", notes.id);
+    let allow = json!({ "userIds": [alice.id] });
     for (change, granted, reason) in [
         (json!({ "access": { "mfa": "required" } }), false, "not_allowed"),
-        (json!({ "access": { "allow": { "userIds": [alice.id] } } }), true, "user"),
+        (json!({ "access": { "allow": allow } }), false, "mfa_required"),
+        (json!({ "access": { "mfa": "optional" } }), true, "user"),
         (json!({ "access": { "allow": { "groupIds": [] } } }), false, "not_allowed"),
         (json!({ "access": { "allow": null } }), true, "everyone"),
         (json!({ "enabled": false }), false, "client_disabled"),
     ] {
-        assert_eq!(must(&node, Method::PATCH, &path, change).await["access"]["mfa"], "required");
+        must(&node, Method::PATCH, &path, change).await;
         let user = json!({ "userId": alice.id });
         let checked = must(&node, Method::POST, &format!("{path}/access/check"), user).await;
         assert_eq!(checked, json!({ "granted": granted, "reason": reason }));
         tab.open("/ui/applications").await;
-        assert_eq!(tab.page().text.contains("https://app.example/home"), granted);
+        // The user can add a factor.
+        let is_listed = granted || reason == "mfa_required";
+        assert_eq!(tab.page().text.contains("https://app.example/home"), is_listed);
     }
 }
 
@@ -74,7 +78,7 @@ async fn a_lost_membership_is_announced_and_its_return_restores_no_token() {
     let mut tab = Tab::signed_in(&node, &alice).await;
     join().await;
     tab.open(&notes.address(&[])).await;
-    tab.0.expect_heading(DENIED);
+    tab.0.expect_heading("Verify your email");
     let proof = json!({ "emailVerified": true });
     must(&node, Method::PATCH, &format!("/users/{}", alice.id), proof).await;
 

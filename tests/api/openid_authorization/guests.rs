@@ -143,3 +143,17 @@ async fn the_logout_of_a_guest_ends_the_tokens_of_an_earlier_login() {
     assert!(!restricted.0.is_active(&restricted.1).await);
     assert!(!unrelated.0.is_active(&unrelated.1).await);
 }
+
+#[tokio::test]
+async fn a_restricted_session_opens_only_an_application_that_admits_its_organization() {
+    let Scene { node, acme, guest, mut tab, .. } = Scene::new().await;
+    let access = |allow: Value| json!({ "access": { "allow": allow } });
+    super::sdk_steps::create_shop(&node, access(json!({ "userIds": [guest.id] }))).await;
+    tab.open_shop().await;
+    tab.0.expect_text("may not use Shop");
+    for allow in [json!({ "organizationIds": [acme.id] }), Value::Null] {
+        node.manage(Method::PATCH, "/clients/shop", access(allow)).await.expect_ok(200);
+        tab.open_shop().await;
+        tab.enter_shop(&node).await;
+    }
+}

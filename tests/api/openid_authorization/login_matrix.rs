@@ -19,8 +19,10 @@ const STEPS: [&[&str]; 5] = [
 ];
 const DEVICE_GRANT: &str = "urn:ietf:params:oauth:grant-type:device_code";
 const CALLBACK: &str = "https://app.example.com/auth/callback";
+/// The origin of the client with `sdk`.
+const SHOP: &str = "https://shop.example.com";
 
-/// A tenant with the provider `acme`, an OpenID client, and a connection for the addresses of all users.
+/// A tenant with the provider `acme`, an OpenID client, one with `sdk`, and a connection for the addresses of all users.
 pub(super) struct Scene {
     pub node: Node,
     pub issuer: Issuer,
@@ -37,6 +39,8 @@ impl Scene {
             .start()
             .await;
         node.configure(json!({ "redirectUrls": [CALLBACK] })).await;
+        let shop = json!({ "name": "Shop", "clientId": "shop", "sdk": { "origin": SHOP } });
+        node.manage(Method::POST, "/clients", shop).await.expect_ok(201);
         let grants = json!({ "grantTypes": ["authorization_code", "refresh_token", DEVICE_GRANT] });
         let (client, customer) =
             (Application::create(&node, grants).await, Customer::create(&node, "corp").await);
@@ -229,6 +233,7 @@ impl<'a> Cell<'a> {
         let start = match destination {
             "account" => "/ui/account".into(),
             "sdk" => format!("/ui/sign-in?redirect_uri={CALLBACK}"),
+            "application" => format!("/ui/sign-in?redirect_uri={SHOP}/auth/callback"),
             "openid" => client.address(&[]),
             _ => {
                 device = client.post("device_authorization", &[("scope", "openid")]).await.body;
@@ -247,16 +252,19 @@ impl<'a> Cell<'a> {
         // The link of an invitation leads to the account.
         if self.method == "invitation" {
             tab.open(&start).await;
-            if destination == "sdk" {
+            if ["sdk", "application"].contains(&destination) {
                 tab.submit("/ui/continue", &[]).await;
             }
         }
         match destination {
             "account" => tab.0.expect_heading("Your account"),
-            "sdk" => {
+            "sdk" | "application" => {
                 let code = parameter(&tab.0.redirect_target().parse().expect("a URL"), "code");
                 let login = node.api.post("/auth/oauth/exchange", json!({ "code": code })).await;
-                node.api.refresh(&login.text_of("session.refreshToken")).await.expect_ok(200);
+                let tokens = node.api.refresh(&login.text_of("session.refreshToken")).await;
+                let tokens = Tokens(tokens.expect_ok(200).data().clone());
+                let client_id = tokens.claim_of("accessToken", "client_id");
+                assert_eq!(client_id == "shop", destination == "application");
             }
             "openid" => {
                 let amr = client.redeem(&tab).await.claim("amr").to_string();
@@ -315,6 +323,11 @@ async fn every_login_to_the_account_passes_its_steps() {
 #[tokio::test]
 async fn every_login_to_an_sdk_passes_its_steps() {
     check("sdk").await;
+}
+
+#[tokio::test]
+async fn every_login_to_a_client_with_an_sdk_passes_its_steps() {
+    check("application").await;
 }
 
 #[tokio::test]

@@ -14,6 +14,8 @@ async fn a_new_user_registers_verifies_the_address_and_returns() {
     tab.0.expect_text("value=\"bob@example.com\"");
     tab.submit("/ui/sign-up", &[("email", "bob@example.com"), ("password", PASSWORD)]).await;
     tab.0.expect_heading("Verify your email");
+    tab.0.expect_text("We sent you a link.");
+    assert_eq!(node.mails_to("bob@example.com").await.len(), 1);
     tab.open(&node.mail_to("bob@example.com").await.link).await;
     tab.expect_form("/ui/verify");
     tab.submit("/ui/verify", &[]).await;
@@ -26,11 +28,16 @@ async fn a_signed_in_user_verifies_the_address_and_returns() {
     let (node, notes, alice, mut tab) = scene(json!({ "requireVerifiedEmail": true })).await;
     tab.open(&notes.address(&[])).await;
     tab.expect_form(PAGE);
+    tab.0.expect_text("We sent you a link.");
+    // The registration has sent the first mail, and the page the second. Its link sends none.
+    let waiting = tab.0.link(PAGE);
+    tab.open(&waiting).await;
+    assert_eq!(node.mails_to(&alice.email).await.len(), 2);
     tab.decide("allow").await;
     tab.0.expect_heading("Verify your email");
     tab.submit(PAGE, &[("action", "verify")]).await;
     tab.0.expect_text("We sent you a link.");
-    let waiting = tab.0.link(PAGE);
+    assert_eq!(node.mails_to(&alice.email).await.len(), 3);
     tab.open(&node.mail_to(&alice.email).await.link).await;
     tab.submit("/ui/verify", &[]).await;
     tab.open(&waiting).await;

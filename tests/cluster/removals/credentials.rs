@@ -23,6 +23,8 @@ pub struct Holder {
     pub organization: String,
     pub connection: String,
     pub client: OAuthClient,
+    /// The client with `sdk`, as its creation has returned it. It has the same rule.
+    pub shop: Value,
     undo_link: Value,
 }
 
@@ -43,6 +45,7 @@ pub enum Usage {
     Passkey(Box<Authenticator>),
     DeviceToken(String),
     ApiKey(String),
+    ApplicationKey(String),
     AccessKey(String),
 }
 
@@ -57,6 +60,10 @@ impl Usage {
             }
             Self::ApiKey(key) => {
                 answer(api.request(Method::GET, "/users").header("X-API-Key", key)).await
+            }
+            Self::ApplicationKey(key) => {
+                let request = api.request(Method::POST, "/access-keys/verify");
+                answer(request.header("X-API-Key", key).json(&json!({ "key": "jak_" }))).await
             }
             Self::AccessKey(key) => {
                 let response =
@@ -160,7 +167,10 @@ impl Holder {
             json!({ "grantTypes": grants, "access": { "allow": allow } }),
         )
         .await;
-        Self { user, group, organization, connection, client, undo_link }
+        let sdk = json!({ "origin": format!("https://{name}.example") });
+        let shop = json!({ "name": "Shop", "sdk": sdk, "access": { "allow": allow } });
+        let shop = create("/clients", shop).await.data().clone();
+        Self { user, group, organization, connection, client, shop, undo_link }
     }
 
     /// Issues the credentials. Those whose use ends others come last.
@@ -225,6 +235,7 @@ impl Holder {
             ("session by the connection", me(&by_connection)),
         ];
         all.extend(self.of_services(node, &mut browser).await);
+        all.extend(self.of_shop(node, &mut browser).await);
         all.extend(self.of_browser(node, browser).await);
         let sessions = [&by_password, &by_provider].map(|login| Session::of(api, login.data()));
         all.extend(self.of_servers(node, &sessions).await);
@@ -250,6 +261,35 @@ impl Holder {
             (row(Purpose::EmailToken), post("/auth/verify-email", self.undo_link.clone())),
         ]);
         all
+    }
+
+    /// The credentials of the application with an SDK.
+    async fn of_shop(&self, node: &Node, browser: &mut Visitor) -> Vec<(&'static str, Usage)> {
+        let text = |value: &Value| value.as_str().expect("a text").to_owned();
+        let start =
+            format!("/ui/sign-in?redirect_uri={}/auth/callback", text(&self.shop["homeUrl"]));
+        let mut code = async || {
+            browser.go_to(&start).await;
+            browser.submit("/ui/continue", &[]).await;
+            json!({ "code": parameter(&browser.redirect_target().parse().expect("a URL"), "code") })
+        };
+        let login = node.api.post("/auth/oauth/exchange", code().await).await.expect_ok(200);
+        let refresh = json!({ "refreshToken": login.text_of("session.refreshToken") });
+        vec![
+            (
+                "access token of an application with an SDK",
+                Usage::Bearer("/users/me".into(), login.text_of("session.accessToken")),
+            ),
+            ("refresh token of an application with an SDK", post("/auth/refresh", refresh)),
+            (
+                "one-time code of an application with an SDK",
+                post("/auth/oauth/exchange", code().await),
+            ),
+            (
+                "secret key of an application with an SDK",
+                Usage::ApplicationKey(text(&self.shop["secretKey"])),
+            ),
+        ]
     }
 
     /// The credentials that a browser holds, or has obtained for applications.
@@ -286,7 +326,7 @@ impl Holder {
         let access = || online.member("access_token").to_owned();
         vec![
             (
-                "session of an application with an SDK",
+                "session through one of `redirectUrls`",
                 Usage::Bearer("/users/me".into(), application.text_of("session.accessToken")),
             ),
             (

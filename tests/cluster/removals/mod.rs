@@ -73,7 +73,10 @@ async fn cause(name: &str, node: &Node, holder: &Holder) {
         }
         "client disabled" => {
             let workload = format!("/clients/{}", holder.workload_id());
-            node.manage(Method::PATCH, &workload, off.clone()).await.expect_ok(200);
+            let shop = format!("/clients/{}", holder.shop["id"].as_str().expect("an id"));
+            for path in [workload, shop] {
+                node.manage(Method::PATCH, &path, off.clone()).await.expect_ok(200);
+            }
             (Method::PATCH, format!("/clients/{}", client.id), off)
         }
         "connection disabled" => {

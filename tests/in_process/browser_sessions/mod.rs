@@ -20,17 +20,17 @@ const DAY_MS: u64 = 24 * 3_600_000;
 
 /// A browser with its cookies.
 #[derive(Clone)]
-struct Browser<'a> {
+pub struct Browser<'a> {
     server: &'a TestServer,
     cookies: BTreeMap<String, String>,
 }
 
 impl<'a> Browser<'a> {
-    fn new(server: &'a TestServer) -> Self {
+    pub fn new(server: &'a TestServer) -> Self {
         Self { server, cookies: BTreeMap::from([("janua-form".into(), "f".into())]) }
     }
 
-    async fn send(&mut self, request: Builder, body: &str) -> TestResponse {
+    pub async fn send(&mut self, request: Builder, body: &str) -> TestResponse {
         let cookies = self.cookies.iter().map(|(name, value)| format!("{name}={value}"));
         let request = request.header("cookie", cookies.collect::<Vec<_>>().join("; "));
         let response = send(&self.server.app, request, body).await;
@@ -42,7 +42,7 @@ impl<'a> Browser<'a> {
         response
     }
 
-    async fn post(&mut self, path: &str, fields: &str) -> TestResponse {
+    pub async fn post(&mut self, path: &str, fields: &str) -> TestResponse {
         let form = Request::post(path).header("content-type", "application/x-www-form-urlencoded");
         self.send(form, &format!("formToken=f&{fields}")).await
     }
@@ -51,7 +51,7 @@ impl<'a> Browser<'a> {
         self.send(Request::get(path), "").await.status
     }
 
-    async fn text(&mut self, path: &str) -> String {
+    pub async fn text(&mut self, path: &str) -> String {
         String::from_utf8_lossy(&self.send(Request::get(path), "").await.body).into_owned()
     }
 
@@ -75,7 +75,7 @@ async fn exchange(server: &TestServer, page: &TestResponse) -> Value {
     response.json()["data"].clone()
 }
 
-async fn configure(server: &TestServer, settings: Value) {
+pub async fn configure(server: &TestServer, settings: Value) {
     let request = bearing(Request::patch("/admin/tenants/default"), &server.operator);
     assert_eq!(server.send(request, &json!({ "settings": settings })).await.status, 200);
 }
@@ -100,11 +100,11 @@ async fn me(server: &TestServer, login: &Value) -> u16 {
     server.get("/users/me", &token(login)).await.status
 }
 
-fn refresh_token(login: &Value) -> Value {
+pub fn refresh_token(login: &Value) -> Value {
     json!({ "refreshToken": login["session"]["refreshToken"] })
 }
 
-fn claims(login: &Value) -> Value {
+pub fn claims(login: &Value) -> Value {
     let payload = URL_SAFE_NO_PAD.decode(token(login).split('.').nth(1).unwrap());
     serde_json::from_slice(&payload.unwrap()).unwrap()
 }

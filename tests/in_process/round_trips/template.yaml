@@ -142,6 +142,13 @@ clients~:
       - {name: App, redirectUris: [*url], authMethod: private_key_jwt, jwks: *jwks}
       - {name: App, redirectUris: [*url], authMethod: private_key_jwt, jwksUri: https://8.8.8.8/keys%}
   wiki~: {name: Wiki, forwardAuth: {origin: https://wiki%.example.com, headers~: {X-Role~: "'%'", X-Id~: user.id}}}
+  shop~:
+    name: Shop
+    sdk: {origin: https://shop%.example.com, callbackPath~: /callback%}
+    secretKey~: jsk_S3CRET%TENANTQEAGUZ8KqW2xv7NdR5tYb1LcH
+    homeUrl~: *url
+    access~: {allow~: {groups~groups: *groups}}
+    enabled~: BOOLEAN
   job~issuers:
     name: Job
     authMethod: federated_jwt

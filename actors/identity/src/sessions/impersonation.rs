@@ -87,7 +87,7 @@ impl<'a> Impersonations<'a> {
         let settings = self.tenant.settings().await?;
         link.redirect_url
             .as_deref()
-            .map(|url| redirect::checked(&settings, "redirectUrl", url))
+            .map(|url| redirect::checked_for_page(&settings, "redirectUrl", url))
             .transpose()
     }
 }

@@ -2,6 +2,7 @@
 
 pub mod impersonation;
 
+use std::net::IpAddr;
 use std::ops::ControlFlow;
 
 use janua_actors::context::Context;
@@ -16,7 +17,9 @@ use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::pagination::{Page, PageRequest};
+use janua_state::identity::applications::{AccessStep, ApplicationId};
 use janua_state::identity::device_tokens::{DeviceTokens, RemoveDevice};
+use janua_state::identity::hooks::application_rules;
 use janua_state::identity::sessions::{
     LogOut, OrganizationChoice, Revoke, RevokeOthers, Session, Transfer,
 };
@@ -138,20 +141,39 @@ impl<'a> Sessions<'a> {
         Ok(RevokedSessions { count, cookie })
     }
 
+    /// Returns the first condition of an application that a browser's session does not meet.
+    pub async fn access_step(
+        self,
+        (user, session): (UserId, SessionId),
+        application: ApplicationId,
+        address: IpAddr,
+    ) -> Result<Option<AccessStep>, RequestError> {
+        let records = self.tenant.read().await?;
+        let view = self.tenant.view(&records);
+        let session = view.get::<Session>((user, session))?.ok_or(Rejection::SessionRevoked)?;
+        let rules = application_rules().ok_or(Rejection::AccessDenied)?;
+        Ok(rules.admit(&view, application, &session, Some(address))?.break_value())
+    }
+
     /// Issues a code with which an application obtains a session that belongs to the browser's. With a challenge, only
     /// the client with the verifier can redeem the code.
+    ///
+    /// # Errors
+    ///
+    /// `AccessDenied` if `application` does not admit the login.
     pub async fn issue_transfer_code(
         self,
         context: &Context,
         (user, session, cookie): BrowserSession,
         challenge: Option<Challenge>,
         organization: OrganizationChoice,
+        application: Option<ApplicationId>,
     ) -> Result<Secret, RequestError> {
         let code =
             Secret::new(Purpose::Code, self.tenant.number(), &self.tenant.node().clock.random());
         let context = context.for_step().in_session(user, session).with_cookie(cookie);
         self.tenant
-            .propose(&context, Transfer { code: code.hash(), challenge, organization })
+            .propose(&context, Transfer { code: code.hash(), challenge, organization, application })
             .await?;
         Ok(code)
     }

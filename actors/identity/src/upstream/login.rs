@@ -15,7 +15,9 @@ use janua_state::features::upstream::{
 };
 use janua_state::frame::command::Rejection;
 use janua_state::frame::one_time_token::OneTimeToken;
+use janua_state::identity::api_keys::ApiKey;
 use janua_state::identity::linked_accounts::Identity;
+use janua_state::identity::sessions::SessionTransfer;
 use janua_state::identity::users::Profile;
 
 use super::UpstreamLogins;
@@ -42,19 +44,27 @@ pub enum ProviderLogin {
 
 impl UpstreamLogins<'_> {
     /// Exchanges a code for a login, if the client presents the proof. A code for a link is valid
-    /// only in the session that requested the link.
+    /// only in the session that requested the link. `key` is the secret key of the request, if it has one.
+    ///
+    /// Invariant: a key redeems only the codes of its own application, and a key of none only those of none. Otherwise
+    /// a denied user could bring an application the code of another callback.
     pub async fn redeem(
         self,
         context: &Context,
         code: &Secret,
         proof: Proof,
         caller: Option<&SessionCaller>,
+        key: Option<&ApiKey>,
     ) -> Result<ProviderLogin, RequestError> {
         let redeemed = self.tenant.propose_with(context, async {
             let records = self.tenant.read().await?;
             let token = self.tenant.view(&records).get::<OneTimeToken>(code.hash())?;
             // An unknown code causes no log entry.
             let token = token.ok_or(Rejection::InvalidToken)?;
+            let application = token.payload::<SessionTransfer>()?.and_then(|it| it.application());
+            if key.is_some_and(|key| key.application != application) {
+                return Err(Rejection::InvalidToken.into());
+            }
             // A link is bound to its session, regardless of other parameters in the request.
             if token.is::<PendingLink>() {
                 let caller = caller.ok_or(Rejection::AuthenticationRequired)?;

@@ -12,6 +12,7 @@ use janua_state::features::audit::EventFilter;
 use janua_state::features::login_check::Blocker;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::event::Event;
+use janua_state::identity::applications::ApplicationBlocker;
 use janua_state::identity::email_verification::MailRequested;
 use janua_state::identity::linked_accounts::Identity;
 use janua_state::identity::sessions::LOGIN_FAILED;
@@ -66,6 +67,16 @@ impl Users<'_> {
     pub async fn login_blockers(self, user: UserId) -> Result<Vec<Blocker>, RequestError> {
         let records = self.tenant.read().await?;
         Ok(self.tenant.view(&records).login_blockers(user, self.tenant.node().clock.now())?)
+    }
+
+    /// Lists the rules by which the client with this id or `clientId` refuses a user.
+    pub async fn application_blockers(
+        self,
+        user: UserId,
+        client_id: &str,
+    ) -> Result<Vec<ApplicationBlocker>, RequestError> {
+        let records = self.tenant.read().await?;
+        Ok(self.tenant.view(&records).application_blockers(user, client_id)?)
     }
 
     /// Reads the failed logins of a user.

@@ -1,58 +1,43 @@
 //! The steps that follow from the access rule of a client, and from `acr_values`.
 
 use janua_base::error::StorageError;
-use janua_openid_state::{AccessReason, Applicant, Client, MfaRule};
+use janua_openid_state::{AccessReason, Client, Diagnosis, MfaRule};
 use janua_state::frame::view::View;
-use janua_state::identity::groups::{Scope, UserGroup};
-use janua_state::identity::organizations::access::SessionRequest;
-use janua_state::identity::users::{Passkey, User};
+use janua_state::identity::applications::{AccessStep, DenialCause};
+use janua_state::identity::sessions::Session;
+use janua_state::identity::users::User;
 
-use super::{AuthorizationRequest, Step};
+use super::AuthorizationRequest;
 
 /// Returns the step of a session that does not meet them.
+///
+/// The caller checks the client's organization and `requireVerifiedEmail` later, with the consent that they may need.
 pub(super) fn step(
     view: &View<'_>,
     request: &AuthorizationRequest,
     client: &Client,
-    user: &User,
-    SessionRequest { session, address, .. }: SessionRequest<'_>,
-) -> Result<Option<Step>, StorageError> {
-    let rule = &client.settings.access;
-    match rule.refusal(view, Applicant::of(session, address))? {
-        None if session.is_impersonated() => return Ok(None),
-        None | Some(AccessReason::MfaRequired) => {}
-        Some(AccessReason::NotAllowed)
-            if !request.prompt.none && awaits_proof(view, client, user)? =>
-        {
-            return Ok(Some(Step::VerifyEmail));
-        }
-        Some(reason) => return Ok(Some(Step::Denied(reason))),
+    (user, session): (&User, &Session),
+    diagnosis: &Diagnosis,
+) -> Result<Option<AccessStep>, StorageError> {
+    let refusals = diagnosis.refusals.iter().filter(|it| **it != AccessReason::NotMember);
+    if let Some(cause) = refusals.copied().find_map(AccessReason::denial_cause) {
+        return Ok(Some(AccessStep::Denied(cause)));
     }
-    let login = &request.login;
-    let is_requested =
-        login.wants_second_factor && (user.profile.mfa_enabled || !login.accepts_single_factor);
-    let needed = if is_requested { rule.mfa.max(MfaRule::Required) } else { rule.mfa };
-    // A trusted provider meets the rule of a client, but does not change `acr`.
-    let has_acr = !is_requested || session.methods.iter().any(|method| method.is_second_factor());
-    if has_acr && needed.is_met(&session.methods) {
+    // A group admits the user after the proof.
+    if !diagnosis.has_entry() {
+        let denied = AccessStep::Denied(DenialCause::Account);
+        return Ok(Some(if request.prompt.none { denied } else { AccessStep::VerifyEmail }));
+    }
+    if session.is_impersonated() {
         return Ok(None);
     }
-    let has_passkey = !view.first::<Passkey>(session.user, 1)?.is_empty();
-    Ok(Some(match needed {
-        MfaRule::Required if user.profile.mfa_enabled => Step::Login,
-        _ if has_passkey => Step::UsePasskey,
-        _ => Step::SetUpFactor(needed),
-    }))
-}
-
-/// True if the client needs a verified email address, and a group will admit the user after that proof.
-fn awaits_proof(view: &View<'_>, client: &Client, user: &User) -> Result<bool, StorageError> {
-    if client.settings.requires_verified_email && !user.is_verified() {
-        for group in client.settings.access.allow.iter().flat_map(|allow| &allow.groups) {
-            if view.contains::<UserGroup>((Scope::Tenant, (user.profile.id, *group)))? {
-                return Ok(true);
-            }
-        }
+    let (login, rule) = (&request.login, client.settings.access.mfa);
+    let is_requested =
+        login.wants_second_factor && (user.profile.mfa_enabled || !login.accepts_single_factor);
+    // A trusted provider meets the rule of a client, but does not change `acr`.
+    let has_acr = !is_requested || session.methods.iter().any(|method| method.is_second_factor());
+    if has_acr && !diagnosis.refusals.contains(&AccessReason::MfaRequired) {
+        return Ok(None);
     }
-    Ok(false)
+    rule.max(MfaRule::Required).step(view, user).map(Some)
 }

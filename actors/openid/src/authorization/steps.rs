@@ -10,8 +10,9 @@ use janua_actors::runtime::SessionCaller;
 use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;
 use janua_identity::organizations::steps::OrganizationStep;
-use janua_openid_state::{AccessReason, Client, Grant, MfaRule};
+use janua_openid_state::{AccessReason, Client, Grant};
 use janua_services::upstream::LoginDemand;
+use janua_state::identity::applications::AccessStep;
 use janua_state::identity::organizations::Organization;
 use janua_state::identity::organizations::access::SessionRequest;
 
@@ -23,16 +24,10 @@ use crate::{ErrorCode, OAuthError, Provider};
 pub enum Step {
     /// The user must sign in again.
     Login,
-    /// The client does not admit the user.
-    Denied(AccessReason),
-    /// The client requires a factor that the user does not have.
-    SetUpFactor(MfaRule),
-    /// The user must sign in again, with a passkey.
-    UsePasskey,
+    /// The client does not admit the user, or needs a factor or a verified email address.
+    Access(AccessStep),
     /// The user must select an organization, or meet its rules.
     Organization(OrganizationStep),
-    /// The user must verify the address.
-    VerifyEmail,
     /// The user must allow the access, in this organization.
     Consent(Option<Box<Organization>>),
     /// The user must allow the access before the client receives this error.
@@ -46,16 +41,18 @@ impl Step {
     pub fn error_without_page(&self) -> Option<OAuthError> {
         let (code, reason) = match self {
             Self::Ready(_) => return None,
-            Self::Denied(_) => {
+            Self::Access(AccessStep::Denied(_)) => {
                 return Some(OAuthError::new(
                     ErrorCode::AccessDenied,
                     "The user has no access to this client",
                 ));
             }
-            Self::SetUpFactor(_) => {
+            Self::Access(AccessStep::SetUpFactor | AccessStep::SetUpPasskey) => {
                 (ErrorCode::InteractionRequired, "The user must set up a second factor")
             }
-            Self::Login | Self::UsePasskey => (ErrorCode::LoginRequired, "The user must sign in"),
+            Self::Login | Self::Access(AccessStep::UseSecondFactor | AccessStep::UsePasskey) => {
+                (ErrorCode::LoginRequired, "The user must sign in")
+            }
             Self::Consent(_) | Self::ConsentBeforeError(_) => {
                 (ErrorCode::ConsentRequired, "The user must give consent")
             }
@@ -65,7 +62,7 @@ impl Step {
             Self::Organization(_) => {
                 (ErrorCode::InteractionRequired, "The organization requires another login method")
             }
-            Self::VerifyEmail => {
+            Self::Access(AccessStep::VerifyEmail) => {
                 (ErrorCode::InteractionRequired, "The user must verify the email address")
             }
         };
@@ -89,8 +86,12 @@ impl Provider {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let session = SessionRequest { session: &active.session, address: Some(address), now };
-        if let Some(step) = rule::step(&view, request, client, &active.user, session)? {
-            return Ok(step);
+        let diagnosis =
+            client.diagnose(&view, &active.user, Some((&active.session, Some(address))))?;
+        match rule::step(&view, request, client, (&active.user, &active.session), &diagnosis)? {
+            Some(AccessStep::UseSecondFactor) => return Ok(Step::Login),
+            Some(step) => return Ok(Step::Access(step)),
+            None => {}
         }
         let selection = organization::select(&view, request, client, &active.user, session);
         let grant = view.get::<Grant>((caller.user(), client.id))?;
@@ -126,8 +127,8 @@ impl Provider {
             }
             Err(error) => return Err(error),
         };
-        if client.settings.requires_verified_email && !active.user.is_verified() {
-            return Ok(Step::VerifyEmail);
+        if diagnosis.refusals.contains(&AccessReason::EmailNotVerified) {
+            return Ok(Step::Access(AccessStep::VerifyEmail));
         }
         if needs_consent {
             return Ok(Step::Consent(organization));

@@ -17,8 +17,12 @@ const RESERVED: &str = "x-janua- x-ratelimit- x-accel- x-request-id x-frame-opti
     x-content-type-options x-forwarded-for x-forwarded-host x-forwarded-proto x-forwarded-uri \
     x-forwarded-method x-forwarded-port x-forwarded-server x-real-ip x-tenant-id x-api-key";
 
+/// Rule of [`is_origin`], for error messages.
+pub(crate) const ORIGIN_RULE: &str =
+    "must be https://host, or http on loopback, in lower case and without a path";
+
 /// True for an origin in the form that browsers send. Proxies receive it in their configuration.
-fn is_origin(text: &str) -> bool {
+pub(crate) fn is_origin(text: &str) -> bool {
     let is_plain = text.bytes().all(|it| it.is_ascii_alphanumeric() || b"-._:/[]".contains(&it));
     is_plain
         && text.len() <= MAX_ORIGIN_BYTES
@@ -50,9 +54,8 @@ fn check_header(name: &str, expression: &str) -> Result<(), String> {
 pub(crate) fn check(settings: &ClientSettings) -> Vec<Detail> {
     let Some(site) = &settings.forward_auth else { return Vec::new() };
     let has_code = settings.grant_types.contains(&GrantType::AuthorizationCode);
-    let origin = "must be https://host, or http on loopback, in lower case and without a path";
     let rules = [
-        ("forwardAuth.origin", is_origin(&site.origin), origin),
+        ("forwardAuth.origin", is_origin(&site.origin), ORIGIN_RULE),
         ("forwardAuth.headers", site.headers.len() <= MAX_HEADERS, "must have at most 20 entries"),
         ("firstParty", settings.is_first_party, "must be true with forwardAuth"),
         ("grantTypes", has_code, "must contain authorization_code with forwardAuth"),

@@ -25,7 +25,7 @@ const MAX_NEW: usize = MAX_CHANGES / 3;
 const MAX_ROUNDS: usize = 16;
 
 /// The fields with secrets that an endpoint rotates.
-const ROTATING_SECRETS: [&str; 2] = ["key", "secret"];
+const ROTATING_SECRETS: [&str; 3] = ["key", "secret", "secretKey"];
 
 /// A resource that the draft has saved.
 struct Draft {

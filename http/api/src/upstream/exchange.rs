@@ -33,7 +33,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 Code::SessionRevoked,
                 Code::IdentityAlreadyLinked,
             ])
-            .errors(&[Code::DeniedByHook, Code::HookFailed])
+            .errors(&[Code::AccessDenied, Code::DeniedByHook, Code::HookFailed])
             .errors(RESTRICTED_SESSION),
     ]
 }
@@ -73,8 +73,15 @@ async fn exchange(
     let tenant = call.tenant_of(&code, Purpose::Code).await?;
     let caller = call.optional_session().await?;
     let proof = pkce::proof(body.code_verifier.as_deref());
+    let key = call.caller.api_key.as_ref().filter(|key| key.is_secret()).map(|it| &*it.key);
     let login = UpstreamLogins::of(&tenant)
-        .redeem(&call.login_context(body.device_token.as_deref()), &code, proof, caller.as_ref())
+        .redeem(
+            &call.login_context(body.device_token.as_deref()),
+            &code,
+            proof,
+            caller.as_ref(),
+            key,
+        )
         .await?;
     Ok(Data(login.into()))
 }

@@ -13,14 +13,13 @@ use janua_http::response::output::{Accepted, Data, Done};
 use janua_http::response::pagination::{ListId, PageQuery};
 use janua_http::response::serialize;
 use janua_http::types::resources::{
-    ManagedUser, Passkey, PasskeyList, SecondFactorStatus, Session,
+    LoginBlocker, ManagedUser, Passkey, PasskeyList, SecondFactorStatus, Session,
 };
 use janua_identity::organizations::{OrganizationFilter, OrganizationInfo, Organizations};
 use janua_identity::password_reset::PasswordReset;
 use janua_identity::sessions::Sessions;
 use janua_identity::users::{SupportMail, Users};
 use janua_state::features::accounts::Credential;
-use janua_state::features::login_check::Blocker;
 use janua_state::frame::event::Event;
 use janua_state::frame::pagination::{Page, PageRequest};
 use serde::{Deserialize, Serialize};
@@ -91,9 +90,22 @@ async fn create_password_link(call: Call, _: Empty) -> Result<Data<PasswordLink>
     Ok(Data(PasswordLink { url: url.expose().into(), expires_at }))
 }
 
-async fn check_login(call: Call, _: Empty) -> Result<Data<LoginCheck>, Error> {
-    let blockers = Users::of(call.tenant()?).login_blockers(call.parameter("userId")?).await?;
-    Ok(Data(LoginCheck { blockers: blockers.into_iter().map(Into::into).collect() }))
+async fn check_login(
+    call: Call,
+    Query(query): Query<LoginCheckQuery>,
+) -> Result<Data<LoginCheck>, Error> {
+    let (users, user) = (Users::of(call.tenant()?), call.parameter("userId")?);
+    let mut blockers: Vec<_> =
+        users.login_blockers(user).await?.into_iter().map(LoginBlocker::from).collect();
+    if let Some(client_id) = query.client_id {
+        for blocker in users.application_blockers(user, &client_id).await? {
+            let blocker = LoginBlocker::from(blocker);
+            if blockers.iter().all(|known| known.code != blocker.code) {
+                blockers.push(blocker);
+            }
+        }
+    }
+    Ok(Data(LoginCheck { blockers }))
 }
 
 async fn second_factors(call: Call, _: Empty) -> Result<Data<SecondFactorStatus>, Error> {
@@ -238,50 +250,22 @@ impl From<Event> for FailedLogin {
     }
 }
 
+/// The application for which a login is checked.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", default)]
+struct LoginCheckQuery {
+    /// The id or `clientId` of a client. Its blockers follow those of the account.
+    #[garde(length(max = 64))]
+    #[schema(max_length = 64, example = "cli_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    client_id: Option<String>,
+}
+
 /// The result of the checks of a login.
 #[derive(Serialize, ToSchema)]
 pub struct LoginCheck {
     /// Rules that block the user's login; empty if there are none. Open steps and hooks are not
     /// checked.
     blockers: Vec<LoginBlocker>,
-}
-
-/// A rule that refuses a login.
-#[derive(Serialize, ToSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct LoginBlocker {
-    /// The error code of the login.
-    #[schema(example = "account_suspended")]
-    code: &'static str,
-    /// Explanation of the rule, as readable text.
-    #[schema(example = "The account is suspended")]
-    message: &'static str,
-    /// Id of the organization that has set the rule; `null` for any other rule.
-    #[schema(example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
-    organization_id: Option<String>,
-}
-
-impl From<Blocker> for LoginBlocker {
-    fn from(blocker: Blocker) -> Self {
-        let code = Code::from(&blocker.rejection);
-        let message = match code {
-            Code::AccountLocked => "The account is locked after too many failed attempts",
-            Code::AccountSuspended => "The account is suspended",
-            Code::ApprovalRequired => "The account waits for approval",
-            Code::EmailNotVerified => "The user has not verified the email address",
-            Code::InvalidCredentials => {
-                "The password works only after the email address is verified"
-            }
-            Code::LoginMethodDisabled => "The user has none of the enabled login methods",
-            Code::SsoRequired => "The user's organization accepts only single sign-on",
-            _ => code.message(),
-        };
-        Self {
-            code: code.as_str(),
-            message,
-            organization_id: blocker.organization.map(|id| id.to_string()),
-        }
-    }
 }
 
 /// A single-use link that sets a password.

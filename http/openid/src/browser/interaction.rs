@@ -10,7 +10,6 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
-use janua_identity::email_verification::EmailVerification;
 use janua_identity::organizations::steps::OrganizationStep;
 use janua_openid_actors::{
     AuthorizationRequest, Completion, ErrorCode, OAuthError, Provider, Step, Target,
@@ -19,6 +18,7 @@ use janua_openid_state::Client;
 use janua_pages::hosted_flow::{MAX_PENDING_LENGTH, receiver_of};
 use janua_pages::page::{Page, see_other};
 use janua_state::frame::command::Rejection;
+use janua_state::identity::applications::AccessStep;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -142,7 +142,7 @@ impl Interaction<'_> {
             Ok(step) => step,
             Err(error) => return self.fail(error).await,
         };
-        if let (Step::Denied(_), Some(caller)) = (&step, &self.caller) {
+        if let (Step::Access(AccessStep::Denied(_)), Some(caller)) = (&step, &self.caller) {
             self.provider.record_denial(&self.call.context(), caller, self.client.id).await?;
         }
         if let Some(error) = step.error_without_page().filter(|_| prompt.none) {
@@ -156,10 +156,20 @@ impl Interaction<'_> {
                 self.go_to("/ui/sign-in").await
             }
             step => match self.keep_pending(true).await {
-                Ok(()) => views::step(self, step).await,
+                Ok(()) => self.show_step(step).await,
                 Err(error) => self.fail(error).await,
             },
         }
+    }
+
+    async fn show_step(self, step: Step) -> Result<Raw, Error> {
+        if let (Step::Access(AccessStep::VerifyEmail), Some(caller)) = (&step, &self.caller)
+            && !matches!(self.arrival, Arrival::Decision)
+            && let Some(sent) = self.page.send_first_verification(self.call, caller, PATH).await?
+        {
+            return Ok(sent);
+        }
+        views::step(self, step).await
     }
 
     /// Repeats the request as a `GET`, which has the cookies.
@@ -197,7 +207,9 @@ impl Interaction<'_> {
                 self.request.organization = Some(form.organization);
                 self.advance().await
             }
-            Ok(Step::VerifyEmail) if form.action == "verify" => self.send_verification().await,
+            Ok(Step::Access(AccessStep::VerifyEmail)) if form.action == "verify" => {
+                self.send_verification().await
+            }
             _ => self.advance().await,
         }
     }
@@ -212,14 +224,12 @@ impl Interaction<'_> {
             .caller
             .as_ref()
             .ok_or_else(|| Error::internal("an email verification has no user"))?;
-        let (context, redirect) = (self.call.context(), self.page.post_login_redirect());
-        let verification = EmailVerification::of(&caller.tenant);
-        match verification.send(&context, caller, &redirect).await {
-            Ok(_) => self.page.go_to_with(PATH, "sent=1").map(Raw),
+        match self.page.send_verification(self.call, caller, PATH).await {
             Err(error) => {
-                self.page.add_error(error.into())?;
+                self.page.add_error(error)?;
                 self.advance().await
             }
+            sent => sent,
         }
     }
 

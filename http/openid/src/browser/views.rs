@@ -6,13 +6,14 @@ use http::header::SET_COOKIE;
 use janua_http::error::Error;
 use janua_http::response::output::Raw;
 use janua_openid_actors::{OAuthError, Step, Target, shorten};
-use janua_openid_state::{AccessReason, Client, MfaRule, ResourceServer, Source, scopes};
+use janua_openid_state::{Client, ResourceServer, Source, scopes};
 use janua_pages::frame::Frame;
-use janua_pages::hosted_flow::{parameter, receiver_of};
-use janua_pages::notice::{Anchor, Notice};
+use janua_pages::hosted_flow::receiver_of;
+use janua_pages::notice::Notice;
 use janua_pages::page::{OPENER_POLICY, Page};
 use janua_pages::requirement::{Button, Requirement, Visitor};
 use janua_pages::texts::{OpenidTexts, fill};
+use janua_state::identity::applications::AccessStep;
 use janua_state::identity::organizations::Organization;
 
 use super::interaction::Interaction;
@@ -63,48 +64,19 @@ pub(super) async fn step(interaction: Interaction<'_>, step: Step) -> Result<Raw
     }
     let (page, visitor) = (&interaction.page, visitor_of(&interaction)?);
     let (frame, t) = (&page.frame, &page.frame.t.openid);
-    let of_client = |text| fill(text, "client", &interaction.client.settings.name);
-    let link = |address, label: &str| Anchor { address, label: label.into() };
     let mut template = Requirement::new(frame, visitor, "/ui/authorize");
     template.exit = Some(Button { name: "action", value: "cancel", label: &frame.t.cancel });
+    let name = &interaction.client.settings.name;
     match step {
-        Step::Organization(step) => template.show_step(step, &interaction.client.settings.name),
-        Step::Denied(reason) => {
-            template.exit =
-                Some(Button { name: "decision", value: "deny", label: &t.denied_return });
-            let lead = match reason {
-                AccessReason::IpNotAllowed => &t.denied_network,
-                AccessReason::ImpersonationNotAllowed => &t.denied_impersonation,
-                _ => &t.denied_lead,
-            };
-            (template.title, template.lead) = (t.denied_title.as_str(), of_client(lead));
-            template.links = vec![link(template.visitor.switch.clone(), &t.denied_switch)];
+        Step::Organization(step) => template.show_step(step, name),
+        Step::Access(step) => {
+            template.show_access_step(step, name, &interaction.call.query);
+            if matches!(step, AccessStep::Denied(_)) {
+                template.exit =
+                    Some(Button { name: "decision", value: "deny", label: &t.denied_return });
+            }
         }
-        Step::SetUpFactor(MfaRule::Passkey) => {
-            (template.title, template.lead) =
-                (t.passkey_title.as_str(), of_client(&t.passkey_lead));
-            template.links = vec![link(frame.flow.to("/ui/passkeys"), &frame.t.passkey_add)];
-        }
-        Step::SetUpFactor(_) => {
-            (template.title, template.lead) = (t.mfa_title.as_str(), of_client(&t.mfa_lead_client));
-            template.links = vec![
-                link(frame.flow.to("/ui/authenticator"), &t.mfa_set_up),
-                link(frame.flow.to("/ui/passkeys"), &frame.t.passkey_add),
-            ];
-        }
-        Step::UsePasskey => {
-            (template.title, template.lead) =
-                (t.passkey_title.as_str(), of_client(&t.passkey_lead));
-            template.links = vec![link(frame.sign_in_again(), &t.mfa_passkey)];
-        }
-        _ => {
-            let is_sent = parameter(&interaction.call.query, "sent").is_some();
-            template.done = is_sent.then_some(t.verify_sent.as_str());
-            (template.title, template.lead) = (t.verify_title.as_str(), of_client(&t.verify_lead));
-            let label = if is_sent { &t.verify_send_again } else { &t.verify_send };
-            template.submit = Some(Button { name: "action", value: "verify", label });
-            template.links = vec![link(frame.flow.next_page(), &t.verify_continue)];
-        }
+        _ => return Err(Error::internal("a step of an authorization has no page")),
     }
     show(page, StatusCode::OK, &template)
 }

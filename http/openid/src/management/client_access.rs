@@ -102,12 +102,13 @@ pub struct AccessCheckRequest {
     user_id: UserId,
 }
 
-/// The access of a user. Each login must also meet `mfa` and `allowedIpRanges`.
+/// The access of a user. Each login must also meet `allowedIpRanges`, and use the required factor.
 #[derive(Serialize, ToSchema)]
 pub struct AccessCheck {
-    /// True if the client admits the user. The check ignores `mfa` and `allowedIpRanges`.
+    /// False if `GET /users/{userId}/applications` lists a blocker for the client.
     granted: bool,
-    /// `everyone`, `user`, `group`, `organization`; `not_allowed`, `not_member`, `user_inactive`, `client_disabled`.
+    /// `everyone`, `user`, `group`, `organization`; or else `client_disabled`,
+    /// `user_inactive`, `not_member`, `not_allowed`, `email_not_verified`, `mfa_required`.
     #[schema(example = "group")]
     reason: &'static str,
 }

@@ -20,6 +20,7 @@ use super::client_forward_auth::ClientForwardAuth;
 use super::client_options::{
     ClientAuthMethod, ClientGrantType, ClientSource, ClientSubject, ClientUsername, TokenAlgorithm,
 };
+use super::client_sdk::ClientSdk;
 
 /// A resource server that a client may use.
 #[derive(Serialize, Deserialize, Validate, ToSchema)]
@@ -72,6 +73,11 @@ pub struct ClientRequest {
     /// makes the client first-party.
     #[serde(deserialize_with = "json::nullable_object")]
     forward_auth: Option<Option<ClientForwardAuth>>,
+    /// Makes a new client an application with an SDK, for its whole life. Such a client accepts only
+    /// `name`, `clientId`, `logoUrl`, `homeUrl`, `access`, `claims`, `requireVerifiedEmail` and
+    /// `enabled` besides.
+    #[serde(deserialize_with = "json::nullable_object")]
+    sdk: Option<Option<ClientSdk>>,
     /// Public keys for `private_key_jwt`, as a JWK Set.
     #[serde(deserialize_with = "json::nullable")]
     #[schema(value_type = Option<Object>)]
@@ -84,7 +90,7 @@ pub struct ClientRequest {
     #[serde(deserialize_with = "json::nullable")]
     #[schema(max_length = 2048, example = "https://app.example.com/logo.png")]
     logo_url: Option<Option<String>>,
-    /// The link on the page of a user's applications.
+    /// The link on the page of a user's applications. With `sdk`, it is the origin by default.
     #[serde(deserialize_with = "json::nullable")]
     #[schema(max_length = 2048, example = "https://app.example.com/")]
     home_url: Option<Option<String>>,
@@ -142,7 +148,8 @@ pub struct ClientRequest {
     require_par: Option<bool>,
     /// True if the client must bind its tokens to a key with DPoP (RFC 9449); false by default.
     require_dpop: Option<bool>,
-    /// True by default: users verify their address before the client receives a code.
+    /// True if users verify their email address before the client receives a code; true by default,
+    /// but false with `sdk`.
     require_verified_email: Option<bool>,
     /// Source of the claim `preferred_username`; `username` by default. `username` and `email` fall
     /// back to each other.
@@ -157,7 +164,7 @@ pub struct ClientRequest {
     #[garde(inner(inner(range(min = 1, max = 86_400))))]
     #[schema(minimum = 1, maximum = 86_400, example = 900)]
     access_ttl: Option<Option<u32>>,
-    /// True by default. Disabling a client ends all its tokens.
+    /// True by default. Disabling a client ends all its tokens and sessions.
     enabled: Option<bool>,
 }
 
@@ -197,6 +204,11 @@ impl ClientRequest {
                 Some(None) => client.forward_auth = None,
                 None => {}
             }
+            match &self.sdk {
+                Some(Some(change)) => change.apply(client),
+                Some(None) => client.sdk = None,
+                None => {}
+            }
             set(&mut client.name, &self.name);
             set(&mut client.auth_method, &self.auth_method.map(Into::into));
             set(&mut client.grant_types, &grant_types);
@@ -208,6 +220,9 @@ impl ClientRequest {
             set(&mut client.federation, &federation);
             set(&mut client.logo_url, &self.logo_url);
             set(&mut client.home_url, &self.home_url);
+            if let Some(sdk) = &client.sdk {
+                client.home_url.get_or_insert_with(|| sdk.origin.clone());
+            }
             set(&mut client.claims, &self.claims);
             set(&mut client.default_scopes, &self.default_scopes);
             set(&mut client.subject, &self.subject.map(Into::into));
@@ -230,6 +245,9 @@ impl ClientRequest {
 
     /// The settings of absent fields. A client that only serves a proxy receives no secret.
     pub fn defaults(&self, has_secret: bool) -> ClientSettings {
+        if matches!(self.sdk, Some(Some(_))) {
+            return ClientSettings::for_sdk();
+        }
         let mut settings = ClientSettings::default();
         if matches!(self.forward_auth, Some(Some(_)))
             && self.secret.is_none()
@@ -261,7 +279,7 @@ impl ClientRequest {
     }
 }
 
-/// An OAuth client.
+/// An application: an OAuth client, or one that uses forward authentication or an SDK.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 #[schema(as = OAuthClient)]
@@ -294,6 +312,9 @@ pub struct Client {
     /// Forward authentication for an application behind a reverse proxy; `null` if it is off.
     #[schema(value_type = Option<ClientForwardAuth>)]
     forward_auth: Option<records::ForwardAuth>,
+    /// Origin and callback of an application with an SDK; `null` for any other client.
+    #[schema(value_type = Option<ClientSdk>)]
+    sdk: Option<records::Sdk>,
     /// Public keys for `private_key_jwt`, as a JWK Set; `null` if none are stored.
     #[schema(value_type = Option<Object>)]
     jwks: Option<Value>,
@@ -385,6 +406,7 @@ impl From<records::Client> for Client {
             post_logout_redirect_uris: settings.post_logout_redirect_uris,
             backchannel_logout_uri: settings.backchannel_logout_uri,
             forward_auth: settings.forward_auth,
+            sdk: settings.sdk,
             jwks: settings.jwks.and_then(|text| serde_json::from_str(&text).ok()),
             jwks_uri: settings.jwks_uri,
             logo_url: settings.logo_url,

@@ -1,6 +1,7 @@
 //! Endpoints for clients.
 
 use garde::Validate;
+use janua_actors::error::RequestError;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::configuration::{Outline, Plan, Reference, Resource, Section};
@@ -10,19 +11,25 @@ use janua_http::request::input::{Empty, StrictJson};
 use janua_http::response::output::{Created, Data, Done};
 use janua_http::response::pagination::{Filtered, ListId, PageInfo};
 use janua_http::response::serialize;
-use janua_openid_actors::{Provider, explain_organization, without_deleted};
+use janua_identity::api_keys::ApiKeys;
+use janua_openid_actors::{Provider, explain_organization, require_same_kind, without_deleted};
 use janua_openid_state::{
     self as records, ClientId, CreateClient, DeleteClient, RotateSecret, UpdateClient,
 };
+use janua_state::frame::command::Rejection;
+use janua_state::identity::api_keys::ApiKeyKind;
 use janua_state::identity::groups::Group;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::client_types::{Client, ClientRequest};
-use super::{READ, WRITE, client_access};
+use super::{READ, WRITE, client_access, client_sdk};
 use crate::protocol::provider;
 
 const SECTION: &str = records::Client::SECTION;
+
+/// Name of the secret of a client with `sdk`.
+const SECRET_KEY: &str = "secretKey";
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     let not_found = &[Code::ResourceNotFound];
@@ -37,7 +44,8 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .errors(not_found),
         patch("/clients/{clientId}", WRITE, Limit::Api, update)
             .describes("Change an OAuth client; disabling it ends all its tokens")
-            .errors(unchangeable),
+            .errors(unchangeable)
+            .errors(&[Code::IdentifierTaken]),
         delete("/clients/{clientId}", WRITE, Limit::Api, remove)
             .describes("Delete an OAuth client with its grants and tokens")
             .errors(unchangeable),
@@ -65,23 +73,38 @@ struct Clients {
 struct ClientWithSecret {
     #[serde(flatten)]
     client: Client,
-    /// Returned only once, when the client receives a method with a secret.
+    #[serde(flatten)]
+    secret: ClientSecret,
+}
+
+/// The new secret of a client, returned only once. After a rotation, the previous one stays valid for
+/// 24 hours, or until the next rotation.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+struct ClientSecret {
+    /// The secret of an OAuth client, when it receives one.
     #[serde(
         serialize_with = "serialize::optional_secret",
         skip_serializing_if = "Option::is_none"
     )]
     #[schema(value_type = Option<String>, nullable = false, example = "jcs_1_Zk3mP9aQEAGUZ8Kq…")]
     secret: Option<Secret>,
+    /// The secret of a client with `sdk`: a secret key with the scope `access_keys:read`.
+    #[serde(
+        serialize_with = "serialize::optional_secret",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[schema(value_type = Option<String>, nullable = false, example = "jsk_1_Zk3mP9aQEAGUZ8Kq…")]
+    secret_key: Option<Secret>,
 }
 
-/// The new secret of a client.
-#[derive(Serialize, ToSchema)]
-struct ClientSecret {
-    /// The new secret, returned only in this response. The previous one stays valid for 24 hours,
-    /// or until the next rotation.
-    #[serde(serialize_with = "serialize::secret")]
-    #[schema(value_type = String, example = "jcs_1_Zk3mP9aQEAGUZ8Kq…")]
-    secret: Secret,
+impl ClientSecret {
+    fn of(client: &records::Client, secret: Option<Secret>) -> Self {
+        match client.settings.sdk {
+            Some(_) => Self { secret: None, secret_key: secret },
+            None => Self { secret, secret_key: None },
+        }
+    }
 }
 
 /// Filter of the list of clients.
@@ -125,6 +148,7 @@ async fn create(
     let (client, secret) = provider(&call)?
         .create_client(&call.context(), settings, &body.servers(), body.credentials())
         .await?;
+    let secret = ClientSecret::of(&client, secret);
     Ok(Created(ClientWithSecret { client: client.into(), secret }))
 }
 
@@ -147,6 +171,7 @@ async fn update(
     body.credentials().require_unchanged(&provider(&call)?.stored_client(id).await?)?;
     let (client, secret) =
         provider(&call)?.update_client(&call.context(), id, &change, &servers).await?;
+    let secret = ClientSecret::of(&client, secret);
     Ok(Data(ClientWithSecret { client: shown(&call, client).await?, secret }))
 }
 
@@ -156,8 +181,10 @@ async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
 }
 
 async fn rotate_secret(call: Call, _: Empty) -> Result<Data<ClientSecret>, Error> {
-    let id = client_of_path(&call).await?;
-    Ok(Data(ClientSecret { secret: provider(&call)?.rotate_secret(&call.context(), id).await? }))
+    let (provider, id) = (provider(&call)?, client_of_path(&call).await?);
+    let client = provider.stored_client(id).await?;
+    let secret = provider.rotate_secret(&call.context(), id).await?;
+    Ok(Data(ClientSecret::of(&client, Some(secret))))
 }
 
 /// The clients in the configuration document.
@@ -166,7 +193,7 @@ pub(super) struct ClientSection;
 impl Section for ClientSection {
     const OUTLINE: Outline = Outline {
         key_field: Some("clientId"),
-        secrets: &["secret"],
+        secrets: &["secret", SECRET_KEY],
         omitted: &["claims.lastFailure"],
         references: &[
             Reference { path: "access.allow.groupIds", name: "groups", section: Group::SECTION },
@@ -178,6 +205,7 @@ impl Section for ClientSection {
         ],
         ..Outline::new(SECTION, 60)
     };
+    const GIVEN_SECRET: Option<&'static str> = Some(SECRET_KEY);
     type Fields = ClientRequest;
 
     fn list(plan: &Plan<'_>) -> Result<Vec<Resource>, Error> {
@@ -185,7 +213,14 @@ impl Section for ClientSection {
         for client in records::Client::of_servers(&plan.view())? {
             let shown = Client::from(without_deleted(&plan.view(), client.clone())?);
             let resource = plan.resource(client.id, &client, &client.client_id(), &shown)?;
-            found.extend(resource.map(|it| it.with_secret("secret", client.secret)));
+            let Some(mut resource) = resource else { continue };
+            let has_sdk = client.settings.sdk.is_some();
+            if let Some(fields) = resource.fields.as_object_mut().filter(|_| has_sdk) {
+                fields.retain(|name, _| client_sdk::FIELDS.contains(&name.as_str()));
+            }
+            found.push(
+                resource.with_secret(if has_sdk { SECRET_KEY } else { "secret" }, client.secret),
+            );
         }
         Ok(found)
     }
@@ -203,11 +238,16 @@ impl Section for ClientSection {
         };
         let mut settings = fields.defaults(before.as_ref().is_some_and(|it| it.secret.is_some()));
         fields.changes()?(&mut settings);
+        if let Some(before) = &before {
+            require_same_kind(&before.settings, &settings)?;
+        }
+        let given_key = take_given_key(plan, &settings)?;
         let former = before.as_ref().map(|it| it.settings.clone()).unwrap_or_default();
         let (servers, chosen) = (fields.servers(), fields.credentials());
-        let has_given_secret = chosen.secret.is_some();
+        let has_given_secret = chosen.secret.is_some() || given_key.is_some();
         let plain =
             provider.plan_client(&plan.view(), &mut settings, &former, &servers, chosen).await?;
+        let plain = given_key.unwrap_or(plain);
         let secret = plain.hash();
         let saved = if let Some(records::Client { id, revision, .. }) = before {
             plan.run(UpdateClient { id, revision, settings, secret })
@@ -216,16 +256,42 @@ impl Section for ClientSection {
             let (id, chosen_id) = (provider.new_id(ClientId::new), Some(key.to_owned()));
             plan.run(CreateClient { id, chosen_id, settings, secret, registration: None })
         };
-        let client = saved.map_err(explain_organization)?;
+        let client = saved.map_err(explain_taken_key).map_err(explain_organization)?;
         if client.secret == Some(secret) {
             plan.generated_secret = (!has_given_secret).then_some(plain);
         } else if has_given_secret {
-            plan.run(RotateSecret { id: client.id, secret, has_grace: false })?;
+            plan.run(RotateSecret { id: client.id, secret, has_grace: false })
+                .map_err(explain_taken_key)?;
         }
         Ok(client.id.to_string())
     }
 
     fn delete(plan: &mut Plan<'_>, id: &str) -> Result<(), Error> {
         Ok(plan.run(DeleteClient { id: id.parse().map_err(|_| Error::not_found())? })?)
+    }
+}
+
+/// Returns the `secretKey` that a document gives, and plans the route of its requests to the tenant.
+fn take_given_key(
+    plan: &mut Plan<'_>,
+    settings: &records::ClientSettings,
+) -> Result<Option<Secret>, Error> {
+    let Some(key) = plan.given_secret.take() else { return Ok(None) };
+    if settings.sdk.is_none() {
+        return Err(RequestError::field(SECRET_KEY, "needs a client with sdk").into());
+    }
+    let needs_route = ApiKeys::of(plan.tenant).check_given(ApiKeyKind::Secret, &key);
+    if needs_route.map_err(|error| Error::from(error).rename_field("key", SECRET_KEY))? {
+        plan.unrouted_keys.push(key.hash());
+    }
+    Ok(Some(key))
+}
+
+fn explain_taken_key(error: RequestError) -> RequestError {
+    match error {
+        RequestError::Rejected(Rejection::KeyTaken, _) => {
+            RequestError::conflict(SECRET_KEY, "is not available; generate another one")
+        }
+        error => error,
     }
 }

@@ -21,7 +21,7 @@ use super::clients::client_of_path;
 use crate::protocol::provider;
 
 const USERS_READ: &Permission = &Permission::new("users:read");
-const READ_USERS: Access = Access::Permission(USERS_READ);
+pub(super) const READ_USERS: Access = Access::Permission(USERS_READ);
 const WRITE_USERS: Access = Access::Permission(&Permission::new("users:write"));
 
 pub(super) fn endpoints() -> Vec<Endpoint> {

@@ -5,11 +5,13 @@ mod client_access;
 mod client_delegation;
 mod client_forward_auth;
 mod client_options;
+mod client_sdk;
 mod client_types;
 mod clients;
 mod grants;
 mod resource_servers;
 mod trusted_issuers;
+mod user_applications;
 
 use janua_http::capability::Capability;
 use janua_http::endpoint::Access;
@@ -33,6 +35,7 @@ pub(crate) fn capability() -> Capability {
         trusted_issuers::endpoints(),
         claims::endpoints(),
         grants::endpoints(),
+        user_applications::endpoints(),
     ];
     Capability::new(endpoints.into_iter().flatten().collect())
         .with_tag(TAG)

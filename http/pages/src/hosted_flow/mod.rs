@@ -1,7 +1,8 @@
 //! Parameters of a hosted flow. Every page of the flow has them in its address: the tenant, the
 //! redirect target and the language.
 //!
-//! They are untrusted input. The tenant must exist, and its settings must list the redirect target.
+//! They are untrusted input. The tenant must exist, and the redirect target must be listed in its settings or
+//! be the callback of an application.
 
 use janua_actors::mail::PostLoginRedirect;
 use janua_actors::pkce;
@@ -12,6 +13,7 @@ use janua_base::pkce::Challenge;
 use janua_base::secret::Secret;
 use janua_http::error::{Detail, Error};
 use janua_http::types::fields;
+use janua_state::identity::applications::Application;
 use url::{Url, form_urlencoded};
 
 use super::PREFIX;
@@ -33,7 +35,7 @@ pub const MAX_PENDING_LENGTH: usize = 10 * 1024;
 pub struct HostedFlow {
     /// The tenant, if it is not the default one.
     pub tenant: Option<TenantId>,
-    /// Redirect target after the login: one of the tenant's `redirectUrls`.
+    /// Redirect target after the login: the callback of an application, or one of the tenant's `redirectUrls`.
     pub redirect: Option<ReturnUrl>,
     /// Application that the visitor can return to by a link. It waits for its response in another
     /// browser, so this browser receives no code for it.
@@ -85,7 +87,7 @@ impl HostedFlow {
     pub fn of(query: &str, settings: &Settings, public_url: &str) -> Result<Self, Error> {
         let listed = |name: &str| {
             let given = parameter(query, name);
-            given.map(|given| redirect::checked(settings, name, &given)).transpose()
+            given.map(|given| redirect::checked_for_page(settings, name, &given)).transpose()
         };
         let state = parameter(query, "state");
         if state.as_ref().is_some_and(|state| state.len() > MAX_STATE_LENGTH) {
@@ -187,17 +189,29 @@ impl HostedFlow {
         self.state.is_some() || self.challenge.is_some() || self.pending.is_some()
     }
 
-    /// Returns the root URL and the host of the application. The redirect target itself is useless
-    /// without a code.
+    /// Returns the home page and the name of the application; without a client, its root URL and its host. The redirect
+    /// target itself is useless without a code.
     pub fn application(&self) -> Option<(String, String)> {
-        let url = Url::parse(self.application.as_ref()?.as_str()).ok()?;
+        let target = self.application.as_ref()?;
+        if let Some(application) = target.application() {
+            return Some((application.home_url.clone(), application.name.clone()));
+        }
+        let url = Url::parse(target.as_str()).ok()?;
         Some((url.join("/").ok()?.into(), url.host_str()?.to_owned()))
     }
 
-    /// Returns the [name](receiver_of) of the application that receives the login.
+    /// Returns the application with an SDK that receives the login.
+    pub fn sdk_application(&self) -> Option<&Application> {
+        self.redirect.as_ref().filter(|_| self.return_to.is_none())?.application()
+    }
+
+    /// Returns the name of the application that receives the login, or else its [host](receiver_of).
     ///
     /// Invariant: `/ui/authorize` rejects a pending request whose receiver was changed. No other address checks it.
     pub fn receiver(&self) -> Option<String> {
+        if let Some(application) = self.sdk_application() {
+            return Some(application.name.clone());
+        }
         if self.return_to.is_none() {
             return Some(receiver_of(self.redirect.as_ref()?.as_str()));
         }

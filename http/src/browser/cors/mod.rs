@@ -10,6 +10,7 @@ use http::header::{
     ACCESS_CONTROL_REQUEST_HEADERS, ACCESS_CONTROL_REQUEST_METHOD, ALLOW, ORIGIN, VARY,
 };
 use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
+use janua_actors::settings::Settings;
 
 pub(crate) use self::tenant_rules::{add_replica_headers, apply, apply_from_replica};
 use crate::response::output::Response;
@@ -70,10 +71,13 @@ pub(crate) fn options(allow: &HeaderValue, preflight: Option<&HeaderMap>) -> Res
     response
 }
 
-/// Allows a page of `origin` to read the response if the tenant allows that origin. An entry
-/// matches exactly, or is `*` for any origin; `*` never allows credentials.
-pub(crate) fn allow_origin(response: &mut HeaderMap, origin: &HeaderValue, allowed: &[String]) {
-    let exact = allowed.iter().any(|known| known.as_bytes() == origin.as_bytes());
+/// Allows a page of `origin` to read the response if the tenant allows that origin. An entry of
+/// `allowedOrigins` matches exactly, or is `*` for any origin; `*` never allows credentials. The
+/// origin of an application counts as an entry.
+pub(crate) fn allow_origin(response: &mut HeaderMap, origin: &HeaderValue, settings: &Settings) {
+    let allowed = &settings.allowed_origins;
+    let exact = allowed.iter().any(|known| known.as_bytes() == origin.as_bytes())
+        || origin.to_str().is_ok_and(|origin| settings.applications.has_origin(origin));
     if !exact && !allowed.iter().any(|known| known == "*") {
         return;
     }
@@ -121,9 +125,10 @@ mod tests {
     use super::*;
 
     fn admitted(origin: &str, allowed: &[&str]) -> HeaderMap {
-        let allowed: Vec<String> = allowed.iter().map(|&origin| origin.into()).collect();
+        let allowed_origins = allowed.iter().map(|&origin| origin.into()).collect();
+        let settings = Settings { allowed_origins, ..Settings::default() };
         let mut headers = HeaderMap::new();
-        allow_origin(&mut headers, &HeaderValue::from_str(origin).unwrap(), &allowed);
+        allow_origin(&mut headers, &HeaderValue::from_str(origin).unwrap(), &settings);
         headers
     }
 

@@ -57,7 +57,7 @@ pub(crate) async fn apply(
     let is_preflight_request = is_preflight(&request.method, &request.headers);
     let rules = rules(app, request, context).await;
     match &rules {
-        Ok(Some(settings)) => allow_origin(headers, origin, &settings.allowed_origins),
+        Ok(Some(settings)) => allow_origin(headers, origin, settings),
         Err(_) if !is_preflight_request => {}
         Ok(None) | Err(_) => add_replica_headers(app, request, headers),
     }
@@ -98,7 +98,7 @@ pub(crate) fn add_replica_headers(app: &App, request: &RequestHead, headers: &mu
         && let Some(origin) = foreign_origin(app, request)
         && let Some(settings) = caller::replica_settings(app, &request.headers)
     {
-        allow_origin(headers, origin, &settings.allowed_origins);
+        allow_origin(headers, origin, &settings);
     }
 }
 

@@ -3,6 +3,7 @@
 
 mod current_user;
 mod export;
+mod login_blocker;
 mod passkey;
 mod second_factors;
 mod session;
@@ -11,6 +12,7 @@ mod user_status;
 
 pub use self::current_user::CurrentUser;
 pub use self::export::Exported;
+pub use self::login_blocker::LoginBlocker;
 pub use self::passkey::{Passkey, PasskeyList};
 pub use self::second_factors::SecondFactorStatus;
 pub use self::session::{OwnSessions, Session};

@@ -38,7 +38,8 @@ pub struct Session {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "sess_01jhmz4w7e8k2r5tq3v6y9b0cd")]
     browser_session_id: Option<String>,
-    /// The OAuth client that holds the session for offline access.
+    /// The `clientId` of the application with an SDK to which the session belongs, or of the OAuth
+    /// client that holds it for offline access.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "cli_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     client_id: Option<String>,
@@ -68,7 +69,8 @@ impl Session {
         current: Option<SessionId>,
     ) -> Result<Self, Error> {
         let browser_session_id = session.browser_session().map(|id| id.to_string());
-        let client_id = session.client_id().map(String::from);
+        let application = session.admitted_login().map(|it| it.application.client_id.as_str());
+        let client_id = session.client_id().or(application).map(String::from);
         let address = session.origin.ip_address;
         let runtime = call.app.runtime()?;
         Ok(Self {

@@ -1,4 +1,6 @@
-//! `janua client …`: the OAuth clients of a tenant.
+//! `janua client …`: the applications of a tenant.
+
+use std::fmt::Display;
 
 use clap::builder::ArgPredicate;
 use clap::{Args, Subcommand};
@@ -15,6 +17,12 @@ use crate::table::{self, Column, text};
 const DEVICE_GRANT: &str = "urn:ietf:params:oauth:grant-type:device_code";
 const EXCHANGE_GRANT: &str = "urn:ietf:params:oauth:grant-type:token-exchange";
 
+const CREATE_EXAMPLES: &str = "\
+Examples:
+  janua client create Shop --sdk https://shop.example.com
+  janua client create Grafana --redirect-uri https://grafana.example.com/login/generic_oauth
+  janua client create Wiki --forward-auth https://wiki.example.com";
+
 const UPDATE_EXAMPLES: &str = "\
 The --allow flags together replace the list of those who may use the client.
 
@@ -26,7 +34,9 @@ Examples:
 
 const COLUMNS: &[Column] = &[
     ("ID", |client| text(&client["id"])),
-    ("AUTH METHOD", |client| text(&client["authMethod"])),
+    ("AUTH METHOD", |client| {
+        if client["sdk"].is_object() { "sdk".into() } else { text(&client["authMethod"]) }
+    }),
     ("SOURCE", |client| text(&client["source"])),
     ("STATUS", |client| if client["enabled"] == true { "enabled" } else { "disabled" }.into()),
     ("NAME", |client| text(&client["name"])),
@@ -36,6 +46,7 @@ const COLUMNS: &[Column] = &[
 #[derive(Debug, Subcommand)]
 pub enum ClientCommand {
     /// Create a client and print its secret, which is shown only once
+    #[command(after_help = CREATE_EXAMPLES)]
     Create {
         #[command(flatten)]
         client: Box<NewClient>,
@@ -96,6 +107,14 @@ pub enum ClientCommand {
         #[command(flatten)]
         target: Target,
     },
+    /// Replace the secret of a client; the previous one works for 24 more hours
+    RotateSecret {
+        /// The client's id or clientId
+        #[arg(value_parser = client_id)]
+        id: String,
+        #[command(flatten)]
+        target: Target,
+    },
     /// Delete a client, and end all its tokens
     Delete {
         /// The client's id or clientId
@@ -115,6 +134,14 @@ pub struct NewClient {
     /// The client_id that the application sends [default: generated]
     #[arg(long, value_name = "ID")]
     client_id: Option<String>,
+    /// Connect the application at this origin through an SDK of Janua
+    #[arg(long, value_name = "ORIGIN", conflicts_with_all = ["auth_method", "grant_types"])]
+    #[serde(skip)]
+    sdk: Option<String>,
+    /// The path at which that application receives codes [default: /auth/callback]
+    #[arg(long, value_name = "PATH", requires = "sdk")]
+    #[serde(skip)]
+    callback_path: Option<String>,
     /// An address that receives codes; can be repeated
     #[arg(long = "redirect-uri", value_name = "URI")]
     redirect_uris: Vec<String>,
@@ -158,6 +185,18 @@ pub struct NewClient {
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     first_party: bool,
+}
+
+impl NewClient {
+    fn to_body(&self) -> Value {
+        let mut body = json!(self);
+        if let Some(origin) = &self.sdk {
+            let origin = origin.trim_end_matches('/');
+            body["sdk"] = json!({ "origin": origin, "callbackPath": self.callback_path });
+            body["grantTypes"] = json!([]);
+        }
+        body
+    }
 }
 
 /// The body of `PATCH /clients/{id}`.
@@ -210,16 +249,12 @@ impl ClientChanges {
 pub fn run(command: &ClientCommand) -> Result<(), Failure> {
     match command {
         ClientCommand::Create { client, target } => target.run(async |node| {
-            let discovery = format!("/tenants/{}/.well-known/openid-configuration", target.tenant);
-            let mut created =
-                node.data(node.request(Method::POST, "/clients").json(client)).await?;
-            // The secret must be printed, also if the issuer is not available.
-            let metadata = node.data(node.request(Method::GET, &discovery)).await;
-            created["issuer"] =
-                metadata.map_or(Value::Null, |mut metadata| metadata["issuer"].take());
-            if client.forward_auth.is_some() && created["issuer"].is_string() {
-                let (issuer, id) = (text(&created["issuer"]), text(&created["clientId"]));
-                created["forwardAuthUrl"] = format!("{issuer}/forward-auth/{id}").into();
+            let mut created = node.call(Method::POST, "/clients", Some(client.to_body())).await?;
+            if client.sdk.is_some() {
+                let sdk = &created["sdk"];
+                created["callback"] = (text(&sdk["origin"]) + text(&sdk["callbackPath"]).as_str()).into();
+            } else {
+                add_issuer(node, &target.tenant, &mut created).await;
             }
             let text = describe(&created);
             Ok((created, text))
@@ -251,6 +286,12 @@ pub fn run(command: &ClientCommand) -> Result<(), Failure> {
                 node.call(Method::POST, "/claims/preview", Some(body)).await.map(table::of_resource)
             })
         }
+        ClientCommand::RotateSecret { id, target } => target.run(async |node| {
+            let rotated = node.call(Method::POST, &format!("/clients/{id}/rotate-secret"), None).await?;
+            let note = "The previous one works for 24 more hours. Store the new one; it is shown only once:";
+            let text = format!("Replaced the secret. {note}\n\n{}\n", rows(&rotated));
+            Ok((rotated, text))
+        }),
         ClientCommand::Delete { id, target } => target.run(async |node| {
             node.call(Method::DELETE, &format!("/clients/{id}"), None).await?;
             Ok(table::of_deletion("client", id))
@@ -258,19 +299,36 @@ pub fn run(command: &ClientCommand) -> Result<(), Failure> {
     }
 }
 
+/// Adds the URLs of the OpenID provider to a new client. Its secret must be printed, also if they are not available.
+async fn add_issuer(node: &OperatorClient, tenant: impl Display, created: &mut Value) {
+    let discovery = format!("/tenants/{tenant}/.well-known/openid-configuration");
+    let metadata = node.data(node.request(Method::GET, &discovery)).await;
+    created["issuer"] = metadata.map_or(Value::Null, |mut metadata| metadata["issuer"].take());
+    if created["forwardAuth"].is_object() && created["issuer"].is_string() {
+        let (issuer, id) = (text(&created["issuer"]), text(&created["clientId"]));
+        created["forwardAuthUrl"] = format!("{issuer}/forward-auth/{id}").into();
+    }
+}
+
 fn describe(client: &Value) -> String {
-    let note =
-        if client["secret"].is_string() { " Store its secret; it is shown only once:" } else { "" };
+    let has_secret = client["secret"].is_string() || client["secretKey"].is_string();
+    let note = if has_secret { " Store its secret; it is shown only once:" } else { "" };
+    format!("Created a client.{note}\n\n{}\n", rows(client))
+}
+
+/// Lists the values that the configuration of an application needs.
+fn rows(client: &Value) -> String {
     let rows = [
         ("issuer", "issuer"),
         ("client id", "clientId"),
         ("client secret", "secret"),
+        ("secret key", "secretKey"),
+        ("callback", "callback"),
         ("proxy calls", "forwardAuthUrl"),
     ];
-    let rows = rows
-        .iter()
-        .filter_map(|(label, name)| Some(format!("  {label:<15}{}\n", client[name].as_str()?)));
-    format!("Created a client.{note}\n\n{}\n", rows.collect::<String>())
+    rows.iter()
+        .filter_map(|(label, name)| Some(format!("  {label:<15}{}\n", client[name].as_str()?)))
+        .collect()
 }
 
 /// Rejects a text that would change the path of a request.

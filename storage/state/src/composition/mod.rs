@@ -13,9 +13,9 @@ use crate::frame::{
     expiry, idempotency, job, limits, one_time_token, outbox, proof_of_work, subject_index,
 };
 use crate::identity::{
-    api_keys, audit, authorship, configuration, device_tokens, email_verification, groups,
-    linked_accounts, organizations, passwords, proofs, roles, sessions, single_sign_on, statistics,
-    tenants, users,
+    api_keys, applications, audit, authorship, configuration, device_tokens, email_verification,
+    groups, linked_accounts, organizations, passwords, proofs, roles, sessions, single_sign_on,
+    statistics, tenants, users,
 };
 use crate::space;
 
@@ -44,6 +44,7 @@ pub(crate) static CORE: &[&Capability] = &[
     &upstream::CAPABILITY,
     &linked_accounts::CAPABILITY,
     &sessions::CAPABILITY,
+    &applications::CAPABILITY,
     &device_tokens::CAPABILITY,
     &mfa::CAPABILITY,
     &phones::CAPABILITY,

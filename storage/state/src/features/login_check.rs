@@ -7,6 +7,8 @@ use janua_base::timestamp::Timestamp;
 
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::view::View;
+use crate::identity::applications::ApplicationBlocker;
+use crate::identity::hooks::application_rules;
 use crate::identity::login_policy::{LoginMethod, LoginPolicy};
 use crate::identity::organizations::access::Authentication;
 use crate::identity::sessions;
@@ -56,6 +58,17 @@ impl View<'_> {
             rejection,
         };
         Ok(rejections.into_iter().map(blocker).collect())
+    }
+
+    /// Lists the rules by which the client with this id or `clientId` refuses the user.
+    pub fn application_blockers(
+        &self,
+        id: UserId,
+        client_id: &str,
+    ) -> Result<Vec<ApplicationBlocker>, ApplyError> {
+        let (user, rules) =
+            self.get::<User>(id)?.zip(application_rules()).ok_or(Rejection::NotFound)?;
+        Ok(rules.blockers(self, client_id, &user)?.ok_or(Rejection::NotFound)?)
     }
 
     /// The enabled methods that the user has set up. Without any, one that needs only the email address.

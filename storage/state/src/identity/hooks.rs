@@ -13,6 +13,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::decision::{Decider, Occasion};
 use crate::frame::notice::Item;
 use crate::frame::view::View;
+use crate::identity::applications::ApplicationRules;
 use crate::identity::groups::Group;
 use crate::identity::organizations::{Member, Withdrawal};
 use crate::identity::reset::ResetCause;
@@ -70,6 +71,8 @@ pub struct Hooks {
     pub mapping_changed: Option<MappingChanged>,
     /// Runs in the entry that deletes an organization. The records of the organization follow in steps.
     pub erase_organization: Option<EraseOrganization>,
+    /// The access rules of the tenant's clients.
+    pub application_rules: Option<&'static dyn ApplicationRules>,
 }
 
 type EraseUser = fn(&mut ApplyContext<'_, '_>, &User) -> Result<(), ApplyError>;
@@ -120,12 +123,18 @@ impl Hooks {
         is_ldap_stale: None,
         mapping_changed: None,
         erase_organization: None,
+        application_rules: None,
     };
 }
 
 /// The declared hooks of one kind, in the order of registration.
 fn declared<H>(select: fn(&Hooks) -> Option<H>) -> impl Iterator<Item = H> {
     registry().capabilities().filter_map(move |capability| select(&capability.hooks))
+}
+
+/// The access rules of clients; `None` if the program lacks that extension.
+pub fn application_rules() -> Option<&'static dyn ApplicationRules> {
+    declared(|hooks| hooks.application_rules).next()
 }
 
 impl ApplyContext<'_, '_> {

@@ -2,6 +2,7 @@
 //! These modules use the frame, the quotas and each other.
 
 pub mod api_keys;
+pub mod applications;
 pub mod audit;
 mod authorization;
 pub mod authorship;

@@ -129,22 +129,16 @@ async fn import_users(api: &Api<'_>, password: &str) -> Result<Vec<String>, Stri
     Ok(ids)
 }
 
-/// Allows the callback of the SDKs at `ORIGIN`, and returns a key for their middleware.
+/// Creates the client of the application at `ORIGIN`, and returns its key.
 async fn add_application(api: &Api<'_>) -> Result<String, String> {
-    let tenant = api.call(Method::GET, "/tenant", Value::Null).await?;
-    let with = |list: &str, url: String| {
-        let present = tenant["settings"][list].as_array().into_iter().flatten().cloned();
-        Value::from_iter(present.filter(|known| *known != url).chain([url.as_str().into()]))
-    };
-    let settings = json!({
-        "redirectUrls": with("redirectUrls", format!("{ORIGIN}/auth/callback")),
-        "allowedOrigins": with("allowedOrigins", ORIGIN.into()),
+    let client = json!({
+        "name": "Sample application",
+        "clientId": "sample",
+        "sdk": { "origin": ORIGIN },
+        "access": { "impersonation": true },
     });
-    api.call(Method::PATCH, "/tenant", json!({ "settings": settings })).await?;
-    let key =
-        json!({ "name": "Sample application", "type": "secret", "scopes": ["access_keys:read"] });
-    let created = api.call(Method::POST, "/api-keys", key).await?;
-    Ok(created["key"].as_str().ok_or("the new key is missing")?.into())
+    let created = api.call(Method::POST, "/clients", client).await?;
+    Ok(created["secretKey"].as_str().ok_or("the new key is missing")?.into())
 }
 
 fn id_of(created: &Value) -> String {

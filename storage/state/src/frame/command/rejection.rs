@@ -213,6 +213,8 @@ pub enum Rejection {
     TenantMoving,
     /// The tenant is already on its way to another shard.
     MoveInProgress,
+    /// The application does not admit the login.
+    AccessDenied,
 }
 
 impl Rejection {

@@ -25,6 +25,7 @@ use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
 use crate::frame::permission::{Permission, Permissions};
 use crate::frame::record::{Bound, Record};
+use crate::identity::applications::ApplicationId;
 use crate::identity::audit::resources;
 use crate::identity::authorship::Ending;
 use crate::identity::sessions::Impersonation;
@@ -102,6 +103,8 @@ pub struct ApiKey {
     pub rate_limit: Option<Rate>,
     /// False for the initial keys of a tenant and for a replaced secret, which no document contains.
     pub is_configurable: bool,
+    /// The application whose secret this is.
+    pub application: Option<ApplicationId>,
 }
 
 impl Record for ApiKey {

@@ -15,6 +15,7 @@ use super::{EndReason, Session, end, start};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
+use crate::identity::applications::AdmittedLogin;
 use crate::identity::organizations::access::Authentication;
 use crate::identity::organizations::{Timeouts, access};
 use crate::identity::users::User;
@@ -36,7 +37,11 @@ pub enum Holder {
     /// A browser that has logged in on a hosted page. It has a cookie and no tokens.
     Browser(Box<Browser>),
     /// An application that has redeemed a code of a browser's session.
-    Application { browser: SessionId },
+    Application {
+        browser: SessionId,
+        /// `None` if the code went to one of `redirectUrls`.
+        login: Option<Box<AdmittedLogin>>,
+    },
     /// An OAuth client with offline access. The session outlives that of the browser in which the user has granted it.
     Offline {
         client_id: String,
@@ -205,7 +210,7 @@ impl NewCookie {
         };
         end::end(context, user, &former, reason)?;
         for mut application in applications {
-            if let Holder::Application { browser } = &mut application.holder {
+            if let Holder::Application { browser, .. } = &mut application.holder {
                 *browser = self.session;
                 application.save(context)?;
             }
@@ -297,7 +302,7 @@ impl Session {
     /// Id of the browser's session to which this one belongs.
     pub fn browser_session(&self) -> Option<SessionId> {
         match self.holder {
-            Holder::Application { browser } => Some(browser),
+            Holder::Application { browser, .. } => Some(browser),
             _ => None,
         }
     }

@@ -114,7 +114,7 @@ pub struct RevokeOthers {
     pub cookie: NewCookie,
 }
 
-/// Ends a session that has expired, before a response reports it.
+/// Ends a session that has expired or that its application denies, before a response reports it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Expire {
     /// User of the session.
@@ -217,7 +217,8 @@ impl Command for Expire {
             return Ok(());
         };
         if !Timeouts::of(&context.view(), self.user)?.has_ended(&session, context.now) {
-            return Err(Rejection::Stale.into());
+            let has_ended = session.end_if_denied(context)?;
+            return if has_ended { Ok(()) } else { Err(Rejection::Stale.into()) };
         }
         let key = record::key::<Session>(context.tenant, (self.user, self.session));
         session.remove(context, &key)
@@ -246,6 +247,7 @@ pub(super) fn end(
     }
     context.delete::<Session>((session.user, session.id));
     session.remove_from_provider(context);
+    session.remove_from_application(context);
     if session.is_impersonated() {
         context.delete::<Impersonation>(session.id);
     }

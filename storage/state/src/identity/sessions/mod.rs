@@ -48,6 +48,7 @@ use crate::frame::event_type::details::{
 };
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
+use crate::identity::applications::ApplicationRef;
 use crate::identity::hooks::Hooks;
 use crate::identity::organizations::access::SessionRequest;
 use crate::identity::organizations::{Timeouts, access};
@@ -268,6 +269,8 @@ pub struct Claims {
     pub session: SessionId,
     /// `act.sub`
     pub impersonator: Option<String>,
+    /// The source of `client_id` and of further custom claims.
+    pub application: Option<Box<ApplicationRef>>,
     /// `org`
     pub organization: Option<OrganizationId>,
     /// The sources of `roles` and `permissions`. A retried request receives those of its first attempt.
@@ -310,10 +313,11 @@ pub(crate) fn require_live(
         return Err(context.view().rejection_of_ended(id)?.into());
     };
     let is_replaced = cookie.is_some() && cookie != session.cookie();
-    if is_replaced || session.has_lost_source(&context.view())? {
+    let view = context.view();
+    if is_replaced || session.has_lost_source(&view)? || session.is_denied(&view, None)? {
         return Err(Rejection::SessionRevoked.into());
     }
-    if Timeouts::of(&context.view(), user)?.has_ended(&session, context.now) {
+    if Timeouts::of(&view, user)?.has_ended(&session, context.now) {
         return Err(Rejection::SessionExpired.into());
     }
     Ok(())
@@ -389,6 +393,7 @@ impl Claims {
             user: session.user,
             session: session.id,
             impersonator: session.impersonator.clone(),
+            application: session.admitted_login().map(|login| login.application.clone().into()),
             organization: member.map(|member| member.organization),
             grants: grants.unwrap_or_default(),
             methods: session.methods.clone(),

@@ -136,7 +136,7 @@ impl View<'_> {
 impl Session {
     /// Checks that the session may receive another refresh token. A suspended user has no session.
     pub fn require_renewable(&self, view: &View<'_>, now: Timestamp) -> Result<(), ApplyError> {
-        if self.has_lost_source(view)? {
+        if self.has_lost_source(view)? || self.is_denied(view, None)? {
             return Err(Rejection::SessionRevoked.into());
         }
         if Timeouts::of(view, self.user)?.has_ended(self, now) {
@@ -168,9 +168,9 @@ impl Session {
     }
 }
 
-/// Reads the session of a refresh token, and ends it if its time is over.
+/// Reads the session of a refresh token, and ends it if its time is over or its application denies it.
 ///
-/// Invariant: an expiry is committed before it is reported, so that a longer timeout does not revive the session.
+/// Invariant: an end is committed before it is reported, so that no longer timeout or wider rule revives the session.
 fn live_session(
     context: &mut ApplyContext<'_, '_>,
     token: &PresentedToken,
@@ -180,6 +180,9 @@ fn live_session(
     if Timeouts::of(&context.view(), session.user)?.has_ended(&session, context.now) {
         Expire { user: session.user, session: session.id }.apply(context)?;
         return Err(ApplyError::FailedAttempt(Rejection::SessionExpired));
+    }
+    if session.end_if_denied(context)? {
+        return Err(ApplyError::FailedAttempt(Rejection::SessionRevoked));
     }
     Ok(session)
 }

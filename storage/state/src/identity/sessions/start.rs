@@ -281,6 +281,7 @@ pub(super) fn admit(
 ) -> Result<(), StorageError> {
     end::make_room(context, user, session, max)?;
     session.add_to_provider(context)?;
+    session.add_to_application(context)?;
     user.sessions += 1;
     let created = PendingEvent::new(CREATED, session.user);
     context.record(created.with("sessionId", session.id.to_string().as_str()));

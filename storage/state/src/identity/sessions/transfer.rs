@@ -1,5 +1,7 @@
 //! Transfer of a browser's login to an application, by a one-time code. Tokens never travel in a URL.
 
+use std::ops::ControlFlow;
+
 use janua_base::ids::{ConnectionId, OrganizationId, SessionId, UserId};
 use janua_base::pkce::Challenge;
 use janua_base::secret::SecretHash;
@@ -11,15 +13,21 @@ use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::{CODE_TTL_MS, Grant, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
+use crate::identity::applications::{AccessStep, AdmittedLogin, ApplicationId};
+use crate::identity::hooks::application_rules;
 use crate::identity::users::User;
 
 /// Issues a code by which an application obtains a session that belongs to the current one.
+///
+/// It is rejected with `AccessDenied` unless the application admits the login.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Transfer {
     pub code: SecretHash,
     /// The challenge of the application (RFC 7636), if it has sent one.
     pub challenge: Option<Challenge>,
     pub organization: OrganizationChoice,
+    /// The application whose callback receives the code.
+    pub application: Option<ApplicationId>,
 }
 
 /// The organization of an application's session. It grants nothing: each token checks the membership and the rules.
@@ -46,9 +54,15 @@ pub struct SessionTransfer {
     auth_time: Timestamp,
     timed_out: Vec<OrganizationId>,
     organization: OrganizationChoice,
+    login: Option<Box<AdmittedLogin>>,
 }
 
 impl SessionTransfer {
+    /// The application to which the code belongs.
+    pub fn application(&self) -> Option<ApplicationId> {
+        self.login.as_ref().map(|login| login.application.id)
+    }
+
     pub(crate) fn new(session: Session) -> Self {
         let Session { id, user, methods, connection, authenticated, auth_time, timed_out, .. } =
             session;
@@ -61,6 +75,7 @@ impl SessionTransfer {
             auth_time,
             timed_out,
             organization: OrganizationChoice::Inherited,
+            login: None,
         }
     }
 }
@@ -89,12 +104,50 @@ impl Command for Transfer {
         let session = context.session()?;
         session.as_browser().ok_or(Rejection::InvalidToken)?;
         session.require_renewable(&context.view(), context.now)?;
-        let payload =
-            SessionTransfer { organization: self.organization, ..SessionTransfer::new(session) };
+        let login = self.application.map(|id| admit(context, id, &session)).transpose()?;
+        let payload = SessionTransfer {
+            organization: self.organization,
+            login,
+            ..SessionTransfer::new(session)
+        };
         let (code, challenge) = (self.code, self.challenge);
         OneTimeToken::issue_with_challenge(context, code, &payload, CODE_TTL_MS, challenge)?;
         Ok(())
     }
+}
+
+/// Applies the rule of an application to a browser's session. A denial leaves an event; an open step does not.
+fn admit(
+    context: &mut ApplyContext<'_, '_>,
+    application: ApplicationId,
+    session: &Session,
+) -> Result<Box<AdmittedLogin>, ApplyError> {
+    let (rules, address) = (application_rules().ok_or(Rejection::AccessDenied)?, context.address);
+    match rules.admit(&context.view(), application, session, address)? {
+        ControlFlow::Continue(login) => Ok(Box::new(login)),
+        ControlFlow::Break(AccessStep::Denied(_)) => {
+            rules.record_denial(context, application, session, address)?;
+            Err(ApplyError::FailedAttempt(Rejection::AccessDenied))
+        }
+        ControlFlow::Break(_) => Err(Rejection::AccessDenied.into()),
+    }
+}
+
+/// Rejects a new session if its application has stopped admitting the login since the code. The code is then used up.
+fn require_admission(
+    context: &mut ApplyContext<'_, '_>,
+    session: &Session,
+) -> Result<(), ApplyError> {
+    let Some(login) = session.admitted_login() else { return Ok(()) };
+    let (rules, view) = (application_rules().ok_or(Rejection::AccessDenied)?, context.view());
+    let (application, address) = (login.application.id, login.address);
+    if rules.admit(&view, application, session, address)?.is_continue()
+        && !session.is_denied(&view, None)?
+    {
+        return Ok(());
+    }
+    rules.record_denial(context, application, session, address)?;
+    Err(ApplyError::FailedAttempt(Rejection::AccessDenied))
 }
 
 impl SessionTransfer {
@@ -116,7 +169,7 @@ impl SessionTransfer {
         let now = context.now;
         let mut session = Session {
             id: new.session,
-            holder: Holder::Application { browser: parent.id },
+            holder: Holder::Application { browser: parent.id, login: self.login },
             created: now,
             expires: now.after_ms(new.ttl_ms).min(parent.expires),
             token: new.token,
@@ -134,6 +187,7 @@ impl SessionTransfer {
             is_personal: self.organization == OrganizationChoice::Personal,
             ..parent.clone()
         };
+        require_admission(context, &session)?;
         session.require_renewable(&context.view(), now)?;
         start::admit(context, &mut user, &session, new.max)?;
         let siblings = parent.applications(&context.view())?;

@@ -42,7 +42,12 @@ impl World {
         let code = SecretHash::of(&new.session.to_string());
         self.must(request(
             within(browser),
-            &Transfer { code, challenge: None, organization: Default::default() },
+            &Transfer {
+                code,
+                challenge: None,
+                organization: Default::default(),
+                application: None,
+            },
         ));
 
         match self.propose(RedeemCode { code, proof: Proof::None, new }) {
@@ -117,8 +122,12 @@ fn an_application_inherits_the_login_and_the_expiry_of_the_browser() {
 fn only_the_session_of_a_browser_issues_codes() {
     let mut world = World::with_browser();
     for number in [2, 4] {
-        let transfer =
-            Transfer { code: secret(1, 9), challenge: None, organization: Default::default() };
+        let transfer = Transfer {
+            code: secret(1, 9),
+            challenge: None,
+            organization: Default::default(),
+            application: None,
+        };
         assert_eq!(world.propose_as(within(number), transfer), Err(Rejection::InvalidToken));
     }
 }
@@ -129,7 +138,7 @@ fn a_code_of_an_application_sets_no_cookie() {
     let (code, mut new) = (secret(1, 9), new_login(9, temporary(9)));
     world.must(request(
         within(1),
-        &Transfer { code, challenge: None, organization: Default::default() },
+        &Transfer { code, challenge: None, organization: Default::default(), application: None },
     ));
     new.browser = browser_login(9, None);
     let redeemed = world.propose(RedeemCode { code, proof: Proof::None, new });
@@ -202,7 +211,7 @@ fn a_kept_code_gains_nothing_by_a_later_login() {
     let code = secret(1, 9);
     world.must(request(
         within(1),
-        &Transfer { code, challenge: None, organization: Default::default() },
+        &Transfer { code, challenge: None, organization: Default::default(), application: None },
     ));
     world.pass(Duration::from_secs(30));
     world.log_in_on_page(1, 5, (1, 1));
@@ -269,7 +278,8 @@ fn a_replaced_browser_session_leaves_nothing_to_a_copy_of_its_cookie() {
     for replace in replacements(1, Some(secret(0, 1))) {
         let mut world = World::with_browser();
         let (code, new) = (secret(1, 9), new_login(6, temporary(6)));
-        let transfer = Transfer { code, challenge: None, organization: Default::default() };
+        let transfer =
+            Transfer { code, challenge: None, organization: Default::default(), application: None };
         world.must(request(within(1), &transfer));
         world.pass(Duration::from_secs(1));
         world.must(replace);
@@ -306,8 +316,12 @@ fn a_held_request_obtains_no_cookie_after_a_further_login() {
 fn a_replaced_cookie_authorizes_no_command() {
     let mut world = World::with_browser();
     world.log_in_on_page(1, 5, (1, 1));
-    let transfer =
-        Transfer { code: secret(1, 9), challenge: None, organization: Default::default() };
+    let transfer = Transfer {
+        code: secret(1, 9),
+        challenge: None,
+        organization: Default::default(),
+        application: None,
+    };
     for held in [request(within(1), &transfer), request(within(1), &Revoke { session: session(4) })]
     {
         for (cookie, rejection) in [(1, Some(Rejection::SessionRevoked)), (5, None)] {

@@ -88,6 +88,7 @@ fn all(number: u8) -> Vec<Request> {
         code: secret(number, TRANSFER),
         challenge: None,
         organization: Default::default(),
+        application: None,
     };
     let offer = OfferLink { account: account(), code: secret(number, LINK_CODE) };
     vec![
