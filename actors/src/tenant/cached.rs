@@ -12,7 +12,7 @@ use super::TenantInner;
 use crate::error::RequestError;
 use crate::recovery::require_not_lost;
 use crate::runtime::LocalNode;
-use crate::settings::Settings;
+use crate::settings::{Applications, Settings};
 use crate::tokens::Keys;
 
 /// A tenant's record, settings and keys.
@@ -67,6 +67,7 @@ impl CachedTenant {
             },
             _ => Settings {
                 texts: shared.node.catalogues.of(shared.number, &view)?,
+                applications: Applications::read(&view)?,
                 ..shared.node.defaults.with(&tenant.settings)?
             },
         });
