@@ -129,7 +129,10 @@ async fn a_replaced_tenant_keeps_its_present_keys_and_status_with_or_without_a_s
         answer(node.server(Method::POST, "/webhooks").json(&webhook)).await.expect_ok(201);
         let revoked = run(&node, "key create --type secret --name old --scope users:read").await;
         let mut customer = Customer::of(&node.api).await;
+        let shop =
+            run(&node, "client create Shop --client-id shop --sdk https://shop.example").await;
         let backup = Backup::of_tenant(&node, "default").await;
+        let rotated = run(&node, "client rotate-secret shop").await;
         let late = node.register("late").await;
         let created = run(&node, "key create --type secret --name new --scope users:read").await;
         let path = format!("/api-keys/{}", revoked["id"].as_str().unwrap());
@@ -153,6 +156,9 @@ async fn a_replaced_tenant_keeps_its_present_keys_and_status_with_or_without_a_s
         node.api.login(&late.email, PASSWORD).await.expect_http(401);
         users_by(&node, &created["key"]).await.expect_ok(200);
         users_by(&node, &revoked["key"]).await.expect_http(401);
+        // The key of an application returns with its client.
+        users_by(&node, &shop["secretKey"]).await.expect_http(403);
+        users_by(&node, &rotated["secretKey"]).await.expect_http(401);
         expect_valid_audit_log(&node, "default").await;
         let next = node.register("next").await;
         wait::until("the webhook continues", async || {

@@ -120,12 +120,10 @@ pub struct HandOver {
 pub fn check_record(key: &[u8], value: &[u8]) -> Result<Restoration, StorageError> {
     let kind = record::type_of(key).filter(|_| key.len() <= MAX_KEY_BYTES);
     let (_, kind) = kind.ok_or_else(|| StorageError::Damaged("an invalid key".into()))?;
-    let record_type = registry().record(kind)?;
-    record_type.check(key, value)?;
-    Ok(record_type.restoration)
+    registry().record(kind)?.check(key, value)
 }
 
-/// The treatment of the record with this key.
+/// The usual treatment of the type with this key.
 pub fn restoration(key: &[u8]) -> Restoration {
     let known = record::type_of(key).and_then(|(_, kind)| registry().record(kind).ok());
     known.map_or(Restoration::Restored, |known| known.restoration)
@@ -141,8 +139,8 @@ pub fn credential_name(key: &[u8]) -> Option<&'static str> {
 }
 
 /// True for the records that a replaced tenant keeps: its API keys and its status.
-pub fn is_kept(key: &[u8]) -> bool {
-    matches!(restoration(key), Restoration::ApiKey | Restoration::Status)
+fn is_kept(key: &[u8], value: &[u8]) -> bool {
+    restoration(key).is_kept() && check_record(key, value).is_ok_and(Restoration::is_kept)
 }
 
 /// Reads the records that a replaced tenant keeps.
@@ -152,9 +150,11 @@ pub fn kept_records(
 ) -> Result<Vec<CopiedRecord>, StorageError> {
     let mut kept = Vec::new();
     let ranges = registry().records().map(|known| record::kind_range(tenant, known.kind));
-    for range in ranges.filter(|range| is_kept(range)) {
+    for range in ranges.filter(|range| restoration(range).is_kept()) {
         records.scan(&range, None, &mut |key, value| {
-            kept.push(CopiedRecord { key: key.to_vec(), value: value.to_vec() });
+            if is_kept(key, value) {
+                kept.push(CopiedRecord { key: key.to_vec(), value: value.to_vec() });
+            }
             ControlFlow::Continue(())
         })?;
     }
@@ -235,8 +235,8 @@ impl Command for ClearCopy {
             return Ok(true);
         }
         let mut keys = Vec::new();
-        context.records().scan(&record::all_of(copy.tenant), None, &mut |key, _| {
-            if copy.present != Present::InTarget || !is_kept(key) {
+        context.records().scan(&record::all_of(copy.tenant), None, &mut |key, value| {
+            if copy.present != Present::InTarget || !is_kept(key, value) {
                 keys.push(key.to_vec());
             }
             if keys.len() < ERASED_AT_ONCE {

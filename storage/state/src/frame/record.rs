@@ -75,6 +75,13 @@ pub enum Restoration {
     Status,
 }
 
+impl Restoration {
+    /// True if a replaced tenant keeps its present records.
+    pub fn is_kept(self) -> bool {
+        matches!(self, Self::ApiKey | Self::Status)
+    }
+}
+
 /// A type of record.
 pub trait Record: Serialize + DeserializeOwned {
     /// Number of the type in keys. A released number is never reused.
@@ -126,9 +133,10 @@ pub trait Record: Serialize + DeserializeOwned {
             .map(|organization| QuotaShare { organization, bytes: key.len() + value.len() }))
     }
 
-    /// Checks the encoded parts of a record from a file. A later failure to read them would stop the shard.
-    fn check(&self, _key: &[u8]) -> Result<(), StorageError> {
-        Ok(())
+    /// Checks the encoded parts of a record from a file, and returns its treatment. A later failure to read these parts
+    /// would stop the shard.
+    fn check(&self, _key: &[u8]) -> Result<Restoration, StorageError> {
+        Ok(Self::RESTORATION)
     }
 
     /// Time from which the record may be removed.

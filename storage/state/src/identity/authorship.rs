@@ -17,7 +17,7 @@ use crate::frame::capability::{Capability, RecordType, registry};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::record;
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{Bound, Record, Restoration};
 use crate::identity::api_keys::ApiKey;
 use crate::identity::organizations::{Invitation, authors};
 use crate::identity::sessions::Impersonation;
@@ -69,7 +69,7 @@ impl Record for Authorship {
     const BOUND: Bound = Bound::Expiry(&["api"]);
     type Key<'a> = (AdministratorId, &'a [u8]);
 
-    fn check(&self, _: &[u8]) -> Result<(), StorageError> {
+    fn check(&self, _: &[u8]) -> Result<Restoration, StorageError> {
         let kind = record::type_of(&record::in_tenant(TenantNumber::CLUSTER, &self.key))
             .map(|(_, kind)| kind);
         let is_valid = match self.ending {
@@ -78,7 +78,9 @@ impl Record for Authorship {
             Ending::Credential { kind, .. } => registry().credential(kind).is_ok(),
             Ending::Listed { .. } | Ending::Token => true,
         };
-        is_valid.then_some(()).ok_or_else(|| StorageError::Damaged("an invalid authorship".into()))
+        is_valid
+            .then_some(Self::RESTORATION)
+            .ok_or_else(|| StorageError::Damaged("an invalid authorship".into()))
     }
 
     fn expires(&self) -> Option<Timestamp> {

@@ -95,7 +95,7 @@ pub struct RecordType {
     /// True if its records belong to an organization, with which their keys begin.
     pub of_organization: bool,
     expires: fn(&[u8]) -> Result<Option<Timestamp>, StorageError>,
-    check: fn(&[u8], &[u8]) -> Result<(), StorageError>,
+    check: fn(&[u8], &[u8]) -> Result<Restoration, StorageError>,
     remove: RemoveRecord,
     #[cfg(any(test, debug_assertions))]
     pub(crate) format: golden::Format,
@@ -136,10 +136,10 @@ impl RecordType {
         (self.expires)(value)
     }
 
-    /// Checks that a record from a file can be read.
-    pub(crate) fn check(&self, key: &[u8], value: &[u8]) -> Result<(), StorageError> {
-        (self.check)(key, value)?;
-        self.define.map_or(Ok(()), |define| define(value, record::rest_of(key)).map(drop))
+    /// Checks that a record from a file can be read, and returns its treatment.
+    pub(crate) fn check(&self, key: &[u8], value: &[u8]) -> Result<Restoration, StorageError> {
+        self.define.map(|define| define(value, record::rest_of(key))).transpose()?;
+        (self.check)(key, value)
     }
 
     /// Removes an encoded record and what depends on it.
