@@ -160,6 +160,11 @@ async fn a_replaced_tenant_keeps_its_present_keys_and_status_with_or_without_a_s
         users_by(&node, &shop["secretKey"]).await.expect_http(403);
         users_by(&node, &rotated["secretKey"]).await.expect_http(401);
         expect_valid_audit_log(&node, "default").await;
+        let revoked =
+            answer(node.server(Method::GET, "/events?after=0&types=session.revoked")).await;
+        let events = revoked.expect_ok(200).data()["events"].clone();
+        let last = events.as_array().and_then(|events| events.last()).expect("an ended session");
+        assert_eq!(last["epoch"], 2, "a consumer skips no revocation");
         let next = node.register("next").await;
         wait::until("the webhook continues", async || {
             receiver
@@ -169,6 +174,22 @@ async fn a_replaced_tenant_keeps_its_present_keys_and_status_with_or_without_a_s
         })
         .await;
     }
+}
+
+#[tokio::test]
+async fn only_the_name_in_the_command_selects_the_tenant_that_a_file_replaces() {
+    let (other, node) = (start(4).await, start(4).await);
+    let misleading = json!({ "id": "victim", "slug": "acme", "name": "Acme" });
+    other.operator(Method::POST, "/admin/tenants", Some(misleading)).await.expect_ok(201);
+    let backup = Backup::of_tenant(&other, "acme").await;
+    run(&node, "tenant create victim").await;
+    let user = User::register(node.api.for_tenant("victim"), "ada").await;
+
+    let replace = || backup.restore_tenant(&node, "acme").and("--replace").run();
+    replace().await.expect_failure(1, "taken");
+    let id = run(&node, "tenant create acme").await["id"].take();
+    assert_eq!(replace().await.expect_success().json()["id"], id);
+    user.session.expect_active().await;
 }
 
 #[tokio::test]
@@ -182,7 +203,7 @@ async fn a_restore_with_unreadable_records_changes_nothing_and_keeps_no_name() {
     let [record, key, cluster] =
         [&record[..], &[7; 32], &[7; 16]].map(|bytes| STANDARD.encode(bytes));
     let begin = json!({
-        "id": "acme", "slug": "acme", "name": "Acme", "replace": false,
+        "target": "acme", "id": "acme", "slug": "acme", "name": "Acme", "replace": false,
         "record": record, "key": key, "cluster": cluster, "dataVersion": 1,
     });
     let ticket = post("", begin).await.expect_ok(200).text_of("ticket");

@@ -237,7 +237,7 @@ impl Extension for Shared {
     ) -> BoxFuture<'a, Result<Option<WaitingClient>, RequestError>> {
         Box::pin(async move {
             let provider = Provider::of(tenant)?;
-            let request = provider.decrypt_pending::<AuthorizationRequest>(pending).await?;
+            let request = provider.decrypt_pending::<AuthorizationRequest>(pending);
             let Some(AuthorizationRequest { client_id: id, .. }) = request else { return Ok(None) };
             let client = provider.read(|view| Client::find(view, &id)).await?;
             let name = client.filter(|it| !it.is_self_registered()).map(|it| it.settings.name);

@@ -58,8 +58,8 @@ impl<'a> ProofOfWork<'a> {
     }
 
     /// Issues a challenge, as JSON.
-    pub async fn challenge(self) -> Result<String, RequestError> {
-        let (key, clock) = (self.key().await?, &self.tenant.node().clock);
+    pub fn challenge(self) -> Result<String, RequestError> {
+        let (key, clock) = (self.key(), &self.tenant.node().clock);
         proof_of_work::challenge(&key, clock.now(), std::array::from_fn(|_| clock.random()))
             .ok_or_else(|| RequestError::unavailable("a challenge could not be signed"))
     }
@@ -81,7 +81,7 @@ impl<'a> ProofOfWork<'a> {
             Err(RequestError::Rejected(Rejection::ChallengeRequired(_), _)) => {}
             result => return result,
         }
-        Err(Rejection::ChallengeRequired(Some(self.challenge().await?)).into())
+        Err(Rejection::ChallengeRequired(Some(self.challenge()?)).into())
     }
 
     async fn verify(self, context: &Context) -> Result<Option<SolvedChallenge>, RequestError> {
@@ -93,7 +93,7 @@ impl<'a> ProofOfWork<'a> {
         let is_required =
             mode == BotProtection::Always || self.tenant.0.protected_requests.lock().count(now);
         let verified = match &context.proof_of_work {
-            Some(payload) => proof_of_work::verify(&self.key().await?, payload),
+            Some(payload) => proof_of_work::verify(&self.key(), payload),
             None if is_required => None,
             None => return Ok(None),
         };
@@ -103,8 +103,8 @@ impl<'a> ProofOfWork<'a> {
         Ok(Some(solved))
     }
 
-    async fn key(self) -> Result<Key, RequestError> {
-        Ok(self.tenant.encryption_key().await?.derive(&format!("proof of work {:?}", self.action)))
+    fn key(self) -> Key {
+        self.tenant.transient_key(&format!("proof of work {:?}", self.action))
     }
 }
 

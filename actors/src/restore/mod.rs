@@ -22,7 +22,9 @@ use janua_state::frame::command::{Command, Rejection};
 use janua_state::frame::record::{self, Record, Restoration};
 use janua_state::frame::residence::ResidenceState;
 use janua_state::identity::api_keys::ApiKeyKind;
+use janua_state::identity::audit::Epoch;
 use janua_state::identity::tenants::Tenant;
+use janua_state::space::TenantStorage;
 use zeroize::Zeroizing;
 
 pub use self::plan::RestoreRequest;
@@ -80,7 +82,7 @@ impl Restore {
                 }
                 Restoration::Status => !self.plan.copy.present.has_records(),
                 Restoration::Restored | Restoration::Credential(_) => {
-                    record::type_of(&key).is_some_and(|(_, kind)| kind != Tenant::KIND)
+                    !self.plan.absorb(&key, &value)?
                 }
             };
             if is_accepted {
@@ -95,6 +97,12 @@ impl Restore {
             let key = record::key::<Tenant>(self.plan.copy.tenant, ());
             accepted.push(CopiedRecord { key, value: self.plan.tenant.encode()? });
         }
+        let sizes = accepted.iter().map(|one| TenantStorage::size_of(&one.key, &one.value));
+        self.plan.storage.used += sizes.sum::<u64>();
+        let key = record::key::<TenantStorage>(self.plan.copy.tenant, ());
+        accepted.push(CopiedRecord { key, value: self.plan.storage.encode()? });
+        let key = record::key::<Epoch>(self.plan.copy.tenant, ());
+        accepted.push(CopiedRecord { key, value: self.plan.epoch.encode()? });
         self.send(accepted).await.map(|()| true)
     }
 
@@ -167,8 +175,6 @@ impl Restore {
             step: self.plan.steps + 1,
             signing_key,
             api_keys: new_keys.map(|(secret, kind)| api_key_record(&node, &secret, kind)).collect(),
-            replaced_epoch: self.plan.replaced_epoch,
-            quota: self.plan.quota,
             is_paused: self.plan.is_copy,
         };
         self.propose(shard, &finish).await?;

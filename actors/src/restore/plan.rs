@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use janua_base::encryption::Key;
+use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantId, TenantNumber};
 use janua_state::cluster::moves::Advance;
 use janua_state::cluster::restores::{BeginRestore, Present, RestoredCopy};
@@ -10,6 +11,7 @@ use janua_state::cluster::tenant_registry::{
     AssignNumber, Location, Reserve, SlugOwner, TenantRegistryEntry,
 };
 use janua_state::frame::command::Rejection;
+use janua_state::frame::record::{self, Record};
 use janua_state::frame::residence::{Residence, ResidenceState};
 use janua_state::frame::view::View;
 use janua_state::identity::audit::Epoch;
@@ -31,10 +33,12 @@ pub struct RestoreRequest {
     /// Id of the cluster that wrote the backup, and the version of its records.
     pub cluster: [u8; 16],
     pub data_version: u32,
+    /// The id or slug that the operator has given. Only this name selects a present tenant, never one from the backup.
+    pub target: TenantId,
     pub id: TenantId,
     pub slug: String,
     pub name: String,
-    /// True if it may replace a tenant with this id or slug, whose names it then keeps.
+    /// True if it may replace the target, whose names it then keeps.
     pub replace: bool,
 }
 
@@ -47,15 +51,36 @@ pub(super) struct Plan {
     pub shard: ShardId,
     /// The steps that the copy has received; 0 until it is cleared.
     pub steps: u64,
-    pub replaced_epoch: u32,
-    /// The storage quota, if that of the backup does not apply.
-    pub quota: Option<Option<u64>>,
+    /// An epoch of the audit log behind those of the backup and of the replaced tenant.
+    pub epoch: Epoch,
+    /// The size of the records so far, and the quota.
+    pub storage: TenantStorage,
+    /// True if the quota of the backup applies instead.
+    pub takes_quota: bool,
     /// True if the tenant has another id, or is in another cluster.
     pub is_copy: bool,
     /// True if the credentials of the backup stay valid.
     pub keeps_credentials: bool,
     /// Random bytes of a new publishable key and a new secret key.
     pub new_keys: [[u8; 32]; 2],
+}
+
+impl Plan {
+    /// Takes a record that the restore writes itself into account. Returns false for any other record.
+    pub fn absorb(&mut self, key: &[u8], value: &[u8]) -> Result<bool, StorageError> {
+        match record::type_of(key).map(|(_, kind)| kind) {
+            Some(TenantStorage::KIND) if self.takes_quota => {
+                self.storage.quota = record::decode::<TenantStorage>(value)?.quota;
+            }
+            Some(Epoch::KIND) => {
+                let next = record::decode::<Epoch>(value)?.number.saturating_add(1);
+                self.epoch.number = self.epoch.number.max(next);
+            }
+            Some(Tenant::KIND | TenantStorage::KIND) => {}
+            _ => return Ok(false),
+        }
+        Ok(true)
+    }
 }
 
 impl Restore {
@@ -78,7 +103,7 @@ impl Restore {
         if node.defaults.with(&source.settings).is_err() {
             return Err(RequestError::field("record", "has settings that this cluster rejects"));
         }
-        let registered = find(node, &id, &slug).await?;
+        let registered = find(node, &request.target).await?;
         let (id, slug) =
             registered.as_ref().map_or((id, slug), |entry| (entry.id.clone(), entry.slug.clone()));
         let is_copy = request.cluster != cluster || id != source.id;
@@ -119,14 +144,16 @@ impl Restore {
             name,
             ..source
         };
-        let default_quota = node.default_storage_quota.filter(|_| request.cluster != cluster);
+        let epoch = replaced.as_ref().map_or(Epoch::default().number, |replaced| replaced.epoch);
+        let quota = replaced.as_ref().map_or(node.default_storage_quota, |replaced| replaced.quota);
         let plan = Plan {
             tenant,
             copy,
             shard,
             steps: 0,
-            replaced_epoch: replaced.as_ref().map_or(0, |replaced| replaced.epoch),
-            quota: replaced.map(|replaced| replaced.quota).or(default_quota.map(Some)),
+            epoch: Epoch { number: epoch.saturating_add(1), opened: node.clock.now() },
+            storage: TenantStorage { used: 0, quota },
+            takes_quota: !is_copy && replaced.is_none(),
             is_copy,
             keeps_credentials: !is_copy && number == source.number,
             new_keys: [node.clock.random(), node.clock.random()],
@@ -163,13 +190,12 @@ impl Replaced {
 /// Finds the tenant with this id, or else with this slug.
 async fn find(
     node: &LocalNode,
-    id: &TenantId,
-    slug: &str,
+    name: &TenantId,
 ) -> Result<Option<TenantRegistryEntry>, RequestError> {
-    if let Some(entry) = node.get_anywhere(TenantNumber::CLUSTER, id.as_str()).await? {
+    if let Some(entry) = node.get_anywhere(TenantNumber::CLUSTER, name.as_str()).await? {
         return Ok(Some(entry));
     }
-    let owner = node.get_anywhere::<SlugOwner>(TenantNumber::CLUSTER, slug).await?;
+    let owner = node.get_anywhere::<SlugOwner>(TenantNumber::CLUSTER, name.as_str()).await?;
     let Some(SlugOwner(number)) = owner else { return Ok(None) };
     let records = node.shards.of(TenantNumber::CLUSTER).read().await?;
     let entries = View::new(&records, TenantNumber::CLUSTER).list::<TenantRegistryEntry>(())?;

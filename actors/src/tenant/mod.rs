@@ -105,6 +105,11 @@ impl TenantRef {
         Ok(self.cached().await?.key.clone())
     }
 
+    /// A key for values that last minutes. Neither a backup of the tenant nor a copy has it.
+    pub fn transient_key(&self, purpose: &str) -> Key {
+        self.node().cluster_key.derive(&format!("{purpose} of tenant {}", self.number()))
+    }
+
     /// Public id of the tenant.
     pub fn id(&self) -> &TenantId {
         &self.0.id

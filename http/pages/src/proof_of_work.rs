@@ -45,7 +45,7 @@ async fn issue(call: Call, Form(form): Form<ProofForm>) -> Result<Data<String>, 
         magic_link::SEND => ProtectedAction::MagicLink,
         _ => ProtectedAction::Registration,
     };
-    Ok(Data(ProofOfWork::of(&page.owner, action).challenge().await?))
+    Ok(Data(ProofOfWork::of(&page.owner, action).challenge()?))
 }
 
 /// Adds the field `proof` of a form to the context of its request.

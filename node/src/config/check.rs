@@ -9,6 +9,7 @@ use janua_base::ids::TenantId;
 use janua_http::server::tls_expiry;
 use janua_http::settings::TlsFiles;
 use janua_services::clock::{Clock, SystemClock};
+use janua_services::hashing::Cost;
 use janua_services::outbound::Proxy;
 use janua_services::smtp::{Relay, is_sender};
 use janua_services::upstream::is_built_in;
@@ -157,6 +158,11 @@ fn tokens_and_passwords(config: &Config, layers: &mut Layers) {
         enough,
         "passwords.memory_kib",
         "must be at least 8 times passwords.parallelism",
+    );
+    layers.require(
+        Cost::is_within_limits(passwords.memory_kib.0 as u32, passwords.iterations.0 as u32),
+        "passwords.iterations",
+        "times passwords.memory_kib must be at most 4194304",
     );
 }
 

@@ -183,7 +183,7 @@ sections! {
     }
     /// Parameters of Argon2id, and the breach check.
     passwords: Passwords {
-        memory_kib: Number<8, 4_194_304>,
+        memory_kib: Number<8, 1_048_576>,
         iterations: Number<1, 64>,
         parallelism: Number<1, 16>,
         breach_url: WebUrl,

@@ -91,7 +91,8 @@ fn read_from_cluster(
         let found = copies_in(&records, selection.name)?;
         copies.extend(found.into_iter().map(|(rank, tenant)| (rank, tenant, records.clone())));
     }
-    let missing = || RestoreError::OutOfReach(format!("it has no tenant {}", selection.name));
+    let when = if *selection.restore_point == RestorePoint::End { "" } else { " at that time" };
+    let missing = || RestoreError::OutOfReach(format!("it has no tenant {}{when}", selection.name));
     let (_, tenant, records) =
         copies.into_iter().max_by_key(|(rank, ..)| *rank).ok_or_else(missing)?;
     let mut visited = Ok(());

@@ -34,12 +34,12 @@ pub trait Pending: Serialize + DeserializeOwned {
 impl Provider {
     /// Encrypts a request, as `<receiver>.<ciphertext>`. The login pages show `receiver` unless it is empty. A request
     /// with a changed receiver cannot be decrypted.
-    pub async fn encrypt_pending<P: Pending>(
+    pub fn encrypt_pending<P: Pending>(
         &self,
         request: &P,
         receiver: &str,
     ) -> Result<String, RequestError> {
-        let key = self.pending_key().await?;
+        let key = self.pending_key();
         let bytes = codec::encode(&(self.now().after(TTL), request))?;
         let bytes = read_all(DeflateEncoder::new(bytes.as_slice(), Compression::default()))
             .ok_or_else(|| RequestError::unavailable("a pending request cannot be compressed"))?;
@@ -52,13 +52,13 @@ impl Provider {
     }
 
     /// Decrypts a request; `None` if it has expired or this tenant has not issued it.
-    pub async fn decrypt_pending<P: Pending>(&self, text: &str) -> Result<Option<P>, RequestError> {
-        let found = decrypt(&self.pending_key().await?, text);
-        Ok(found.filter(|(expires, _)| *expires > self.now()).map(|(_, request)| request))
+    pub fn decrypt_pending<P: Pending>(&self, text: &str) -> Option<P> {
+        let found = decrypt(&self.pending_key(), text);
+        found.filter(|(expires, _)| *expires > self.now()).map(|(_, request)| request)
     }
 
-    async fn pending_key(&self) -> Result<Key, RequestError> {
-        Ok(self.tenant.encryption_key().await?.derive("openid pending request"))
+    fn pending_key(&self) -> Key {
+        self.tenant.transient_key("openid pending request")
     }
 }
 

@@ -7,7 +7,7 @@ use aws_lc_rs::pbkdf2::PBKDF2_HMAC_SHA512;
 
 use super::legacy::LegacyHash;
 use super::stored::{ParsedHash, cost_of};
-use super::{HashingError, Memory, Plaintext};
+use super::{Cost, HashingError, Memory, Plaintext};
 
 /// Maximum duration of one verification, for all spellings of the password together.
 pub(super) const MAX_DURATION: Duration = Duration::from_secs(1);
@@ -27,6 +27,13 @@ mod nanos {
     pub const PBKDF2_ITERATION: u64 = 500;
     pub const PBKDF2_SHA512_ITERATION: u64 = 1000;
     pub const DIGESTED_BYTE: u64 = 4;
+}
+
+impl Cost {
+    /// True if a node computes Argon2 with these parameters: at most 1 GiB, and 4 GiB in all passes.
+    pub fn is_within_limits(memory_kib: u32, iterations: u32) -> bool {
+        memory_kib <= 1 << 20 && u64::from(memory_kib) * u64::from(iterations) <= 4 << 20
+    }
 }
 
 impl ParsedHash {
@@ -51,8 +58,12 @@ impl ParsedHash {
     ) -> Result<bool, HashingError> {
         let mut spellings = password.spellings();
         let mut remaining = MAX_DURATION;
-        if matches!(self, Self::Argon2 { .. }) {
-            // It may be a native hash with earlier parameters. Those have no limit, and hash the normalized text.
+        if let Self::Argon2 { params, .. } = self {
+            // A restored file can contain any parameters.
+            if !Cost::is_within_limits(params.m_cost(), params.t_cost()) {
+                return Ok(false);
+            }
+            // It may be a native hash with earlier parameters, which hashes the normalized text.
             remaining = remaining.max(self.duration(0));
             spellings.sort_by_key(|spelling| **spelling != password.expose());
         }

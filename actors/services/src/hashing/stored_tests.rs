@@ -56,6 +56,15 @@ fn shown(password: &str, text: &str) -> PasswordCheck {
 }
 
 #[test]
+fn a_restored_hash_beyond_the_limits_is_not_computed() {
+    for cost in ["m=4294967295,t=1", "m=32,t=4294967295"] {
+        let text =
+            format!("$argon2id$v=19${cost},p=1$AAECAwQFBgcICQoLDA0ODw$AAECAwQFBgcICQoLDA0ODw");
+        assert_eq!(shown(RIGHT, &text), PasswordCheck::default());
+    }
+}
+
+#[test]
 fn every_foreign_hash_is_verified_and_rehashed() {
     for text in FOREIGN.into_iter().chain([SHA1]) {
         assert_eq!(check(text), Ok(()), "{text}");

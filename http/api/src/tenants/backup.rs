@@ -61,6 +61,7 @@ async fn begin(
         key: Key::new(decode("key", &body.key, |bytes| bytes.try_into().ok())?),
         cluster: decode("cluster", &body.cluster, |bytes| bytes.try_into().ok())?,
         data_version: body.data_version,
+        target: body.target.value()?,
         id: body.id.value()?,
         slug: body.slug.value()?,
         name: body.name.value()?,
@@ -123,6 +124,9 @@ pub struct TenantBackupRequest {
 #[derive(Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct BeginRestoreRequest {
+    /// Id or slug of the tenant that the restore replaces, if one exists.
+    #[garde(dive)]
+    target: fields::TenantId,
     /// Id of the restored tenant.
     #[garde(dive)]
     id: fields::TenantId,
@@ -132,7 +136,7 @@ pub struct BeginRestoreRequest {
     /// Name of the restored tenant.
     #[garde(dive)]
     name: RequiredName,
-    /// Replaces a tenant with this id or slug. It keeps its id, slug, API keys, status and quota.
+    /// Replaces the target. It keeps its id, slug, API keys, status and quota.
     #[garde(skip)]
     replace: bool,
     /// The tenant's own record in the backup, in Base64.

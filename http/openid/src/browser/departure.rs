@@ -140,7 +140,7 @@ impl Departure {
         if is_allowed {
             return self.redirect(&page, arrival);
         }
-        page.frame.flow.pending = Some(provider.encrypt_pending(&self, "").await?);
+        page.frame.flow.pending = Some(provider.encrypt_pending(&self, "")?);
         if arrival == Arrival::ForeignForm {
             return page.go_to(PATH).map(Raw);
         }
@@ -199,7 +199,7 @@ async fn decide(call: Call, Form(form): Form<DecisionForm>) -> Result<Raw, Error
 
 async fn resume(call: &Call, page: Page, arrival: Arrival) -> Result<Raw, Error> {
     let text = page.frame.flow.pending.as_deref().unwrap_or_default();
-    match protocol::provider(call)?.decrypt_pending::<Departure>(text).await? {
+    match protocol::provider(call)?.decrypt_pending::<Departure>(text) {
         Some(departure) => departure.send(page, call.session().ok(), arrival).await,
         None => views::expired(&page),
     }

@@ -87,7 +87,7 @@ async fn resume(
 ) -> Result<Raw, Error> {
     let provider = protocol::provider(call)?;
     let pending = page.frame.flow.pending.as_deref().unwrap_or_default();
-    let Some(request) = provider.decrypt_pending::<AuthorizationRequest>(pending).await? else {
+    let Some(request) = provider.decrypt_pending::<AuthorizationRequest>(pending) else {
         return views::expired(&page);
     };
     page.frame.path = None;
@@ -307,8 +307,7 @@ impl Interaction<'_> {
     async fn keep_pending(&mut self, has_shown_page: bool) -> Result<(), OAuthError> {
         let request = AuthorizationRequest { has_shown_page, ..self.request.clone() };
         let receiver = request.callback().map(|callback| receiver_of(&callback.redirect_uri));
-        let pending =
-            self.provider.encrypt_pending(&request, &receiver.unwrap_or_default()).await?;
+        let pending = self.provider.encrypt_pending(&request, &receiver.unwrap_or_default())?;
         if pending.len() > MAX_PENDING_LENGTH {
             return Err(invalid("The request is too large; shorten state or scope"));
         }

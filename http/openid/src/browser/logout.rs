@@ -117,7 +117,7 @@ async fn start(call: &Call, sent: &str, is_form: bool) -> Result<Raw, Error> {
         Ok(request) => request,
         Err(error) => return views::problem(&page, Subject::default(), error),
     };
-    page.frame.flow.pending = Some(provider.encrypt_pending(&request, "").await?);
+    page.frame.flow.pending = Some(provider.encrypt_pending(&request, "")?);
     let caller = page.session(call).await?;
     // Browsers omit the cookies from the form of another site, but send them after a redirect.
     if is_form && caller.is_none() {
@@ -209,7 +209,7 @@ async fn decide(call: Call, Form(form): Form<DecisionForm>) -> Result<Raw, Error
 async fn pending(call: &Call, page: &Page) -> Result<Option<LogoutRequest>, Error> {
     limit_without_session(call)?;
     let text = page.frame.flow.pending.as_deref().unwrap_or_default();
-    Ok(protocol::provider(call)?.decrypt_pending(text).await?)
+    Ok(protocol::provider(call)?.decrypt_pending(text))
 }
 
 /// Ends the session of the hint at once. Any other session ends only after a question, because any site can link here.

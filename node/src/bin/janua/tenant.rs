@@ -26,7 +26,9 @@ const PROGRESS: Duration = Duration::from_secs(2);
 const COLUMNS: &[Column] = &[
     ("SLUG", |tenant| text(&tenant["slug"])),
     ("ID", |tenant| text(&tenant["id"])),
-    ("STATUS", |tenant| text(&tenant["status"])),
+    ("STATUS", |tenant| {
+        text(&tenant["status"]) + if tenant["paused"] == true { ", paused" } else { "" }
+    }),
     ("USERS", |tenant| text(&tenant["users"])),
     ("BYTES", |tenant| text(&tenant["storageUsed"])),
     ("QUOTA", |tenant| text(&tenant["storageQuota"])),

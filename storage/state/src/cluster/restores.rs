@@ -17,13 +17,12 @@ use crate::frame::capability::{Capability, CommandType, RecordType, registry};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::expiry::PartialErasure;
-use crate::frame::record::{self, Record, Restoration};
+use crate::frame::record::{self, Bound, Record, Restoration};
 use crate::frame::residence::{Residence, ResidenceState};
 use crate::frame::view::View;
 use crate::identity::api_keys::{ApiKey, CurrentSecret, Usage};
 use crate::identity::sessions;
 use crate::identity::tenants::{Cause, LostTenant, Pause, SigningKey, Suspension, Tenant};
-use crate::space;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -99,10 +98,6 @@ pub struct FinishRestore {
     pub signing_key: SigningKey,
     /// New API keys, for a tenant whose own ones have ended.
     pub api_keys: Vec<ApiKey>,
-    /// Epoch of the audit log of the replaced tenant; 0 without one.
-    pub replaced_epoch: u32,
-    /// The storage quota, if that of the file does not apply.
-    pub quota: Option<Option<u64>>,
     pub is_paused: bool,
 }
 
@@ -118,9 +113,14 @@ pub struct HandOver {
 
 /// Checks that a record of a file can be read, and returns its treatment.
 pub fn check_record(key: &[u8], value: &[u8]) -> Result<Restoration, StorageError> {
-    let kind = record::type_of(key).filter(|_| key.len() <= MAX_KEY_BYTES);
-    let (_, kind) = kind.ok_or_else(|| StorageError::Damaged("an invalid key".into()))?;
-    registry().record(kind)?.check(key, value)
+    let invalid = || StorageError::Damaged("an invalid key".into());
+    let (tenant, kind) = record::type_of(key).ok_or_else(invalid)?;
+    let known = registry().record(kind)?;
+    let max = if known.bound == Bound::Single { 0 } else { MAX_KEY_BYTES };
+    match key.strip_prefix(record::kind_range(tenant, kind).as_slice()) {
+        Some(rest) if rest.len() <= max => known.check(key, value),
+        _ => Err(invalid()),
+    }
 }
 
 /// The usual treatment of the type with this key.
@@ -309,11 +309,8 @@ impl Command for FinishRestore {
         context.delete::<PartialErasure>(tenant);
         context.delete::<LostTenant>(tenant);
         context.tenant = tenant;
-        Tenant::begin_epoch(context, &self.signing_key, Cause::Restored, self.replaced_epoch)?;
+        Tenant::announce_epoch(context, &self.signing_key, Cause::Restored)?;
         self.api_keys.iter().try_for_each(|key| key.create(context))?;
-        if let Some(quota) = self.quota {
-            space::set_quota(context, quota)?;
-        }
         if context.contains::<Suspension>(())? {
             context.put((), &Suspension::default())?;
         }

@@ -13,10 +13,10 @@ use serde::{Deserialize, Serialize};
 pub(crate) use self::usage::Usage;
 use crate::frame::administrator::Role;
 use crate::frame::authorization::Principal;
-use crate::frame::capability::{Capability, RecordType};
+use crate::frame::capability::{Capability, RecordType, registry};
 use crate::frame::command::{Class, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{self, Bound, Record};
 
 /// Registration of the quotas.
 pub const CAPABILITY: Capability = Capability {
@@ -46,6 +46,13 @@ impl Record for TenantStorage {
 }
 
 impl TenantStorage {
+    /// The bytes that a record adds to the use.
+    pub fn size_of(key: &[u8], value: &[u8]) -> u64 {
+        let known = record::type_of(key).and_then(|(_, kind)| registry().record(kind).ok());
+        let is_lasting = known.is_some_and(|known| known.bound.is_lasting());
+        if is_lasting { (key.len() + value.len()) as u64 } else { 0 }
+    }
+
     /// The state of the quota.
     pub fn state(self) -> SpaceState {
         match self.quota {

@@ -3,9 +3,10 @@
 //! Invariant: the whole backup is verified before the cluster receives anything, and its recovery key stays here.
 
 use std::collections::BTreeMap;
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, BufWriter, Seek, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::process;
 use std::time::Duration;
 
 use base64::Engine;
@@ -24,12 +25,15 @@ use janua_storage::restore::RestorePoint;
 use janua_storage::restore::tenant::{Selection, read_tenant};
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
+use tokio::runtime::Handle;
+use tokio::signal::unix::SignalKind;
 use tokio::time::{Instant, sleep};
 
 use crate::backup::KeySource;
 use crate::failure::{Failure, failed};
 use crate::output::print_error;
 use crate::remote::{OperatorClient, tenant_name};
+use crate::shutdown::Signals;
 use crate::table::text;
 
 const PATH: &str = "/admin/tenant-restores";
@@ -58,7 +62,7 @@ pub struct RestoreTenant {
     /// A backup of this tenant, or of its cluster
     file: PathBuf,
     /// Restore a copy with this id and slug, beside the original
-    #[arg(long = "as", value_name = "SLUG", value_parser = tenant_name)]
+    #[arg(long = "as", value_name = "SLUG", value_parser = new_slug)]
     copy: Option<TenantId>,
     /// Restore the state at this time (RFC 3339); it needs a backup of the cluster
     #[arg(long, value_name = "TIME")]
@@ -120,8 +124,12 @@ impl Spool {
 impl RestoreTenant {
     /// Restores the tenant, and returns the report as JSON and as text.
     pub async fn run(&self, node: &OperatorClient) -> Result<(Value, String), Failure> {
-        let (head, tenant, mut spool) = self.read()?;
-        print_error(&format!("restoring {} from the backup of {}", self.tenant, head.begun));
+        let scratch = tempfile::tempdir().map_err(temporary)?;
+        remove_on_interruption(scratch.path().into())?;
+        let (head, tenant, mut spool) = self.read(scratch.path())?;
+        drop(scratch);
+        let time = self.at.map(|at| format!(", with its changes up to {at}")).unwrap_or_default();
+        print_error(&format!("restoring {} from the backup of {}{time}", self.tenant, head.begun));
         let mut ticket = self.begin(node, &head, &tenant).await?;
         let (requests, mut shown) = (spool.requests, Instant::now());
         for (sent, records) in spool.lines().map_err(temporary)?.enumerate() {
@@ -138,25 +146,30 @@ impl RestoreTenant {
         // The new keys appear only here, so a failure of this read must not hide them.
         let restored =
             restored.unwrap_or_else(|_| json!({ "id": result["id"], "slug": result["id"] }));
-        Ok(report(restored, &result, &spool.credentials))
+        let (restored, mut lines) = report(restored, &result, &spool.credentials);
+        // Only an operator may choose a sender in another domain, and the file has chosen this one.
+        let settings: Value = serde_json::from_str(&tenant.settings).unwrap_or_default();
+        if let Some(from) = settings["mail"].get("from") {
+            lines = format!("{lines}Its emails have the sender {from}.\n");
+        }
+        Ok((restored, lines))
     }
 
-    fn read(&self) -> Result<(TenantHead, Tenant, Spool), Failure> {
+    fn read(&self, scratch: &Path) -> Result<(TenantHead, Tenant, Spool), Failure> {
         let key = self.key.require()?;
         let about =
             |error: &dyn std::fmt::Display| failed(format!("{}: {error}", self.file.display()));
-        let (scratch, mut spool) =
-            (tempfile::tempdir().map_err(temporary)?, Spool::new().map_err(temporary)?);
+        let mut spool = Spool::new().map_err(temporary)?;
         let name = self.tenant.as_str();
         let restore_point = &self.at.map_or(RestorePoint::End, RestorePoint::Time);
-        let selection = Selection { name, restore_point, scratch: &scratch.path().join("backup") };
+        let selection = Selection { name, restore_point, scratch: &scratch.join("backup") };
         let head =
             read_tenant(&self.file, &key, &selection, &mut |key, value| spool.add(key, value));
         let head = head.map_err(|error| about(&error))?;
         spool.write_request().map_err(temporary)?;
         let tenant = spool.tenant.take().ok_or_else(|| about(&"it has no tenant"))?;
         if ![tenant.id.as_str(), &tenant.slug].contains(&name) {
-            return Err(about(&format!("it has no tenant {name}, but {}", tenant.id)));
+            return Err(about(&format!("it has no tenant {name}, but {}", tenant.slug)));
         }
         Ok((head, tenant, spool))
     }
@@ -169,12 +182,13 @@ impl RestoreTenant {
         tenant: &Tenant,
     ) -> Result<Value, Failure> {
         let own = [tenant.id.as_str(), &tenant.slug];
-        let copy = self.copy.as_ref().map(TenantId::as_str).filter(|name| !own.contains(name));
-        let [id, slug] = copy.map_or(own, |name| [name, name]);
+        let [id, slug] = self.copy.as_ref().map_or(own, |name| [name.as_str(); 2]);
+        let target = self.copy.as_ref().unwrap_or(&self.tenant).as_str();
         let body = json!({
+            "target": target,
             "id": id,
             "slug": slug,
-            "name": tenant.name,
+            "name": if self.copy.is_some() { slug } else { &tenant.name },
             "replace": self.replace,
             "record": STANDARD.encode(tenant.encode().map_err(failed)?),
             "key": STANDARD.encode(head.key),
@@ -185,11 +199,29 @@ impl RestoreTenant {
             node.send_with_retries(|| node.request(Method::POST, PATH).json(&body)).await?;
         if response.status() == StatusCode::CONFLICT && !self.replace {
             return Err(failed(format!(
-                "{slug} exists, or is still being erased: replace it with --replace, or restore a copy with --as"
+                "a tenant has the id {id} or the slug {slug}, or is still being erased: \
+                replace {target} with --replace, or choose a free name with --as"
             )));
         }
         Ok(node.data_of(response).await?["ticket"].take())
     }
+}
+
+fn new_slug(text: &str) -> Result<TenantId, &'static str> {
+    text.parse().map_err(|_| "must have only lower-case letters, digits and hyphens")
+}
+
+/// Ends the command on SIGINT or SIGTERM. The directory has the unencrypted records of all tenants, and must not remain.
+fn remove_on_interruption(directory: PathBuf) -> Result<(), Failure> {
+    let mut signals = Signals::watch(&[SignalKind::interrupt(), SignalKind::terminate()])?;
+    Handle::current().spawn(async move {
+        signals.next().await;
+        // The command may add a file meanwhile.
+        let _removed = (0..10).any(|_| fs::remove_dir_all(&directory).is_ok());
+        print_error("interrupted; run the command again to complete the restore");
+        process::exit(130);
+    });
+    Ok(())
 }
 
 /// Repeats a request of the restore until it is done.
@@ -209,6 +241,7 @@ async fn proceed(node: &OperatorClient, body: &Value) -> Result<Value, Failure> 
                 "erasing an earlier copy"
             });
         }
+        // The server does a bounded share of the work in each request.
         sleep(POLL).await;
     }
 }
@@ -217,7 +250,7 @@ async fn proceed(node: &OperatorClient, body: &Value) -> Result<Value, Failure> 
 fn report(mut tenant: Value, result: &Value, credentials: &BTreeMap<&str, u64>) -> (Value, String) {
     let slug = text(&tenant["slug"]);
     let mut lines = vec![
-        format!("Restored {slug}. Its users must sign in again."),
+        format!("Restored {slug}. Its users must sign in again, and open invitations must be resent."),
         "Every change after the backup is lost. Revoke or change again what was revoked or changed since.".into(),
     ];
     let has_ended = result["credentialsEnded"] == true;
@@ -241,7 +274,7 @@ fn report(mut tenant: Value, result: &Value, credentials: &BTreeMap<&str, u64>) 
         (tenant["publishableKey"], tenant["secretKey"]) = (publishable.into(), secret.into());
     }
     if tenant["paused"] == true {
-        lines.push(format!("It calls no webhook, hook, mail server or directory until `janua tenant resume {slug}`."));
+        lines.push(format!("It calls no webhook, hook, mail server or directory until `janua tenant resume {slug}`. Their addresses are those of the backup."));
     }
     if tenant["status"] == "suspended" {
         lines.push(format!("It is suspended until `janua tenant reactivate {slug}`."));

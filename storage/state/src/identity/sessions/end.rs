@@ -127,13 +127,11 @@ pub(crate) fn end_some(context: &mut ApplyContext<'_, '_>, max: usize) -> Result
     let sessions = context.view().first::<Session>((), max)?;
     let mut ended = sessions.len();
     for (key, session) in sessions {
-        match context.get::<User>(session.user)? {
-            Some(mut user) => {
-                end(context, &mut user, &session, EndReason::Restored)?;
-                user.save(context)?;
-            }
-            None => context.delete_key(key),
+        if let Some(mut user) = context.get::<User>(session.user)? {
+            end(context, &mut user, &session, EndReason::Restored)?;
+            user.save(context)?;
         }
+        context.delete_key(key);
     }
     for record_type in capability::registry().records().filter(|one| one.single_use) {
         let range = record::kind_range(context.tenant, record_type.kind);

@@ -138,7 +138,9 @@ impl Command for ResetTenant {
         if ended > 0 {
             return Ok(ended);
         }
-        Tenant::begin_epoch(context, &self.key, cause, 0)?;
+        let number = context.view().audit_epoch()?.number.saturating_add(1);
+        context.put::<Epoch>((), &Epoch { number, opened: context.now })?;
+        Tenant::announce_epoch(context, &self.key, cause)?;
         let next = context.view().tenant_after(context.tenant)?;
         PendingReset::continue_at(context, next, cause)?;
         Ok(0)
@@ -146,17 +148,14 @@ impl Command for ResetTenant {
 }
 
 impl Tenant {
-    /// Replaces the signing keys, and starts an epoch of the audit log after its own one and after `earlier`.
-    pub(crate) fn begin_epoch(
+    /// Replaces the signing keys, and announces the present epoch of the audit log.
+    pub(crate) fn announce_epoch(
         context: &mut ApplyContext<'_, '_>,
         key: &SigningKey,
         cause: Cause,
-        earlier: u32,
     ) -> Result<(), ApplyError> {
         let tenant = Self::replace_keys(context, key)?;
-        let number =
-            context.get::<Epoch>(())?.unwrap_or_default().number.max(earlier).saturating_add(1);
-        context.put::<Epoch>((), &Epoch { number, opened: context.now })?;
+        let number = context.view().audit_epoch()?.number;
         context.record(tenant.event(RESTORED).with("cause", cause.as_str()).with("epoch", number));
         Ok(())
     }

@@ -9,10 +9,11 @@ use crate::cluster::restores::{
     RestoredCopy,
 };
 use crate::cluster::tenant_registry::{AssignNumber, ClaimName, Publish, Reserve};
+use crate::frame::event::Event;
 use crate::frame::job::StoredJob;
 use crate::frame::record::Restoration;
 use crate::frame::residence::{Residence, ResidenceState};
-use crate::identity::audit::Epoch;
+use crate::identity::audit::Head;
 use crate::identity::sessions::Session;
 use crate::identity::tenants::{
     Erase, LostTenant, Pause, RecordBackup, RecordExport, Resume, Suspend, Suspension,
@@ -32,8 +33,6 @@ fn finish(copy: RestoredCopy) -> FinishRestore {
         step: CLEARED + 2,
         signing_key: remaining_commands::key(2),
         api_keys: Vec::new(),
-        replaced_epoch: 4,
-        quota: None,
         is_paused: true,
     }
 }
@@ -54,7 +53,7 @@ impl World {
 }
 
 #[test]
-fn an_erased_tenant_returns_without_sessions_and_in_a_new_epoch() {
+fn an_erased_tenant_returns_without_sessions() {
     let mut world = World::with_tenant();
     world.must(request(Principal::Operator, &RecordBackup { fingerprint: "0".into() }));
     let (records, copy) = (world.tenant_records(), copy(1, Present::Absent));
@@ -64,7 +63,6 @@ fn an_erased_tenant_returns_without_sessions_and_in_a_new_epoch() {
     assert_eq!([(); 2].map(|()| world.propose_for(CLUSTER, finish(copy))), [Ok(()), Ok(())]);
     assert_eq!(world.guess_wrong(1), Err(Rejection::InvalidCredentials));
     assert_eq!((world.count::<Session>(), world.count_events("tenant.restored")), (0, 1));
-    assert_eq!(world.get::<Epoch>(()).map(|epoch| epoch.number), Some(5));
     assert_eq!(audit::verify(&world.records, TENANT).expect("a walk").first_invalid, None);
     assert_eq!(world.propose_for(CLUSTER, BeginRestore(copy)), Err(Rejection::Stale));
 
@@ -174,6 +172,14 @@ fn a_record_that_cannot_be_read_is_rejected_before_it_is_proposed() {
     let job = janua_base::codec::encode(&(5_u8, vec![1_u8], START)).expect("a record");
     assert!(record::decode::<StoredJob>(&job).is_ok());
     assert!(restores::check_record(&record::key::<StoredJob>(TENANT, &[5]), &job).is_err());
+    for CopiedRecord { key, value } in World::with_tenant().tenant_records() {
+        // An event under another sequence, or a second head, would break the audit log.
+        if matches!(record::type_of(&key), Some((_, Event::KIND | Head::KIND))) {
+            assert!(restores::check_record(&[&key[..], &[1]].concat(), &value).is_err());
+        }
+    }
+    let head = Head { sequence: u64::MAX, hash: [0; 32] }.encode().expect("a record");
+    assert!(restores::check_record(&record::key::<Head>(TENANT, ()), &head).is_err());
     let token = record::key::<OneTimeToken>(TENANT, token(1));
     assert_eq!(restores::restoration(&token), Restoration::Omitted);
 }
