@@ -242,6 +242,14 @@ impl Frame {
         Some(Anchor { address, label: fill(label, "host", &host) })
     }
 
+    /// Returns the line below the heading of a login or registration. It names the application with an SDK, else the product.
+    pub fn login_lead(&self) -> String {
+        match self.flow.sdk_application() {
+            Some(application) => fill(&self.t.sign_in_lead_client, "client", &application.name),
+            None => self.branded(&self.t.sign_in_lead),
+        }
+    }
+
     /// True if a text of the page names the application with an SDK. The layout then omits that name.
     pub fn names_application(&self, text: &str) -> bool {
         self.flow.sdk_application().is_some_and(|application| text.contains(&application.name))

@@ -174,10 +174,9 @@ pub async fn render(
     });
     let (frame, t) = (&page.frame, &page.frame.t);
     let client = WaitingClient::of(&page.owner, frame.flow.pending.as_deref()).await?;
-    let application = frame.flow.sdk_application().filter(|_| is_first).map(|it| it.name.clone());
-    let lead = match client.and_then(|client| client.name).or(application) {
+    let lead = match client.and_then(|client| client.name) {
         Some(name) => fill(&t.sign_in_lead_client, "client", &name),
-        None if is_first => frame.branded(&t.sign_in_lead),
+        None if is_first => frame.login_lead(),
         None => t.sign_in_again.clone(),
     };
     page.show(

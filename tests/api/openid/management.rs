@@ -17,7 +17,7 @@ async fn a_client_has_defaults_and_its_secret_is_shown_once() {
         "id": id, "name": "App", "source": "api", "authMethod": "client_secret_basic",
         "grantTypes": ["authorization_code", "refresh_token"], "redirectUris": [CALLBACK],
         "postLogoutRedirectUris": [], "backchannelLogoutUri": null, "jwks": null, "jwksUri": null,
-        "forwardAuth": null, "exchanges": [], "federation": [],
+        "forwardAuth": null, "sdk": null, "exchanges": [], "federation": [],
         "logoUrl": null, "firstParty": false, "organizationId": null, "resources": [],
         "introspects": [], "requirePkce": false, "requirePar": false, "requireDpop": false,
         "requireVerifiedEmail": true, "username": "username", "idTokenAlgorithm": "RS256",

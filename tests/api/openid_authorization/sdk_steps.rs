@@ -61,7 +61,7 @@ async fn a_user_adds_the_second_factor_that_the_application_requires() {
     tab.open_shop().await;
     tab.0.expect_text("Shop requires an authenticator app or a passkey");
     tab.follow_link("/ui/authenticator").await;
-    tab.submit("/ui/authenticator", &[("action", "enroll"), ("password", PASSWORD)]).await;
+    tab.submit("/ui/authenticator", &[("action", "enroll"), ("currentPassword", PASSWORD)]).await;
     let secret = tab.page().text.split("<code>").nth(1).and_then(|rest| rest.split('<').next());
     let code = App::with_secret(secret.expect("a secret")).code().await;
     tab.submit("/ui/authenticator", &[("action", "enable"), ("code", &code)]).await;

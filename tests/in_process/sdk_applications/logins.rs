@@ -150,16 +150,12 @@ async fn an_impersonation_enters_an_application_that_accepts_it() {
     let (server, alice) = start().await;
     configure(&server, json!({ "impersonation": { "enabled": true } })).await;
     let shop = Shop::create(&server, json!({ "access": { "mfa": "required" } })).await;
-    let impersonate = async || {
-        let body = json!({ "reason": "Ticket 4711", "redirectUrl": CALLBACK });
-        let link = manage(&server, &format!("POST /users/{alice}/impersonations"), body).await;
-        let (url, mut browser) = (text(&link["url"]), Browser::new(&server));
-        let page = browser.post("/ui/impersonate", url.split_once('?').unwrap().1).await;
-        follow(&mut browser, page).await
-    };
-    expect_denial(&impersonate().await, "Shop does not accept impersonated sessions");
+    expect_denial(
+        &impersonate(&server, &alice).await,
+        "Shop does not accept impersonated sessions",
+    );
     shop.change(json!({ "access": { "impersonation": true } })).await;
-    let login = data(&shop.exchange(&code_of(&impersonate().await)).await);
+    let login = data(&shop.exchange(&code_of(&impersonate(&server, &alice).await)).await);
     assert!(claims(&login)["client_id"] == *shop.id && claims(&login)["act"].is_object());
     data(&check(&server, &login).await);
     shop.change(json!({ "access": { "impersonation": false } })).await;

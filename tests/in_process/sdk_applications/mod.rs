@@ -132,6 +132,15 @@ async fn go_on(browser: &mut Browser<'_>, callback: &str) -> TestResponse {
     follow(browser, page).await
 }
 
+/// Impersonates a user at `CALLBACK` in a new browser, and returns the last page.
+async fn impersonate(server: &TestServer, user: &str) -> TestResponse {
+    let body = json!({ "reason": "Ticket 4711", "redirectUrl": CALLBACK });
+    let link = manage(server, &format!("POST /users/{user}/impersonations"), body).await;
+    let (url, mut browser) = (text(&link["url"]), Browser::new(server));
+    let page = browser.post("/ui/impersonate", url.split_once('?').unwrap().1).await;
+    follow(&mut browser, page).await
+}
+
 #[track_caller]
 fn code_of(page: &TestResponse) -> String {
     let found = page.header("refresh").split_once("code=");

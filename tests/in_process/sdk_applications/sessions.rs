@@ -77,3 +77,27 @@ async fn a_session_ends_with_the_organization_or_the_proof_that_has_admitted_it(
     verify(true).await;
     check(&server, &login).await.expect_error(401, "session_revoked");
 }
+
+/// A change of an organization's rules starts no review, so only the use of the session can notice it.
+#[tokio::test]
+async fn a_check_or_refresh_that_notices_a_denial_makes_it_final() {
+    let (server, alice) = start().await;
+    configure(&server, json!({ "impersonation": { "enabled": true } })).await;
+    let acme = json!({ "name": "Acme", "slug": "acme", "ownerId": alice });
+    let acme = text(&manage(&server, "POST /organizations", acme).await["id"]);
+    let access = json!({ "allow": { "organizationIds": [acme] }, "impersonation": true });
+    let shop = Shop::create(&server, json!({ "access": access })).await;
+    let allow = async |is_allowed: bool| {
+        let rules = json!({ "settings": { "allowImpersonation": is_allowed } });
+        manage(&server, &format!("PATCH /organizations/{acme}"), rules).await
+    };
+    let enter = async || data(&shop.exchange(&code_of(&impersonate(&server, &alice).await)).await);
+    let (checked, refreshed) = (enter().await, enter().await);
+    data(&check(&server, &checked).await);
+    for is_allowed in [false, true] {
+        allow(is_allowed).await;
+        check(&server, &checked).await.expect_error(401, "session_revoked");
+        refresh(&server, &refreshed).await.expect_error(401, "session_revoked");
+    }
+    data(&check(&server, &enter().await).await);
+}
