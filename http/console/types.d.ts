@@ -136,6 +136,8 @@ declare global {
     /** Values of an existing resource. The form then submits only the changed ones. */
     current?: Values;
     body?: (values: Values) => BodyOf<O>;
+    /** Replaces the single request, for an action that needs several. "Copy as curl" shows only `operation`. */
+    run?: (values: Values, idempotencyKey: string) => Promise<unknown>;
     /** A second request. Its response becomes the result. */
     followUp?: (values: Values) => ApiRequest;
     /** The action that the dialog offers instead after a rejection, such as a forced one. */

@@ -52,8 +52,8 @@ async function save(title, values) {
   await card.locator('form[aria-busy=false] button.plain[aria-disabled=true]').waitFor();
 }
 
-async function download(label) {
-  const [file] = await Promise.all([page.waitForEvent('download'), act(label)]);
+async function download(label, scope) {
+  const [file] = await Promise.all([page.waitForEvent('download'), act(label, {}, scope)]);
   return readFileSync(await file.path());
 }
 
@@ -358,6 +358,19 @@ test('audit log and administrators', async () => {
   assert.match(await act('Recovery link', {}, visitor.row('Sam')), /console\/setup/);
   await act('Remove', {}, visitor.row('Sam'));
   assert.equal((await node.api('GET /admin/administrators')).totalCount, 1);
+});
+
+test('the export of users has all its pages, and their credentials', async () => {
+  const large = await node.createTenant('large', 'Large');
+  const lines = Array.from({ length: 1000 }, (_, index) => JSON.stringify({ email: `user-${index}@example.com` }));
+  await large.api('POST /users/import', lines.join('\n'));
+  await large.api('POST /users', { email: 'last@example.com', password: PASSWORD });
+  assert.ok((await node.api(`POST /admin/tenants/${large.id}/users/export`, {})).nextCursor);
+  await open('tenants');
+  const file = String(await download('Export users', visitor.row('Large')));
+  const users = file.trimEnd().split('\n').map((line) => JSON.parse(line));
+  assert.equal(new Set(users.map(({ email }) => email)).size, 1001);
+  assert.match(users.find(({ email }) => email === 'last@example.com').passwordHash, /^\$argon2/);
 });
 
 test('tenants, cluster, backup and mail', async () => {

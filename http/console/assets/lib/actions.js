@@ -93,7 +93,7 @@ export async function perform(action, values, idempotencyKey) {
     halfDone = idempotencyKey;
     return send(action.followUp(values), { idempotencyKey: `${idempotencyKey}-2` });
   }
-  const result = await send(requestOf(action, values), { idempotencyKey });
+  const result = await (action.run?.(values, idempotencyKey) ?? send(requestOf(action, values), { idempotencyKey }));
   if (action.download && result instanceof Blob) {
     const href = URL.createObjectURL(result);
     Object.assign(document.createElement('a'), { href, download: action.download }).click();

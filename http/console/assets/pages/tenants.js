@@ -1,4 +1,4 @@
-/** Tenants: search, create, open, suspend, move and delete. */
+/** Tenants: search, create, open, suspend, move, export and delete. */
 
 import {
   actionButton,
@@ -18,14 +18,17 @@ import {
 } from '../components/index.js';
 import {
   action,
+  fill,
   formatBytes,
   formatNumber,
   html,
   plural,
   request,
   route,
+  send,
   t,
   tenantLink,
+  today,
   useQuery,
 } from '../lib/index.js';
 
@@ -38,7 +41,10 @@ const COLUMNS = [
     cell: ({ id, name, slug, status }) =>
       subject({ name, detail: slug, href: status === 'lost' ? undefined : tenantLink(id) }),
   },
-  { label: t('Status'), cell: tenantStatus },
+  {
+    label: t('Status'),
+    cell: (tenant) => [tenantStatus(tenant), ' ', isPaused(tenant) && status('warn', t('Paused'))],
+  },
   { label: t('Users'), cell: (tenant) => formatNumber(tenant.users) },
   { label: t('Requests/s'), cell: (tenant) => formatNumber(tenant.requestsPerSecond ?? 0) },
   { label: t('Storage'), cell: storage },
@@ -71,6 +77,10 @@ export function Tenants({ params: { search, cursor, order } }) {
   const sorted = order === 'load' ? order : undefined;
   const query = useQuery(request('GET /admin/tenants', { query: { search, order: sorted, cursor, limit: PAGE_SIZE } }));
   const lead = t('Each tenant has its own users, keys and settings.');
+  const commands = fill(t('To back up one tenant, run {backup}. To restore it, run {restore}.'), {
+    backup: html`<code>janua backup FILE --tenant ID</code>`,
+    restore: html`<code>janua tenant restore ID FILE</code>`,
+  });
   return html`
     <${Page} title=${t('Tenants')} lead=${lead} actions=${actionButton(createTenant, 'primary')}>
       <div class="filters">
@@ -86,7 +96,16 @@ export function Tenants({ params: { search, cursor, order } }) {
           empty: { icon: 'layers', text: t('There are no tenants.'), action: createTenant, example: { slug: 'acme' } },
         })}
       <//>
+      <p class="hint">${commands}</p>
     <//>`;
+}
+
+/**
+ * Returns true for a restored copy, which calls no receiver or directory.
+ * @param {Values} tenant
+ */
+function isPaused({ paused }) {
+  return paused === true;
 }
 
 /** @param {ListedTenant} tenant */
@@ -107,6 +126,15 @@ function tenantActions(tenant) {
   const { id: tenantId, name } = tenant;
   const isLost = tenant.status === 'lost';
   return rowActions(
+    isPaused(tenant) && {
+      operation: 'POST /admin/tenants/{tenantId}/resume',
+      path: { tenantId },
+      role: 'operator',
+      label: t('Resume'),
+      title: t('Resume {name}', { name }),
+      description: t('This restored copy then calls the same receivers and directories as its original.'),
+      success: t('Saved {name}.', { name }),
+    },
     !isLost &&
       action({
         operation: 'PATCH /admin/tenants/{tenantId}',
@@ -157,8 +185,43 @@ function tenantActions(tenant) {
         description: t('The sessions and keys of {name} work again, and it will not be erased.', { name }),
         success: t('Saved {name}.', { name }),
       }),
+    !isLost && exportUsers(tenant),
     deleteTenant(tenant),
   );
+}
+
+/**
+ * Downloads all pages of the export as one file, with one user on each line.
+ * @param {ListedTenant} tenant
+ */
+function exportUsers({ id: tenantId, slug }) {
+  const operation = 'POST /admin/tenants/{tenantId}/users/export';
+  const path = { tenantId };
+  return action({
+    operation,
+    path,
+    role: 'operator',
+    label: t('Export users'),
+    description: [
+      html`<b>${t('The file contains password hashes and authenticator secrets. Keep it secret.')}</b>`,
+      ' ',
+      t('You can import it into another tenant.'),
+    ],
+    body: () => ({}),
+    async run() {
+      const chunks = [];
+      /** @type {string | undefined} */
+      let cursor;
+      do {
+        const page = await send(request(operation, { path, body: { cursor } }));
+        chunks.push(page.users.map((user) => `${JSON.stringify(user)}\n`).join(''));
+        cursor = page.nextCursor ?? undefined;
+      } while (cursor);
+      return new Blob(chunks);
+    },
+    download: `users-${slug}-${today()}.ndjson`,
+    success: t('Users exported.'),
+  });
 }
 
 /**
