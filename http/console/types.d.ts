@@ -89,7 +89,11 @@ declare global {
     /** Text behind a number. */
     unit?: string;
     choices?: Choice[];
-    /** A list of ids has at most one. */
+    /** Loads the `choices` once the field is shown. It is a hook. */
+    useChoices?: () => Choice[];
+    /** Label of a key in a `mapping`. */
+    keyLabel?: string;
+    /** The value is one id, not a list of them. */
     isSingle?: boolean;
     isRequired?: boolean;
     /** The field takes half of the form's width. */

@@ -162,6 +162,33 @@ test('OIDC connection', async () => {
   await act('Delete', {}, row);
 });
 
+test('a connection gives roles to the groups of a directory', async () => {
+  const path = `organizations/${organization.id}`;
+  await open(`${path}/directory`);
+  await visitor.card('Groups').getByText('sales-7', { exact: true }).waitFor();
+  await open(`${path}/single-sign-on`);
+  await visitor.button('Roles', visitor.row('OIDC')).click();
+  for (const _ of [1, 2, 3]) await visitor.button('Add rule').click();
+  await visitor.fill(dialog, {
+    'Add new members': false,
+    'Default role': { option: 'Billing' },
+    'Group at the provider 1': 'Sales',
+    'Role by group 1': { option: 'Viewer' },
+    'Group at the provider 2': 'Mistake',
+    'Group at the provider 3': 'IT',
+    'Role by group 3': { option: 'Administrator' },
+  });
+  await visitor.check('roles');
+  await visitor.button('Remove Mistake').click();
+  await visitor.button('Save', dialog).click();
+  await outcome();
+  await visitor.row('OIDC').getByText('Billing').waitFor();
+  const saved = (await api(`GET /${path}/connections`)).connections.find(({ type }) => type === 'oidc');
+  assert.equal(saved.jitProvisioning, false);
+  assert.equal(JSON.stringify(saved.roleMapping), '{"Sales":"viewer","IT":"admin"}');
+  await act('Roles', { 'Default role': { option: 'Member' } }, visitor.row('OIDC'));
+});
+
 test('organization', async () => {
   const path = `organizations/${organization.id}`;
   await open(path);
@@ -196,9 +223,14 @@ test('organization', async () => {
   await open(`${path}/settings`);
   await save('Rules', { 'Require a second factor': true });
   assert.equal((await api(`GET /${path}`)).settings.mfaRequired, true);
+  await visitor.see('of 32 MiB');
+  await page.getByLabel('Unit').first().selectOption('GiB');
+  await save('Profile', { 'Storage quota': '1.5' });
+  assert.equal((await api(`GET /${path}`)).storageQuota, 1.5 * 1024 ** 3);
   await act('Delete organization', { 'to confirm': 'Globex' });
-  await act('Create organization', { Name: 'Hooli' });
+  await act('Create organization', { Name: 'Hooli', Owner: OWNER, [OWNER]: true });
   await page.getByRole('heading', { name: 'Hooli' }).waitFor();
+  await visitor.row(OWNER).getByText('Owner').waitFor();
 });
 
 test('access to an application', async () => {

@@ -124,6 +124,8 @@ async function seedOrganization({ api }, users, mark) {
   await api(`POST ${path}/domains`, { domain: 'eu.globex.example' });
   await api(`POST ${path}/connections`, { type: 'oidc', enabled: false });
   await api(`POST ${path}/scim/token`, {});
+  const sales = { displayName: mark('Sales'), externalId: mark('sales-7') };
+  await api('POST /scim/v2/Groups', sales, { 'X-Organization-ID': organization.id });
   return organization;
 }
 

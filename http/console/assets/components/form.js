@@ -8,6 +8,7 @@ import {
   capitalize,
   fill,
   findDraft,
+  formatBytes,
   formatDuration,
   html,
   isSame,
@@ -27,10 +28,11 @@ import {
   toInput,
   useStore,
 } from '../lib/index.js';
+import { Amount } from './amount.js';
 import { CopyButton } from './display.js';
-import { Duration } from './duration.js';
 import { Icon } from './icon.js';
 import { Card } from './layout.js';
+import { Mapping } from './mapping.js';
 import { showToast } from './overlays.js';
 import { Picker } from './picker.js';
 import { Failure } from './states.js';
@@ -178,9 +180,14 @@ export function FormCard(props) {
  * @typedef {{ currentTarget: HTMLInputElement }} FieldEvent
  */
 
-/** @param {FieldProps} props */
-function FormField(props) {
-  const { field, fault } = props;
+/** @type {Record<string, (props: FieldProps) => Markup>} The types of fields that have several controls. */
+const FIELDSETS = { radios: Radios, checks: Checks, mapping: Mapping };
+
+/** @param {FieldProps} given */
+function FormField(given) {
+  const field = { choices: given.field.useChoices?.(), ...given.field };
+  const props = { ...given, field };
+  const { fault } = props;
   const id = useId();
   const reason = settingObstacle(field.name);
   // Rotating a secret and disabling a feature always work.
@@ -216,11 +223,12 @@ function FormField(props) {
         <div><label for=${id}>${field.label}</label>${notes}</div>
       <//>`;
   }
-  if (field.type === 'radios' || field.type === 'checks') {
+  const Controls = FIELDSETS[field.type ?? 'text'];
+  if (Controls) {
     return html`
       <fieldset class=${kind} ...${lock} aria-describedby="${id}-notes">
         <legend>${field.label}</legend>
-        <${field.type === 'radios' ? Radios : Checks} ...${props} />${notes}
+        <${Controls} ...${props} />${notes}
       </fieldset>`;
   }
   return html`
@@ -254,7 +262,8 @@ function Control({
       return html`<textarea ...${typed} class=${type === 'textarea' ? '' : 'mono'} rows=${rows} />`;
     }
     case 'seconds':
-      return html`<${Duration} input=${input} onInput=${onInput} attributes=${typed} />`;
+    case 'bytes':
+      return html`<${Amount} type=${type} input=${input} onInput=${onInput} attributes=${typed} />`;
     case 'groups':
     case 'users':
     case 'organizations':
@@ -348,6 +357,7 @@ function Source({ field, input, onInput }) {
 function describe({ type, choices }, input) {
   if (type === 'checkbox') return input ? t('on') : t('off');
   if (type === 'seconds') return formatDuration(Number(input));
+  if (type === 'bytes') return formatBytes(Number(input));
   if (type === 'checks' || type === 'groups') {
     const chosen = choices?.filter(({ value }) => input.includes(value)) ?? [];
     return chosen.map(({ label }) => label).join(', ') || t('none');

@@ -1,4 +1,4 @@
-/** The control of a field whose value is a list of ids: of groups, users or organizations. */
+/** The control of a field whose value is an id, or a list of ids: of groups, users or organizations. */
 
 import { useState } from 'preact/hooks';
 
@@ -51,7 +51,7 @@ export function Picker({ kind, isSingle, input, onInput, attributes }) {
       ${ids.map(
         (id, index) => html`
           <label class="check" key=${id}>
-            <input type=${isSingle ? 'radio' : 'checkbox'} checked=${input.includes(id)} onChange=${() => toggle(id)} />
+            <input type=${isSingle && attributes.required ? 'radio' : 'checkbox'} checked=${input.includes(id)} onChange=${() => toggle(id)} />
             <span>${names.get(id) ?? (index < MAX_LOOKUPS ? html`<${NameOf} kind=${kind} id=${id} />` : id)}</span>
           </label>`,
       )}

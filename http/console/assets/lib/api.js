@@ -109,7 +109,7 @@ async function sendOnce({ method, path, headers: given, body }, { isPoll, idempo
   if (method === 'PATCH' && etags.has(resource)) headers.set('If-Match', String(etags.get(resource)));
 
   const response = await fetch(BASE + path, { method, headers, body, signal, cache: 'no-store' }).catch(noResponse);
-  const isJson = response.headers.get('Content-Type')?.startsWith('application/json');
+  const isJson = /^application\/(scim\+)?json/.test(response.headers.get('Content-Type') ?? '');
   const content = await (isJson ? response.json() : response.blob()).catch(noResponse);
   if (!response.ok) {
     const foreign = {

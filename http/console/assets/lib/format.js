@@ -11,7 +11,9 @@ const SECONDS_BY_UNIT = [
   ['minute', 60],
   ['second', 1],
 ];
-const BYTE_UNITS = ['kilobyte', 'megabyte', 'gigabyte', 'terabyte'];
+
+/** Each unit is 1024 times the one before it. */
+export const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
 
 const relative = new Intl.RelativeTimeFormat(language);
 const exact = new Intl.DateTimeFormat(language, { dateStyle: 'medium', timeStyle: 'long' });
@@ -23,9 +25,8 @@ export function formatNumber(value) {
 
 /** @param {number} bytes */
 export function formatBytes(bytes) {
-  const power = Math.min(Math.max(Math.floor(Math.log10(bytes) / 3), 1), BYTE_UNITS.length);
-  const unit = BYTE_UNITS[power - 1];
-  return (bytes / 1000 ** power).toLocaleString(language, { style: 'unit', unit, maximumFractionDigits: 1 });
+  const power = Math.min(Math.max(Math.floor(Math.log2(bytes) / 10), 0), BYTE_UNITS.length - 1);
+  return `${formatNumber(bytes / 1024 ** power)} ${BYTE_UNITS[power]}`;
 }
 
 /**

@@ -14,6 +14,8 @@ const text = { format: (value) => String(value ?? ''), parse: (input) => input.t
 const number = { format: text.format, parse: (input) => (input === '' ? null : Number(input)) };
 /** @type {FieldType} */
 const list = { format: (value) => value ?? [], parse: (input) => input };
+/** @type {FieldType} */
+const single = { format: (value) => (value ? [value] : []), parse: (input) => input[0] ?? null };
 
 /** @satisfies {Record<string, FieldType>} */
 export const FIELD_TYPES = {
@@ -27,6 +29,7 @@ export const FIELD_TYPES = {
   radios: text,
   number,
   seconds: number,
+  bytes: number,
   password: { format: () => '', parse: (input) => input || null },
   checkbox: { format: Boolean, parse: Boolean },
   /** Any number of `choices`. */
@@ -35,6 +38,12 @@ export const FIELD_TYPES = {
   groups: list,
   users: list,
   organizations: list,
+  /** An object whose keys are typed, and whose values are `choices`. The order of its entries is kept. */
+  mapping: {
+    format: (value) => Object.entries(value ?? {}),
+    parse: (/** @type {[string, string][]} */ input) =>
+      Object.fromEntries(input.map(([key, value]) => [key.trim(), value]).filter(([key]) => key)),
+  },
   /** A list with one item on each line. */
   lines: {
     format: (value) => (value ?? []).join('\n'),
@@ -46,6 +55,9 @@ export const FIELD_TYPES = {
   },
   time: { format: toLocalTime, parse: (input) => (input ? new Date(input).toISOString() : null) },
 };
+
+/** @type {(field: Field) => FieldType} */
+const typeOf = ({ type = 'text', isSingle }) => (isSingle ? single : FIELD_TYPES[type]);
 
 /**
  * Returns a time in the format of `<input type="datetime-local">`.
@@ -90,7 +102,7 @@ export function isSame(first, second) {
  * @param {unknown} value
  */
 export function toInput(field, value) {
-  return FIELD_TYPES[field.type ?? 'text'].format(value);
+  return typeOf(field).format(value);
 }
 
 /**
@@ -111,7 +123,7 @@ export function readForm({ fields = [], initial, current }, edits) {
     const input = edits[field.name] ?? original;
     shown.push({ field, input, original });
     try {
-      const value = FIELD_TYPES[field.type ?? 'text'].parse(input);
+      const value = typeOf(field).parse(input);
       setValueAt(values, field.name, value);
       if (current ? isSame(input, original) : value === null) continue;
       // `null` restores the default of a setting, which then follows the configuration again.

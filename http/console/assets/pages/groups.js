@@ -164,11 +164,11 @@ function effect(isEffective) {
 function addMember(label, field, pathOf) {
   return action({
     operation: 'PUT /groups/{groupId}/members/{userId}',
-    pathOf: (values) => pathOf(values.local?.ids?.[0] ?? 'ID'),
+    pathOf: (values) => pathOf(values.local?.id ?? 'ID'),
     role: 'admin',
     label,
     icon: 'plus',
-    fields: [{ ...field, name: 'local.ids', isSingle: true, isRequired: true }],
+    fields: [{ ...field, name: 'local.id', isSingle: true, isRequired: true }],
     body: () => /** @type {never} */ (undefined),
     success: t('Member added.'),
   });

@@ -152,7 +152,7 @@ function tenantActions(tenant) {
         role: 'operator',
         label: t('Set quota'),
         current: tenant,
-        fields: [{ name: 'storageQuota', label: t('Storage quota in bytes'), type: 'number' }],
+        fields: [{ name: 'storageQuota', label: t('Storage quota'), type: 'bytes', placeholder: t('Unlimited') }],
         success: t('Saved {name}.', { name }),
       }),
     !isLost &&

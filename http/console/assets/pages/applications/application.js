@@ -167,8 +167,8 @@ const GENERAL = [
     hint: t('One per line.'),
     isHalf: true,
   },
-  { name: 'backchannelLogoutUri', label: t('Back-channel logout URI'), type: 'url', isHalf: true },
-  { name: 'organizationId', label: t('Restrict to an organization'), placeholder: 'org_…', isHalf: true },
+  { name: 'backchannelLogoutUri', label: t('Back-channel logout URI'), type: 'url' },
+  { name: 'organizationId', label: t('Restrict to an organization'), type: 'organizations', isSingle: true },
   {
     name: 'firstParty',
     label: t('First-party: skip the consent page'),

@@ -6,15 +6,20 @@ import {
   Card,
   CopyField,
   facts,
+  Id,
   loaded,
+  none,
+  PAGE_SIZE,
   Secret,
   status,
+  subject,
+  table,
   time,
 } from '../../components/index.js';
 import { action, formatNumber, html, request, t, useQuery } from '../../lib/index.js';
 
 /** @param {import('./organizations.js').TabProps} props */
-export function Directory({ organization }) {
+export function Directory({ organization, params }) {
   const path = { orgId: organization.id };
   const query = useQuery(request('GET /organizations/{orgId}/scim', { path }));
   const hasToken = Boolean(query.data?.tokenIssuedAt);
@@ -60,7 +65,35 @@ export function Directory({ organization }) {
           </div>`,
       )}
     <//>
+    <${DirectoryGroups} orgId=${organization.id} cursor=${params.cursor} />
     ${hasToken && actionCard(t('Danger zone'), [revokeToken])}`;
+}
+
+/** @type {Column<Values>[]} */
+const GROUP_COLUMNS = [
+  { label: t('Group'), cell: ({ displayName }) => subject({ icon: 'users', name: displayName }) },
+  { label: t('External ID'), cell: ({ externalId }) => (externalId ? html`<${Id} value=${externalId} />` : none()) },
+  { label: t('Changed'), cell: ({ meta }) => time(meta.lastModified) },
+];
+
+/** @param {{ orgId: string, cursor?: string }} props */
+function DirectoryGroups({ orgId, cursor }) {
+  const startIndex = Number(cursor) || 1;
+  const page = { startIndex, count: PAGE_SIZE, excludedAttributes: 'members' };
+  /** @type {Query<Values>} */
+  const query = useQuery(request('GET /scim/v2/Groups', { organization: orgId, query: page }));
+  const { Resources: rows, totalResults: totalCount } = query.data ?? {};
+  const next = startIndex + PAGE_SIZE;
+  const description = t('To give a group a role, select “Roles” of a connection under Single sign-on.');
+  return html`
+    <${Card} title=${t('Groups')} description=${description}>
+      ${table({
+        query: { ...query, data: rows && { totalCount, nextCursor: next <= totalCount ? String(next) : undefined } },
+        rows,
+        columns: GROUP_COLUMNS,
+        empty: { icon: 'users', text: t('The directory has sent no groups.') },
+      })}
+    <//>`;
 }
 
 /**

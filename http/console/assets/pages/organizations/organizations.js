@@ -59,8 +59,9 @@ const createOrganization = action({
     { name: 'slug', label: t('Slug'), hint: t('Optional. It follows from the name.') },
     {
       name: 'ownerId',
-      label: t('Owner ID'),
-      placeholder: 'usr_…',
+      label: t('Owner'),
+      type: 'users',
+      isSingle: true,
       hint: t('Optional. You can also invite the owner later.'),
     },
   ],

@@ -80,8 +80,8 @@ function featureFields(shared) {
 function quotaField({ storageUsed, storageQuota }) {
   return {
     name: 'storageQuota',
-    label: t('Storage quota in bytes'),
-    type: 'number',
+    label: t('Storage quota'),
+    type: 'bytes',
     hint: t('Uses {used} of {quota}. Empty restores the default.', {
       used: formatBytes(storageUsed),
       quota: formatBytes(storageQuota),

@@ -16,7 +16,7 @@ import {
 } from '../../components/index.js';
 import { action, fill, html, request, t, useQuery } from '../../lib/index.js';
 import { TRUST_MFA } from '../settings/policy.js';
-import { roleName } from './roles.js';
+import { roleChoices, roleName, useRoles } from './roles.js';
 
 /** @param {import('./organizations.js').TabProps} props */
 export function SingleSignOn({ organization: { id: orgId }, tenant, params }) {
@@ -58,7 +58,10 @@ export function SingleSignOn({ organization: { id: orgId }, tenant, params }) {
               return warnings.length > 0 ? status('warn', t('Warning'), 'alert') : status('good', t('Enabled'));
             },
           },
-          { label: t('Default role'), cell: (connection) => roleName(connection.defaultRole) },
+          {
+            label: t('Default role'),
+            cell: ({ defaultRole }) => html`<${RoleName} orgId=${orgId} role=${defaultRole} />`,
+          },
           { label: t('Actions'), isActions: true, cell: (connection) => connectionActions(orgId, connection, fields) },
         ],
         details: { id: (connection) => connection.id, content: connectionDetails },
@@ -87,6 +90,13 @@ export function SingleSignOn({ organization: { id: orgId }, tenant, params }) {
         },
       })}
     <//>`;
+}
+
+/** @param {{ orgId: string, role: string }} props */
+function RoleName({ orgId, role }) {
+  const isCustom = roleName(role) === role;
+  const query = useQuery(isCustom ? request('GET /roles', { organization: orgId }) : undefined);
+  return roleName(role, query.data?.roles);
 }
 
 /** @param {Api.Connection} connection */
@@ -136,6 +146,7 @@ const OIDC_FIELDS = [
   { name: 'clientId', label: t('Client ID'), isHalf: true },
   { name: 'clientSecret', label: t('Client secret'), type: 'password', isHalf: true },
   { name: 'groupsClaim', label: t('Groups claim'), placeholder: t('Automatic') },
+  { name: 'trustedAudiences', label: t('Further audiences of ID tokens'), type: 'lines', hint: t('One per line.') },
 ];
 
 /** @param {string} orgId */
@@ -321,6 +332,7 @@ function connectionActions(orgId, connection, fields) {
       }),
       success: t('Connection saved.'),
     }),
+    editRoles(orgId, connection),
     action({
       operation: 'PATCH /organizations/{orgId}/connections/{connectionId}',
       path: { orgId, connectionId },
@@ -343,4 +355,39 @@ function connectionActions(orgId, connection, fields) {
       success: t('Connection deleted.'),
     }),
   );
+}
+
+/**
+ * @param {string} orgId
+ * @param {Api.Connection} connection
+ */
+function editRoles(orgId, connection) {
+  const useChoices = () => roleChoices(useRoles(orgId).data?.roles);
+  return action({
+    operation: 'PATCH /organizations/{orgId}/connections/{connectionId}',
+    path: { orgId, connectionId: connection.id },
+    role: 'admin',
+    label: t('Roles'),
+    submitLabel: t('Save'),
+    title: t('Members and their roles'),
+    current: connection,
+    fields: [
+      {
+        name: 'jitProvisioning',
+        label: t('Add new members at their first login'),
+        type: 'checkbox',
+        hint: t('Otherwise, only members and invited people can sign in.'),
+      },
+      { name: 'defaultRole', label: t('Default role'), type: 'select', useChoices },
+      {
+        name: 'roleMapping',
+        label: t('Role by group'),
+        keyLabel: t('Group at the provider'),
+        type: 'mapping',
+        useChoices: () => useChoices().filter(({ value }) => value !== 'owner'),
+        hint: t('The first rule that matches counts. The rules also apply to the groups of directory sync.'),
+      },
+    ],
+    success: t('Connection saved.'),
+  });
 }

@@ -50,7 +50,7 @@ const SELF_SERVICE = {
         { value: 'servers', label: t('Only your servers') },
       ],
     },
-    { name: 'settings.organizations.storageQuota', label: t('Bytes that an organization may store'), type: 'number' },
+    { name: 'settings.organizations.storageQuota', label: t('Storage quota of each organization'), type: 'bytes' },
     {
       name: 'settings.organizations.selfService',
       label: t('Owners of every organization can set up'),
