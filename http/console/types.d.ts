@@ -5,6 +5,7 @@ import type { ComponentChildren } from 'preact';
 import type * as sdk from '../../sdk/typescript/src/api.js';
 import type { ApiError } from './assets/lib/api.js';
 import type { ICONS } from './assets/components/icon.js';
+import type { LOGOS } from './assets/components/logos.js';
 
 export * from '../../sdk/typescript/src/generated/types.gen.js';
 export as namespace Api;
@@ -18,7 +19,7 @@ type Paths<T> = T extends readonly unknown[]
 
 declare global {
   type Markup = ComponentChildren;
-  type IconName = keyof typeof ICONS;
+  type IconName = keyof typeof ICONS | keyof typeof LOGOS;
   type Tone = 'good' | 'warn' | 'bad' | 'neutral';
   type AdminRole = 'operator' | 'admin' | 'support' | 'viewer';
 
@@ -72,6 +73,8 @@ declare global {
     /** A tag below a checkbox's label. */
     mark?: Markup;
     icon?: IconName;
+    /** Heading of the choice in a filter. */
+    group?: string;
   }
 
   /** Values of a form, nested by the names of its fields. */
@@ -83,6 +86,8 @@ declare global {
     /** A key of `FIELD_TYPES`. The default is `text`. */
     type?: keyof typeof import('./assets/lib/values.js').FIELD_TYPES;
     hint?: Markup;
+    /** Content above the field. */
+    before?: (values: Values) => Markup;
     placeholder?: string;
     /** Regular expression that the whole input must match. */
     pattern?: string;
@@ -128,6 +133,8 @@ declare global {
     isImmediate?: boolean;
     /** Text that the administrator must type first. */
     confirmation?: string;
+    /** Returns a question that the administrator must accept before these values are sent. */
+    question?: (values: Values) => string | undefined;
     /** Reason for which the action is disabled. */
     obstacle?: string;
     /** The action only disables or revokes, so it also works on a resource that a configuration file manages. */

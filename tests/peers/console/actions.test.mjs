@@ -300,15 +300,20 @@ test('sign-in and branding', async () => {
   await act('Enable', { 'Client ID': 'id', 'Client secret': 'secret-of-the-test' }, visitor.row('Google'));
   await visitor.row('Google').getByText('Enabled').waitFor();
   await act('Remove', {}, visitor.row('Google'));
-  await act('Add provider', {
+  await visitor.button('Add provider').click();
+  await act('OpenID Connect', {
     Name: 'okta',
     Issuer: 'https://okta.example',
     'Client ID': 'id',
     'Client secret': 'secret',
   });
   await visitor.see('/auth/oauth/okta/callback');
-  await act('Add provider', { Provider: { option: 'X' }, 'Client ID': 'id', 'Client secret': 'secret' });
-  await visitor.see('/auth/oauth/x/callback');
+  await visitor.button('Add provider').click();
+  await visitor.button('X').click();
+  const callback = await dialog.locator('.copy code').innerText();
+  await visitor.button('Cancel').click();
+  await act('X', { 'Client ID': 'id', 'Client secret': 'secret' });
+  assert.equal((await api('GET /tenant')).providers.find(({ id }) => id === 'x').callbackUrl, callback);
   await open('sign-in/tokens');
   assert.match(await act('Rotate signing key'), /ID of the new key/);
 

@@ -20,6 +20,9 @@ export class Visitor {
   errors = [];
   /** Requests to the API, without those that poll. */
   requests = [];
+  /** Questions that the console has asked, and the answer to the next ones. */
+  questions = [];
+  agrees = true;
   #open = new Set();
 
   /** Opens a browser profile with a virtual authenticator. */
@@ -44,6 +47,10 @@ export class Visitor {
       'console',
       (message) => message.type() === 'error' && visitor.errors.push(`${message.text()} ${message.location().url}`),
     );
+    page.on('dialog', (question) => {
+      visitor.questions.push(question.message() || question.type());
+      return visitor.agrees ? question.accept() : question.dismiss();
+    });
     page.on('pageerror', (error) => visitor.errors.push(error.stack));
     page.on('request', (request) => {
       if (request.resourceType() !== 'fetch' || request.headers()['x-janua-poll']) return;
@@ -127,6 +134,15 @@ export class Visitor {
       else if (value.option) await field.selectOption({ label: value.option });
       else await field.fill(value);
     }
+  }
+
+  /** Runs a step, answers its question with "Cancel", and returns that question. */
+  async decline(step) {
+    Object.assign(this, { questions: [], agrees: false });
+    await step();
+    const question = await until('the console asks', () => this.questions[0]);
+    this.agrees = true;
+    return question;
   }
 
   /** Waits until the page shows a text. */

@@ -5,7 +5,7 @@ import { execSync } from 'node:child_process';
 import test, { after } from 'node:test';
 
 import { launch, Visitor } from './browser.mjs';
-import { Node } from './server.mjs';
+import { Node, PASSWORD } from './server.mjs';
 
 const node = await Node.start();
 const browser = await launch();
@@ -110,6 +110,51 @@ test('a setting shows default and source, and overwrites no change of a colleagu
   await visitor.check('settings', /status of 412/);
 });
 
+test('leaving a changed form asks first', async () => {
+  await visitor.open(`${id}/branding`);
+  const name = page.getByLabel('Name', { exact: true });
+  const users = page.getByRole('link', { name: 'Users', exact: true });
+  await name.fill('Umbrella');
+  visitor.questions = [];
+  await page.getByRole('link', { name: 'Dark' }).click();
+  await page.locator('.segments [aria-current]', { hasText: 'Dark' }).waitFor();
+  assert.deepEqual(visitor.questions, []);
+  assert.match(await visitor.decline(() => users.click()), /unsaved changes/);
+  await page.waitForURL(/branding/);
+  assert.equal(await visitor.decline(() => page.evaluate(() => location.reload())), 'beforeunload');
+  assert.equal(await name.inputValue(), 'Umbrella');
+
+  await name.fill('');
+  visitor.questions = [];
+  await users.click();
+  await visitor.button('Create user').click();
+  assert.deepEqual(visitor.questions, []);
+  await visitor.fill(dialog, { 'First name': 'Ada' });
+  for (const _ of [1, 2, 3]) await visitor.decline(() => page.keyboard.press('Escape'));
+  assert.equal(await dialog.getByLabel('First name').inputValue(), 'Ada');
+  await visitor.button('Close').click();
+  await dialog.waitFor({ state: 'detached' });
+});
+
+test('closing a secret asks first, until it is copied', async () => {
+  await visitor.open(`${id}/api-keys`);
+  await visitor.button('Create API key').click();
+  await visitor.fill(dialog, { Name: 'Once' });
+  await visitor.button('Create API key', dialog).click();
+  assert.match(await visitor.decline(() => visitor.button('Done').click()), /not copied/);
+  await visitor.decline(() => page.keyboard.press('Escape'));
+  await dialog.locator('.copy button').click();
+  await visitor.see('Copied');
+  visitor.questions = [];
+  await visitor.button('Done').click();
+  await dialog.waitFor({ state: 'detached' });
+  assert.deepEqual(visitor.questions, []);
+});
+
+test('the menu fits a window of 1280 by 800', async () => {
+  assert.equal(await page.locator('.sidebar').evaluate((menu) => menu.scrollHeight - menu.clientHeight), 0);
+});
+
 test('an import reports its progress and each rejected line', async () => {
   const lines = Array.from({ length: 600 }, (_, index) => JSON.stringify({ email: `imported-${index}@example.com` }));
   lines[2] = '';
@@ -185,6 +230,35 @@ test('the search finds parts of names, applications and settings, and no foreign
   await page.locator('[name="settings.lockout.duration"]:focus').waitFor();
   await visitor.open(`${id}/audit`);
   await visitor.see('An application was registered: Team wiki');
+});
+
+test('the search knows the usual abbreviations', async () => {
+  await page.keyboard.press('Control+k');
+  for (const [typed, name] of Object.entries({
+    sso: 'Single sign-on',
+    scim: 'Directory sync',
+    saml: 'Single sign-on',
+    '2fa': 'Second factor',
+    cors: 'Allowed origins',
+    jwt: 'Signing algorithm',
+  })) {
+    await dialog.getByRole('textbox').fill(typed);
+    await dialog.getByRole('button', { name }).first().waitFor();
+  }
+  await page.keyboard.press('Escape');
+});
+
+test('a login is one row of the audit log, and its type has a name', async () => {
+  const { id: tenant, api, send } = await node.createTenant('logins', 'Logins');
+  const login = { email: 'lou@example.com', password: PASSWORD };
+  const user = await api('POST /users', login);
+  await send('POST /auth/login', login);
+  await visitor.open(`${tenant}/audit?user=${user.id}`);
+  assert.equal(await page.locator('tbody tr').count(), 2);
+  await visitor.button('Details', visitor.row('signed in with a password')).click();
+  await page.locator('.details').getByText('session.created', { exact: true }).waitFor();
+  await page.getByLabel('Type').selectOption({ label: 'A session of a user started' });
+  await visitor.see('A session of lou@example.com started');
 });
 
 test('the audit log follows live, and filters by user', async () => {

@@ -61,6 +61,8 @@ test('an administrator connects a directory, and its user signs in', async () =>
     'Base DN of groups': directory.groups.baseDn,
     'Enable now': false,
   });
+  assert.equal(await dialog.locator('input:invalid').first().getAttribute('name'), 'local.emails');
+  await submit(dialog, { 'No, users can edit their own': true });
   assert.deepEqual(await testLogin(), ['Succeeded', 'Succeeded', 'Failed']);
   await save('Servers', { 'Bind password': directory.bindPassword });
   await check('settings');

@@ -87,6 +87,29 @@ test('allow only one provider', async () => {
   assert.equal((await api('GET /tenant')).settings.oauth.google.trustMfa, true);
 });
 
+test('the last login method that works is turned off only after a question', async () => {
+  const { api } = await start('last');
+  const methods = async () => (await api('GET /tenant')).settings.login.methods;
+  await follow('Sign-in');
+  visitor.questions = [];
+  await save('Login methods', { Passkey: false });
+  assert.deepEqual(visitor.questions, []);
+
+  // Magic links and codes need a mail server.
+  await visitor.fill(visitor.card('Login methods'), { Password: false });
+  assert.match(await visitor.decline(() => visitor.button('Save').click()), /last login method/);
+  assert.ok((await methods()).includes('password'));
+  await save('Login methods', {});
+  assert.ok(!(await methods()).includes('password'));
+
+  await api('PATCH /tenant', { settings: { oauth: { github: { enabled: true, clientId: 'id', clientSecret: 'secret' } } } });
+  await follow('Providers');
+  await visitor.reload();
+  await visitor.button('Remove', visitor.row('GitHub')).click();
+  assert.match(await visitor.decline(() => visitor.button('Remove', dialog).click()), /last login method/);
+  await confirm();
+});
+
 test('connect the Express example', async (context) => {
   await start('express');
   const port = await freePort();

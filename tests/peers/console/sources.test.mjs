@@ -51,7 +51,7 @@ test('each text has a Spanish one with the same placeholders, and none is unused
     assert.deepEqual(placeholders(text), placeholders(english), english);
 });
 
-test('each type of event has a sentence', () => {
+test('each type of event has a sentence, and a heading in the filter', () => {
   const rows = readFileSync(join(ROOT, 'docs/behaviour/event-types.md'), 'utf8').matchAll(
     /^\| (?:`[\w.]+`, )?`([\w.]+)` \|/gm,
   );
@@ -59,6 +59,10 @@ test('each type of event has a sentence', () => {
   assert.ok(types.includes('user.login'));
   assert.deepEqual(
     types.filter((type) => !read('pages/audit/events.js').includes(`'${type}'`)),
+    [],
+  );
+  assert.deepEqual(
+    types.filter((type) => !read('pages/audit/log.js').includes(`  ${type.split('.')[0]}: `)),
     [],
   );
 });

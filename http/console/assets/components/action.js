@@ -2,7 +2,19 @@
 
 import { useEffect, useState } from 'preact/hooks';
 
-import { actionId, findDraft, html, navigate, obstacleOf, outage, session, Store, t, useStore } from '../lib/index.js';
+import {
+  actionId,
+  findDraft,
+  html,
+  mayLeave,
+  navigate,
+  obstacleOf,
+  outage,
+  session,
+  Store,
+  t,
+  useStore,
+} from '../lib/index.js';
 import { Form } from './form.js';
 import { Icon } from './icon.js';
 import { Card } from './layout.js';
@@ -119,7 +131,7 @@ function FormDialog({ action, onCancel = closeDialog }) {
   /** @param {any} result */
   function finish(result) {
     closeDialog();
-    if (action.next) navigate(action.next(result));
+    if (action.next) navigate(action.next(result), { isForced: true });
   }
 
   /** @type {(result: any, values: Values) => void} */
@@ -136,10 +148,20 @@ function FormDialog({ action, onCancel = closeDialog }) {
         outcome
           ? html`
             <div class="stack" role="status">${outcome.content}</div>
-            <footer><button ref=${focus} onClick=${close}>${t('Done')}</button></footer>`
+            <footer><${DoneButton} onClick=${close} /></footer>`
           : html`<${Form} action=${action} onDone=${onDone} onFailure=${onFailure} onCancel=${onCancel} />`
       }
     <//>`;
+}
+
+/**
+ * Closes a dialog that shows a result.
+ * @param {{ onClick: () => void }} props
+ */
+export function DoneButton({ onClick }) {
+  const close = (/** @type {{ currentTarget: Element }} */ event) =>
+    mayLeave(event.currentTarget.closest('dialog')) && onClick();
+  return html`<button ref=${focus} onClick=${close}>${t('Done')}</button>`;
 }
 
 /** @param {HTMLElement | null} element */

@@ -1,6 +1,6 @@
 /** Small parts that show one value, some with a copy button. */
 
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 
 import { formatExact, formatRelative, fullName, html, loginName, Store, t, useStore } from '../lib/index.js';
 import { Icon } from './icon.js';
@@ -133,6 +133,17 @@ export function facts(entries) {
 
 const CONFIRMED_MS = 2000;
 
+/** Reports each text that the administrator copies. It keeps none. */
+const copied = new Store('');
+
+/** @param {string} text */
+function reportCopy(text) {
+  copied.set(text);
+  copied.set('');
+}
+
+addEventListener('copy', () => reportCopy(String(getSelection())));
+
 /**
  * @param {string} text
  * @param {HTMLElement} button
@@ -160,7 +171,12 @@ export function CopyButton({ text, label, icon = 'copy', hasText = false }) {
   }, [isCopied]);
 
   /** @param {{ currentTarget: HTMLElement }} event */
-  const copy = ({ currentTarget }) => writeClipboard(text, currentTarget).then(() => setCopied(true));
+  async function copy({ currentTarget }) {
+    await writeClipboard(text, currentTarget);
+    setCopied(true);
+    reportCopy(text);
+  }
+
   return html`
     <button type="button" class="ghost small quiet ${hasText ? '' : 'square'}" onClick=${copy}>
       <${Icon} name=${isCopied ? 'check' : icon} />
@@ -209,5 +225,23 @@ export function Json({ value }) {
 export function Secret({ label, value }) {
   return html`
     <${CopyField} label=${label} value=${value} />
-    <div class="warning"><${Icon} name="alert" /><p>${t('Copy this value now. It is shown only once.')}</p></div>`;
+    <${ShownOnce} secrets=${[value]} text=${t('Copy this value now. It is shown only once.')} />`;
+}
+
+/**
+ * The warning beside secrets. Until they are copied, leaving them asks first.
+ * @param {{ secrets: string[], text?: string }} props
+ */
+export function ShownOnce({ secrets, text = t('Copy the secrets now. They are shown only once.') }) {
+  const [left, setLeft] = useState(secrets);
+  useLayoutEffect(
+    () =>
+      copied.subscribe(() => {
+        const text = copied.value;
+        setLeft((left) => left.filter((secret) => !text.includes(secret)));
+      }),
+    [],
+  );
+  const question = left.length > 0 ? t('You have not copied the secret, and it is not shown again. Close it?') : null;
+  return html`<div class="warning" data-question=${question}><${Icon} name="alert" /><p>${text}</p></div>`;
 }

@@ -61,6 +61,8 @@ function useForm(action, onDone, onFailure) {
 
   async function submit() {
     if (form.error) return setError(form.error);
+    const question = action.question?.(form.values);
+    if (question && !confirm(question)) return;
     // Invariant: a retry of the same input sends the same key, so the action takes effect once.
     const input = JSON.stringify(form.submitted);
     if (attempt.current?.input !== input) attempt.current = { key: newIdempotencyKey(), input };
@@ -136,15 +138,20 @@ export function Form({ action, onDone, onFailure, onCancel, onChange, children }
 
   const details = error?.details.map((one) => ({ ...one, field: one.field?.replace(action.item ?? '', '') })) ?? [];
   const unplaced = details.filter((detail) => !shown.some(({ field }) => isAbout(detail, field)));
-  const fields = shown.map(({ field, input, original }) => {
+  const fields = shown.flatMap(({ field, input, original }) => {
     const fault = details.find((detail) => isAbout(detail, field))?.message;
     const onInput = (/** @type {unknown} */ input) => edit(field.name, input);
-    return html`<${FormField} key=${field.name} field=${field} input=${input} fault=${fault} original=${original} onInput=${onInput} />`;
+    const control = html`<${FormField} key=${field.name} field=${field} input=${input} fault=${fault} original=${original} onInput=${onInput} />`;
+    return field.before
+      ? [html`<div key="before ${field.name}" class="field">${field.before(values)}</div>`, control]
+      : control;
   });
   const requests = [requestOf(action, submitted), action.followUp?.(submitted) ?? []].flat();
   const kind = action.isDestructive ? 'danger' : isUnchanged ? 'plain' : '';
+  const isEdited = shown.some(({ input, original }) => !isSame(input, original));
+  const question = isEdited ? t('Discard your unsaved changes?') : null;
   return html`
-    <form ref=${element} onSubmit=${onSubmit} aria-busy=${isBusy}>
+    <form ref=${element} onSubmit=${onSubmit} aria-busy=${isBusy} data-question=${question}>
       ${children}
       ${fields.length > 0 && html`<fieldset class="fields" disabled=${Boolean(obstacle)}>${fields}</fieldset>`}
       ${action.confirmation && html`<${Confirmation} name=${action.confirmation} typed=${typed} onInput=${setTyped} />`}
@@ -295,13 +302,13 @@ function Radios({ field, input, onInput }) {
  * Choices as cards with their explanations.
  * @type {(field: Field, type: string, selected: string[], onPick: (value: string) => void) => Markup}
  */
-function options({ name, choices }, type, selected, onPick) {
+function options({ name, choices, isRequired }, type, selected, onPick) {
   return html`
     <div class="options">
       ${choices?.map(
         ({ value, label, hint, icon }) => html`
           <label class="check option">
-            <input type=${type} name=${name} checked=${selected.includes(value)} onChange=${() => onPick(value)} />
+            <input type=${type} name=${name} required=${isRequired && type === 'radio'} checked=${selected.includes(value)} onChange=${() => onPick(value)} />
             <span class="grow"><span class="name">${label}</span><span class="hint">${hint}</span></span>
             ${icon && html`<${Icon} name=${icon} />`}
           </label>`,

@@ -1,6 +1,7 @@
 /** Icons: strokes on a grid of 24 by 24. */
 
 import { html } from '../lib/index.js';
+import { LOGOS } from './logos.js';
 
 const CIRCLE = 'M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18';
 
@@ -53,7 +54,24 @@ export const ICONS = {
     'M9 4a3.8 3.8 0 1 0 0 7.6A3.8 3.8 0 0 0 9 4M2.5 20.5a6.5 5.5 0 0 1 13 0M16 4.3a3.8 3.8 0 0 1 0 7M18.5 15.7c1.8 1 3 2.7 3 4.8',
 };
 
+/** @type {(name: string) => name is keyof LOGOS} */
+const isLogo = (name) => Object.hasOwn(LOGOS, name);
+
+/**
+ * Returns the logo of a provider or product, such as `Next.js`.
+ * @type {(name: string, fallback: IconName) => IconName}
+ */
+export function logoOf(name, fallback) {
+  const key = name.toLowerCase().replaceAll('.', '');
+  return isLogo(key) ? key : fallback;
+}
+
 /** @param {{ name: IconName }} props */
 export function Icon({ name }) {
-  return html`<svg class="icon" viewBox="0 0 24 24" aria-hidden="true"><path d=${ICONS[name]} /></svg>`;
+  if (!isLogo(name))
+    return html`<svg class="icon" viewBox="0 0 24 24" aria-hidden="true"><path d=${ICONS[name]} /></svg>`;
+  return html`
+    <svg class="icon mark" viewBox="0 0 24 24" aria-hidden="true">
+      ${Object.entries(LOGOS[name]).map(([color, shape]) => html`<path fill=${color} d=${shape} />`)}
+    </svg>`;
 }

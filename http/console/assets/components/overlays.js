@@ -9,6 +9,7 @@ import {
   html,
   link,
   loginName,
+  mayLeave,
   navigate,
   request,
   Store,
@@ -54,7 +55,7 @@ export function Dialog({ title, description, onClose = closeDialog, kind = '', c
 
   // The close button stands last, so that the first field receives the focus.
   return html`
-    <dialog ref=${element} class="card ${kind}" aria-labelledby=${id} onCancel=${dismiss}>
+    <dialog ref=${element} class="card ${kind}" aria-labelledby=${id} onCancel=${dismiss} onClose=${reopen}>
       <header>
         <div class="grow">
           <h2 id=${id}>${title}</h2>
@@ -62,15 +63,26 @@ export function Dialog({ title, description, onClose = closeDialog, kind = '', c
         </div>
       </header>
       ${children}
-      <button type="button" class="ghost square close" aria-label=${t('Close')} onClick=${onClose}>
+      <button type="button" class="ghost square close" aria-label=${t('Close')} onClick=${close}>
         <${Icon} name="close" />
       </button>
     </dialog>`;
 
+  function close() {
+    if (mayLeave(element.current)) onClose();
+  }
+
+  /** A browser closes a dialog at a repeated Escape, even if the administrator wants to stay. */
+  function reopen() {
+    if (element.current?.isConnected && !element.current.open) element.current.showModal();
+  }
+
   /** @param {Event} event */
   function dismiss(event) {
     // A file input reports its own cancellation with the same event.
-    if (event.target === element.current) onClose();
+    if (event.target !== element.current) return;
+    event.preventDefault();
+    close();
   }
 }
 

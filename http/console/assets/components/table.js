@@ -198,9 +198,15 @@ export function SearchFilter({ label }) {
 export function SelectFilter({ name, label, choices }) {
   const value = useStore(route).params[name] ?? '';
   const select = (/** @type {InputEvent} */ event) => setFilters({ [name]: event.currentTarget.value });
+  /** @param {string | undefined} group */
+  const options = (group) =>
+    choices
+      .filter((choice) => choice.group === group)
+      .map(({ value, label }) => html`<option value=${value}>${label}</option>`);
+  const groups = [...new Set(choices.map(({ group }) => group))];
   return html`
     <select aria-label=${label} value=${value} onChange=${select}>
-      ${choices.map(({ value, label }) => html`<option value=${value}>${label}</option>`)}
+      ${groups.map((group) => (group ? html`<optgroup label=${group}>${options(group)}</optgroup>` : options(group)))}
     </select>`;
 }
 

@@ -8,6 +8,7 @@ export * from './format.js';
 export * from './health.js';
 export * from './html.js';
 export * from './i18n.js';
+export * from './leaving.js';
 export * from './managed.js';
 export * from './preferences.js';
 export * from './query.js';

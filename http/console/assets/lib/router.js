@@ -5,16 +5,33 @@
  * proxy and base path.
  */
 
+import { mayLeave } from './leaving.js';
 import { Store } from './store.js';
 
 /** @typedef {Record<string, string | undefined>} Params */
 
+/** Parameters whose change keeps the forms of a page. */
+const VIEW_PARAMS = { field: '', preview: '', proxy: '', scheme: '' };
+
 export const route = new Store(readAddress());
 
-addEventListener('hashchange', () => route.set(readAddress()));
+addEventListener('hashchange', (event) => {
+  if (mayOpen(location.hash)) return route.set(readAddress());
+  // Other listeners would close the dialog.
+  event.stopImmediatePropagation();
+  history.pushState(null, '', event.oldURL);
+});
 
-function readAddress() {
-  const [path = '', query] = location.hash.slice(2).split('?');
+/** @param {string} address */
+function mayOpen(address) {
+  const [current, next] = [route.value, readAddress(address)].map(
+    ({ path, params }) => path + queryOf({ ...params, ...VIEW_PARAMS }),
+  );
+  return current === next || mayLeave();
+}
+
+function readAddress(address = location.hash) {
+  const [path = '', query] = address.slice(2).split('?');
   // Ids need no encoding. Other characters could change the path of a request or a header.
   const [tenant = '', page = '', id = '', tab = ''] = path.split('/').map((part) => part.replace(/[^\w-]/g, '_'));
   /** @type {Params} */
@@ -51,9 +68,12 @@ export function linkWith(changes) {
   return `#/${route.value.path}${queryOf({ ...route.value.params, ...changes })}`;
 }
 
-/** @param {string} address */
-export function navigate(address, { replace = false } = {}) {
-  history[replace ? 'replaceState' : 'pushState'](null, '', address);
+/**
+ * @param {string} address
+ * @param {{ replace?: boolean, isForced?: boolean }} [options] `isForced` discards unsaved input without a question
+ */
+export function navigate(address, { replace = false, isForced = false } = {}) {
+  if (isForced || mayOpen(address)) history[replace ? 'replaceState' : 'pushState'](null, '', address);
   route.set(readAddress());
 }
 

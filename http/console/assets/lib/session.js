@@ -4,6 +4,7 @@ import { request, send } from './api.js';
 import { saveDrafts } from './drafts.js';
 import { checkHealth, outage } from './health.js';
 import { t } from './i18n.js';
+import { leaveTo } from './leaving.js';
 import { route } from './router.js';
 
 /** @type {AdminRole[]} Each role includes those before it. */
@@ -56,7 +57,7 @@ export async function signIn() {
   await checkHealth();
   if (outage.value) return;
   saveDrafts(session.administrator?.id);
-  location.assign(returningLink('sign-in'));
+  leaveTo(returningLink('sign-in'));
 }
 
 export async function signOut() {
@@ -64,5 +65,5 @@ export async function signOut() {
     if (error.status !== 401) throw error;
   });
   sessionStorage.clear();
-  location.assign('sign-in');
+  leaveTo('sign-in');
 }

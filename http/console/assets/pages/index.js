@@ -72,6 +72,10 @@ export const NAVIGATION = [
         role: 'viewer',
         component: Organizations,
         detail: Organization,
+        places: () => [
+          { label: t('Single sign-on'), keywords: 'SSO SAML OIDC Okta Entra' },
+          { label: t('Directory sync'), keywords: 'SCIM provisioning' },
+        ],
       },
       {
         name: 'audit',

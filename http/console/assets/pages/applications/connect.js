@@ -1,6 +1,6 @@
 /** The one dialog that connects an application: with an SDK, or as an OpenID client. */
 
-import { CodeBlock, CopyField, Notice, Secret } from '../../components/index.js';
+import { CodeBlock, CopyField, logoOf, Secret, ShownOnce } from '../../components/index.js';
 import { action, html, link, request, t } from '../../lib/index.js';
 import { FRAMEWORKS, PRODUCTS } from './frameworks.js';
 
@@ -128,7 +128,7 @@ function instructions(blocks) {
   );
 }
 
-const shownOnce = () => html`<${Notice} tone="warn">${t('Copy the secrets now. They are shown only once.')}<//>`;
+const shownOnce = (/** @type {string} */ secret) => html`<${ShownOnce} secrets=${[secret]} />`;
 
 /**
  * @param {Tenant} tenant
@@ -147,7 +147,7 @@ function connectFramework(tenant, { name, callback, install, files }) {
     label: name,
     title: t('Connect {name}', { name }),
     submitLabel: t('Connect'),
-    icon: callback ? 'server' : 'code',
+    icon: logoOf(name, 'code'),
     description: callback && t('Also creates a secret key without scopes.'),
     fields: [ADDRESS],
     body: (values) => ({
@@ -158,7 +158,7 @@ function connectFramework(tenant, { name, callback, install, files }) {
     }),
     followUp: callback ? createKey : undefined,
     result: (/** @type {Values} */ { key }, values) => [
-      key && shownOnce(),
+      key && shownOnce(key),
       instructions({
         [t('Install')]: install && `# ${t('CHECKOUT is your clone of Janua.')}\n${install}`,
         [t('Environment variables')]: key && variables(tenant, key, urlOf(values).origin),
@@ -189,12 +189,12 @@ function connectProduct(tenant, { name, callback, settings, files }) {
     label: name,
     title: t('Connect {name}', { name }),
     submitLabel: t('Connect'),
-    icon: 'apps',
+    icon: logoOf(name, 'apps'),
     description: t('Every user can sign in to it until you restrict its access.'),
     fields: [ADDRESS],
     body: (values) => ({ ...settings, name, firstParty: true, redirectUris: [baseOf(values) + callback] }),
     result: ({ id, secret }, values) => [
-      shownOnce(),
+      shownOnce(String(secret)),
       instructions(files({ issuer: issuerOf(tenant), id, secret: String(secret), url: baseOf(values) })),
     ],
     next: ({ id }) => link(`applications/${id}`),

@@ -188,6 +188,8 @@ function sentence({ eventType, userId, organizationId, details }, names) {
     fields: html`<code>${text(details.fields)?.replaceAll(/, ?/g, ', ')}</code>`,
     name: text(details.name),
     replicas: text(details.replicas),
+    shard: text(details.shard),
+    source: text(details.source),
   });
 }
 
@@ -213,15 +215,28 @@ function actorOf({ details: { actor } }, names) {
 }
 
 /**
+ * Returns true if an event is the start of the session of a login or a sign-up. Both events share one row.
+ * @type {(event: Api.AuditEvent | undefined, login: Api.AuditEvent | undefined) => boolean}
+ */
+function isSessionOf(event, login) {
+  if (event?.eventType !== 'session.created' || !event.verified || !login) return false;
+  const isNext = event.sequence === login.sequence + 1 && event.timestamp === login.timestamp;
+  return isNext && event.userId === login.userId && ['user.login', 'user.created'].includes(login.eventType);
+}
+
+/**
  * @param {Query<Output<'POST /audit/events'>>} query
  * @param {{ filters?: string[], cursor?: false }} options
  */
 export function eventTable(query, options) {
   const names = query.data?.names ?? {};
+  const events = query.data?.events;
+  /** @param {Api.AuditEvent} event */
+  const withSession = (event) => [event, ...(events?.filter((other) => isSessionOf(other, event)) ?? [])];
   return table({
     ...options,
     query,
-    rows: query.data?.events,
+    rows: events?.filter((event, index) => !isSessionOf(event, events[index + 1])),
     columns: [
       {
         label: t('Event'),
@@ -232,7 +247,10 @@ export function eventTable(query, options) {
       { label: t('IP address'), cell: (event) => event.ipAddress ?? none() },
       { label: t('Time'), cell: (event) => time(event.timestamp) },
     ],
-    details: { id: (event) => event.id, content: (event) => eventDetails(event, names) },
+    details: {
+      id: (event) => event.id,
+      content: (event) => html`<div class="stack">${withSession(event).map((one) => eventDetails(one, names))}</div>`,
+    },
     empty: { icon: 'list', text: t('Nothing has happened yet.') },
   });
 }

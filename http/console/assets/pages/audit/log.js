@@ -15,7 +15,20 @@ import {
   useOrganizationMatches,
   useUserMatches,
 } from '../../components/index.js';
-import { action, allows, html, link, plural, request, route, setFilters, t, today, useQuery } from '../../lib/index.js';
+import {
+  action,
+  allows,
+  capitalize,
+  html,
+  link,
+  plural,
+  request,
+  route,
+  setFilters,
+  t,
+  today,
+  useQuery,
+} from '../../lib/index.js';
 import { FIXED_ACTORS, shortName } from './details.js';
 import { CONSOLE_EVENTS, eventTable, TENANT_EVENTS } from './events.js';
 
@@ -120,13 +133,46 @@ function localTime(date, time) {
   return date && !Number.isNaN(parsed.getTime()) ? parsed.toISOString() : undefined;
 }
 
-/** @param {Record<string, string>} sentences */
+/** @type {Record<string, string>} The subjects of events, by the first part of their types. */
+const SUBJECTS = {
+  user: t('Users'),
+  session: t('Sessions'),
+  organization: t('Organizations'),
+  role: t('Roles'),
+  group: t('Groups'),
+  permission: t('Permissions'),
+  access_key: t('Access keys'),
+  api_key: t('API keys'),
+  hook: t('Hooks'),
+  ldap: 'LDAP',
+  webhook: t('Webhooks'),
+  client: t('Applications'),
+  resource_server: t('APIs'),
+  trusted_issuer: t('Trusted issuers'),
+  grant: t('Grants'),
+  tenant: t('Tenant'),
+  configuration: t('Configuration'),
+  administrator: t('Administrators'),
+  cluster: t('Cluster'),
+  backup: t('Backups'),
+};
+
+/**
+ * The name of a type is its sentence without the details.
+ * @param {Record<string, string>} sentences
+ * @returns {Choice[]}
+ */
 function typeChoices(sentences) {
-  const types = Object.keys(sentences).flatMap((type) => [type.replace(/\..*/, '.*'), type]);
-  return [
-    { value: '', label: t('All types') },
-    ...[...new Set(types)].sort().map((value) => ({ value, label: value })),
-  ];
+  /** @type {Record<string, string>} */
+  const general = { user: t('a user'), organization: t('an organization') };
+  const nameOf = (/** @type {string} */ sentence) =>
+    capitalize(sentence.replace(/: {fields}$/, '').replace(/{(\w+)}/g, (_, name) => general[name] ?? '…'));
+  const choices = Object.entries(SUBJECTS).flatMap(([prefix, group]) => {
+    const types = Object.entries(sentences).filter(([type]) => type.startsWith(`${prefix}.`));
+    const all = { value: `${prefix}.*`, label: t('{name}: all events', { name: group }), group };
+    return types.length > 0 ? [all, ...types.map(([value, text]) => ({ value, label: nameOf(text), group }))] : [];
+  });
+  return [{ value: '', label: t('All types') }, ...choices];
 }
 
 /**

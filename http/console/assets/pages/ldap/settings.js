@@ -84,15 +84,28 @@ function entryFields(preset, isNew) {
       isShown: ({ groups }) => Boolean(groups.baseDn),
     },
     {
-      name: 'trustEmail',
-      label: t('Trust email addresses'),
-      type: 'checkbox',
-      hint: t(
-        'An entry then takes over the account with its address. Choose this only if users cannot edit their own entry.',
-      ),
+      name: 'local.emails',
+      label: t('Can you trust the email addresses in the directory?'),
+      type: 'radios',
+      isRequired: true,
+      choices: [
+        {
+          value: 'trusted',
+          label: t('Yes, only administrators set them'),
+          hint: t('They count as verified. An entry takes over the account with its address.'),
+        },
+        {
+          value: 'untrusted',
+          label: t('No, users can edit their own'),
+          hint: t('Users verify their address by email before they can open most applications.'),
+        },
+      ],
     },
   ];
 }
+
+/** @type {(values: Values) => Values} */
+const withTrust = ({ local, ...values }) => ({ ...values, trustEmail: local && local.emails === 'trusted' });
 
 /** @type {(name: 'id' | 'username' | 'email' | 'firstName' | 'lastName', label: string) => Fields[number]} */
 const attribute = (name, label) => ({ name: `attributes.${name}`, label, isRequired: true, isHalf: true });
@@ -154,7 +167,7 @@ export const createConnection = action({
               hint: t('The first run starts at once, and creates the accounts.'),
             },
           ],
-          body: (values) => ({ ...values, preset }),
+          body: (values) => ({ ...withTrust(values), preset }),
           next: ({ id }) => link(`ldap/${id}`),
         }),
       ),
@@ -190,10 +203,10 @@ export function Settings({ connection }) {
       role: 'admin',
       label: t('Save'),
       title,
-      current: connection,
+      current: { ...connection, local: { emails: connection.trustEmail ? 'trusted' : 'untrusted' } },
       fields,
       body: ({ groups, ...values }) => ({
-        ...values,
+        ...withTrust(values),
         // The API would ignore a filter of `null`, but names an empty one as missing.
         groups: groups?.baseDn === null ? null : groups?.filter === null ? { ...groups, filter: '' } : groups,
       }),

@@ -4,8 +4,26 @@ import { t } from '../../lib/index.js';
 
 /** @import { Section } from './section.js' */
 
+/**
+ * Returns a question if a change ends the last login method that works.
+ * @param {Tenant} tenant
+ * @param {{ methods?: string[], withoutProvider?: string }} change
+ */
+export function lastMethodQuestion({ settings, providers, mailServer }, change) {
+  /** @param {typeof change} state */
+  const hasLogin = ({ methods = settings.login.methods, withoutProvider }) =>
+    methods.some((method) => {
+      if (method === 'provider') return providers.some(({ id, enabled }) => enabled && id !== withoutProvider);
+      return mailServer !== 'none' || (method !== 'magicLink' && method !== 'emailCode');
+    });
+  return hasLogin({}) && !hasLogin(change)
+    ? t('This turns off the last login method that works. Most users can then no longer sign in. Continue?')
+    : undefined;
+}
+
 /** @type {Section} */
 export const METHODS = {
+  question: (tenant, { settings }) => lastMethodQuestion(tenant, { methods: settings.login.methods }),
   title: t('Login methods'),
   description: t('Single sign-on of organizations and invitations always work.'),
   fields: [
@@ -28,6 +46,7 @@ export const METHODS = {
 /** @type {Section} */
 export const MFA = {
   title: t('Multi-factor authentication (MFA)'),
+  keywords: { mfa: '2FA two-factor TOTP' },
   description: t('A new rule also ends the sessions without a second factor, at their next refresh.'),
   fields: [
     {

@@ -10,8 +10,10 @@ const CONFIGURED =
  * @typedef {object} Section
  * @property {string} title
  * @property {string} [description]
+ * @property {Record<string, string>} [keywords] further words that find a field, by the end of its name
  * @property {FieldOf<'PATCH /tenant'>[]} fields
  * @property {boolean} [showsDefaults]
+ * @property {(tenant: Tenant, values: Values) => string | undefined} [question] asked before the values are saved
  * @property {(tenant: Tenant) => Values} [local] the values of the `local.` fields
  * @property {(local: Values) => Values} [settingsOf] the settings for those values
  */
@@ -22,11 +24,11 @@ const CONFIGURED =
  * @param {{ tab?: string, params?: Record<string, string> }} [address]
  * @returns {import('../index.js').Place[]}
  */
-export function placesOf({ title, fields }, { tab, params } = {}) {
+export function placesOf({ title, fields, keywords }, { tab, params } = {}) {
   return fields.map(({ name, label, choices = [] }) => ({
     label,
     section: title,
-    keywords: [name, ...choices.map((choice) => choice.label)].join(' '),
+    keywords: [name, keywords?.[name.replace(/.*\./, '')], ...choices.map((choice) => choice.label)].join(' '),
     tab,
     params: { ...params, field: name },
   }));
@@ -37,7 +39,7 @@ export function placesOf({ title, fields }, { tab, params } = {}) {
  * @param {Tenant} tenant
  * @param {Section} section
  */
-export function saveSection(tenant, { title, description, fields, showsDefaults = true, local, settingsOf }) {
+export function saveSection(tenant, { title, description, fields, showsDefaults = true, local, settingsOf, question }) {
   /** @param {string} name */
   const fallback = (name) => ({
     value: valueAt({ settings: tenant.defaults }, name),
@@ -50,6 +52,7 @@ export function saveSection(tenant, { title, description, fields, showsDefaults 
     label: t('Save'),
     title,
     description,
+    question: (values) => question?.(tenant, values),
     current: { ...tenant, local: local?.(tenant) },
     body: settingsOf && ((values) => ({ settings: settingsOf({ ...local?.(tenant), ...values.local }) })),
     fields: fields.map((field) => ({

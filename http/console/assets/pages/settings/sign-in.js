@@ -8,6 +8,7 @@ import {
   ExternalLink,
   FormCard,
   Id,
+  logoOf,
   Notice,
   Page,
   plainTable,
@@ -16,7 +17,7 @@ import {
   subject,
   tabs,
 } from '../../components/index.js';
-import { action, fill, html, link, providerName, t } from '../../lib/index.js';
+import { action, html, link, providerName, t } from '../../lib/index.js';
 import { Claims } from '../applications/claims.js';
 import { FEATURES } from '../organizations/settings.js';
 import { signInUrl } from '../overview/overview.js';
@@ -25,6 +26,7 @@ import {
   DEVICES,
   DOMAINS,
   IMPERSONATION,
+  lastMethodQuestion,
   METHODS,
   MFA,
   REGISTRATION,
@@ -96,6 +98,7 @@ const PASSKEYS = {
 /** @type {Section} */
 const ADDRESSES = {
   title: t('Addresses of your application'),
+  keywords: { allowedOrigins: 'CORS', redirectUrls: 'callback' },
   description: t('OpenID Connect clients have their own addresses under Applications.'),
   fields: [
     {
@@ -122,6 +125,7 @@ const ADDRESSES = {
 /** @type {Section} */
 const TOKENS = {
   title: t('Tokens and sessions'),
+  keywords: { accessTtl: 'JWT', signingAlgorithm: 'JWT' },
   fields: [
     { name: 'settings.tokens.accessTtl', label: t('Lifetime of access tokens'), type: 'seconds' },
     { name: 'settings.tokens.sessionTtl', label: t('Lifetime of sessions'), type: 'seconds' },
@@ -183,7 +187,7 @@ export function signInPlaces({ providers }) {
     ...TABS.flatMap(({ name, sections }) => sections.flatMap((section) => placesOf(section, { tab: name }))),
     ...providers.map(({ name }) => ({ label: name, section: t('Providers'), tab: 'providers' })),
     { label: TRUST_MFA.label, section: t('Providers'), tab: 'providers' },
-    { label: t('Custom claims'), tab: 'tokens' },
+    { label: t('Custom claims'), keywords: 'JWT template', tab: 'tokens' },
     { label: rotateKey.label, tab: 'tokens' },
   ];
 }
@@ -217,53 +221,78 @@ const SOURCES = { cluster: t('From the cluster configuration'), tenant: t('Set b
 /** Providers that need no issuer, and that the API lists only after their configuration. */
 const BUILT_IN = ['apple', 'discord', 'facebook', 'gitlab', 'linkedin', 'slack', 'spotify', 'twitch', 'x'];
 
-const isOther = (/** @type {Values} */ { local }) => !local.builtIn;
+/** @param {string} url */
+function callbackField(url) {
+  const hint = t('Register it with the provider, which then issues the client ID and the secret.');
+  return html`<${CopyField} label=${t('Callback URL')} value=${url} hint=${hint} />`;
+}
 
-const addProvider = action({
-  operation: 'PATCH /tenant',
-  role: 'admin',
-  label: t('Add provider'),
-  icon: 'plus',
-  description: t('Its callback URL then appears in the list.'),
-  fields: [
-    {
-      name: 'local.builtIn',
-      label: t('Provider'),
-      type: 'select',
-      choices: [
-        { value: '', label: 'OpenID Connect' },
-        ...BUILT_IN.map((value) => ({ value, label: providerName(value) })),
-      ],
-    },
-    {
-      name: 'local.id',
-      label: t('Name'),
-      placeholder: 'keycloak',
-      hint: t('It becomes a part of the callback URL.'),
-      isRequired: true,
-      isShown: isOther,
-    },
-    { name: 'local.issuer', label: t('Issuer'), type: 'url', isRequired: true, isShown: isOther },
-    { name: 'local.clientId', label: t('Client ID'), isRequired: true },
-    { name: 'local.clientSecret', label: t('Client secret'), type: 'password', isRequired: true },
-    { name: 'local.trustMfa', ...TRUST_MFA },
-  ],
-  body: ({ local: { builtIn = '', id = builtIn, ...provider } = {} }) => ({
-    settings: { oauth: { [id]: { ...provider, enabled: true } } },
-  }),
-  success: t('Provider saved.'),
-});
+/** @type {FieldOf<'PATCH /tenant'>[]} */
+const OTHER_PROVIDER = [
+  {
+    name: 'local.id',
+    label: t('Name'),
+    placeholder: 'keycloak',
+    hint: t('It becomes a part of the callback URL.'),
+    isRequired: true,
+  },
+  { name: 'local.issuer', label: t('Issuer'), type: 'url', isRequired: true },
+];
+
+/**
+ * @param {Tenant} tenant
+ * @param {string} [builtIn] without one, the form asks for a name and an issuer
+ */
+function createProvider({ publicUrl }, builtIn) {
+  const idOf = (/** @type {Values} */ { local }) => builtIn ?? local?.id ?? 'NAME';
+  return action({
+    operation: 'PATCH /tenant',
+    role: 'admin',
+    label: builtIn ? providerName(builtIn) : 'OpenID Connect',
+    submitLabel: t('Add provider'),
+    icon: logoOf(builtIn ?? 'openid', 'globe'),
+    fields: [
+      ...(builtIn ? [] : OTHER_PROVIDER),
+      {
+        name: 'local.clientId',
+        label: t('Client ID'),
+        isRequired: true,
+        before: (values) => callbackField(`${publicUrl}/auth/oauth/${idOf(values)}/callback`),
+      },
+      { name: 'local.clientSecret', label: t('Client secret'), type: 'password', isRequired: true },
+      { name: 'local.trustMfa', ...TRUST_MFA },
+    ],
+    body: (values) => ({ settings: { oauth: { [idOf(values)]: { ...values.local, id: undefined, enabled: true } } } }),
+    success: t('Provider saved.'),
+  });
+}
+
+/**
+ * @param {Tenant} tenant
+ * @returns {Action}
+ */
+function addProvider(tenant) {
+  const absent = BUILT_IN.filter((id) => !tenant.providers.some((provider) => provider.id === id));
+  const actions = [...absent, undefined].map((id) => createProvider(tenant, id));
+  return {
+    ...createProvider(tenant),
+    label: t('Add provider'),
+    icon: 'plus',
+    variants: [{ label: t('Provider'), actions }],
+  };
+}
 
 /** @param {{ tenant: Tenant }} props */
 function Providers({ tenant }) {
   const providers = tenant.providers.toSorted((first, second) => Number(second.enabled) - Number(first.enabled));
   const description = t('Register the callback URL with the provider, and enter the credentials that it issues.');
   return html`
-    <${Card} title=${t('Providers')} description=${description} actions=${actionButton(addProvider)}>
+    <${Card} title=${t('Providers')} description=${description} actions=${actionButton(addProvider(tenant))}>
       ${plainTable(providers, [
         {
           label: t('Provider'),
-          cell: ({ name, source }) => subject({ icon: 'globe', name, detail: source && SOURCES[source] }),
+          cell: ({ id, name, source }) =>
+            subject({ icon: logoOf(id, 'globe'), name, detail: source && SOURCES[source] }),
         },
         {
           label: t('Status'),
@@ -279,7 +308,9 @@ function Providers({ tenant }) {
  * @param {Tenant} tenant
  * @param {Provider} provider
  */
-function providerActions({ settings, overrides }, { id, name, enabled, source, callbackUrl }) {
+function providerActions(tenant, { id, name, enabled, source, callbackUrl }) {
+  const { settings, overrides } = tenant;
+  const question = () => lastMethodQuestion(tenant, { withoutProvider: id });
   const hasSecret = source === 'cluster' || overrides.includes(`settings.oauth.${id}.clientSecret`);
   const own = settings.oauth[id];
   const configure = action({
@@ -288,10 +319,15 @@ function providerActions({ settings, overrides }, { id, name, enabled, source, c
     label: enabled ? t('Edit') : t('Enable'),
     submitLabel: t('Save'),
     title: name,
-    description: fill(t('Callback URL: {url}'), { url: html`<${Id} value=${callbackUrl} />` }),
+    question: (values) => (values.settings.oauth[id].enabled ? undefined : question()),
     initial: { settings: { oauth: { [id]: { ...own, enabled: true } } } },
     fields: [
-      { name: `settings.oauth.${id}.clientId`, label: t('Client ID'), isRequired: source !== 'cluster' },
+      {
+        name: `settings.oauth.${id}.clientId`,
+        label: t('Client ID'),
+        isRequired: source !== 'cluster',
+        before: () => callbackField(callbackUrl),
+      },
       {
         name: `settings.oauth.${id}.clientSecret`,
         label: t('Client secret'),
@@ -317,6 +353,7 @@ function providerActions({ settings, overrides }, { id, name, enabled, source, c
     title: t('Remove {name}', { name }),
     isDestructive: true,
     description: t('Deletes the credentials of this tenant. Users can no longer sign in with them.'),
+    question,
     body: () => ({ settings: { oauth: { [id]: null } } }),
     success: t('Removed {name}.', { name }),
   });

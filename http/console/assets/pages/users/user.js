@@ -9,6 +9,7 @@ import {
   FormCard,
   Id,
   loaded,
+  logoOf,
   Notice,
   Page,
   Pending,
@@ -152,7 +153,7 @@ function loginMethods({ user, mfa, passkeys, identities }, actions) {
     ),
     identities.map((identity) =>
       method(
-        'globe',
+        logoOf(identity.provider, 'globe'),
         providerName(identity.provider),
         [identity.email ?? identity.subject, ' · ', lastUse(identity.lastUsedAt)],
         actions.removeIdentity(identity),
