@@ -439,7 +439,7 @@ test('tenants, cluster, backup and mail', async () => {
   await createBackup(node);
   await open('backups');
   assert.ok((await download('Download backup')).length > 1000);
-  await open('mail');
+  await open('email/outbox');
   await visitor.button('Details').click();
   await page.frameLocator('iframe').getByRole('link').first().waitFor();
   assert.match(await act('Send test email'), /not delivered/);

@@ -103,7 +103,7 @@ test('password and code confirm, and wrong ones do not end the session', async (
 test('the outbox and a backup ask for the confirmation, but a reload in the background does not', async () => {
   await createBackup(node);
   await age(visitor);
-  await visitor.go('default/mail');
+  await visitor.go('default/email/outbox');
   await visitor.button('Cancel', confirmationOf(visitor)).click();
   await visitor.see('Confirm your identity to continue.');
   const reloaded = visitor.page.waitForResponse('**/admin/outbox?*');
@@ -130,7 +130,7 @@ test('a poll with the replaced cookie does not end the session', async () => {
   await visitor.open('default/cluster');
   const former = (await context.cookies()).map(({ name, value }) => `${name}=${value}`).join('; ');
   await age(visitor);
-  await visitor.go('default/mail');
+  await visitor.go('default/email/outbox');
   await usePasskey();
   await visitor.row('sam@example.com').waitFor();
   await visitor.open('default/cluster');

@@ -241,6 +241,7 @@ test('the search knows the usual abbreviations', async () => {
     '2fa': 'Second factor',
     cors: 'Allowed origins',
     jwt: 'Signing algorithm',
+    template: 'Templates',
   })) {
     await dialog.getByRole('textbox').fill(typed);
     await dialog.getByRole('button', { name }).first().waitFor();

@@ -63,7 +63,7 @@ test('a newcomer reaches a working login in at most 12 forms or clicks', async (
   await page.getByRole('heading', { name: 'Wiki' }).waitFor();
 
   // The application asks for a verified address, and the outbox stands in for the user's mailbox.
-  await click(page.getByRole('link', { name: 'Mail', exact: true }));
+  await click(page.getByRole('link', { name: 'Email', exact: true }));
   const verification = await page
     .getByRole('row', { name: /ada@example.com/ })
     .getByRole('link')

@@ -73,3 +73,23 @@ test('add a language, and edit a text with its preview', async () => {
   assert.match(await (await node.send('GET /ui/sign-in?lang=nl')).text(), /verder naar Janua/);
   await visitor.check('texts');
 });
+
+test('edit an email in one form, with a preview of the unsaved texts', async () => {
+  const saved = async () => (await node.api('GET /tenant/texts/en', undefined, { 'X-Tenant-ID': 'default' })).texts;
+  await page.getByRole('link', { name: 'Email', exact: true }).click();
+  await page.getByRole('link', { name: 'Templates' }).click();
+  await visitor.row('Reset your password for Janua').click();
+  const form = page.locator('.details form');
+  await visitor.fill(form, { 'Subject line': 'A new password for {brand}', Button: 'Set it' });
+  for (const text of ['A new password for Janua', 'Hello Alice', 'Set it'])
+    await page.frameLocator('iframe').getByText(text).filter({ visible: true }).first().waitFor();
+  assert.deepEqual(await saved(), {});
+  await visitor.button('Save').click();
+  await visitor.row('A new password for Janua').getByText('Changed').waitFor();
+  await visitor.check('templates');
+
+  await visitor.button('Reset Button').click();
+  await visitor.button('Save').click();
+  await until('the text is reset', async () => !(await saved())['mail.password_reset.button']);
+  assert.deepEqual(await saved(), { 'mail.password_reset.subject': 'A new password for {brand}' });
+});

@@ -162,7 +162,7 @@ export const LISTS = [
   'api-keys',
   'webhooks',
 ];
-export const OPERATOR_PAGES = ['tenants', 'cluster', 'backups', 'mail', 'audit/console'];
+export const OPERATOR_PAGES = ['tenants', 'cluster', 'backups', 'email/outbox', 'audit/console'];
 
 /** Returns the addresses of the pages of a tenant, with every tab. */
 export function tenantPages({ user, group, organization, connection, client, webhook, delivery, event }) {
@@ -190,10 +190,10 @@ export function tenantPages({ user, group, organization, connection, client, web
     'applications?view=settings',
     'branding',
     'texts?search=sign_in_t&row=sign_in_title',
-    'delivery',
+    ...tabs('email', 'delivery', 'templates?row=verification'),
   ];
 }
 
 export function allPages(data) {
-  return [...tenantPages(data), 'hooks', ...OPERATOR_PAGES.map((page) => (page === 'mail' ? `mail?row=${data.mail.id}` : page))];
+  return [...tenantPages(data), 'hooks', ...OPERATOR_PAGES.map((page) => (page === 'email/outbox' ? `${page}?row=${data.mail.id}` : page))];
 }

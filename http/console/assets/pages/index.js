@@ -8,15 +8,14 @@ import { applicationPlaces, Applications } from './applications/list.js';
 import { AuditLog } from './audit/log.js';
 import { Backups } from './backups.js';
 import { Cluster } from './cluster.js';
+import { Email, emailPlaces } from './email/email.js';
 import { Group, Groups } from './groups.js';
 import { Hooks } from './hooks.js';
 import { LdapConnection, LdapConnections } from './ldap/connections.js';
-import { Mail } from './mail.js';
 import { Organization, Organizations } from './organizations/organizations.js';
 import { Overview } from './overview/overview.js';
 import { Permissions } from './permissions.js';
 import { Branding, brandingPlaces } from './settings/branding.js';
-import { Delivery } from './settings/delivery.js';
 import { SignIn, signInPlaces } from './settings/sign-in.js';
 import { Texts } from './settings/texts.js';
 import { Tenants } from './tenants.js';
@@ -138,13 +137,13 @@ export const NAVIGATION = [
         places: () => [{ label: t('Default language') }],
       },
       {
-        name: 'delivery',
+        name: 'email',
         help: 'guides/smtp',
-        label: t('Email delivery'),
+        label: t('Email'),
         icon: 'mail',
         role: 'viewer',
-        component: Delivery,
-        places: () => [{ label: t('Set up SMTP'), keywords: 'webhook mail.smtpUrl' }],
+        component: Email,
+        places: emailPlaces,
       },
       {
         name: 'permissions',
@@ -218,7 +217,6 @@ export const NAVIGATION = [
         role: 'operator',
         component: Backups,
       },
-      { name: 'mail', help: 'guides/smtp', label: t('Mail'), icon: 'mail', role: 'operator', component: Mail },
     ],
   },
 ];

@@ -57,10 +57,10 @@ export function Overview({ tenant }) {
  */
 function warnings({ mailServer }, isChecklistHidden, webhooks) {
   const failing = webhooks.filter((webhook) => webhook.failingSince).length;
-  const mail = allows('operator') && 'mail';
-  /** @type {(text: string, page: string | false) => Markup} */
+  const mail = allows('operator') ? 'email/outbox' : 'email/delivery';
+  /** @type {(text: string, page: string) => Markup} */
   const warning = (text, page) => {
-    const action = page && html`<a class="button plain small" href=${link(page)}>${t('Details')}</a>`;
+    const action = html`<a class="button plain small" href=${link(page)}>${t('Details')}</a>`;
     return html`<${Notice} tone="warn" action=${action}><p>${text}</p><//>`;
   };
   return [
@@ -169,7 +169,7 @@ function mailStep({ mailServer }) {
     title: t('Send email'),
     text: isDone ? t('A mail server is configured.') : t('Until you set it up, emails stay in the outbox.'),
     isDone,
-    button: html`<a class="button plain small" href=${link('delivery')}>${t('Set up SMTP')}</a>`,
+    button: html`<a class="button plain small" href=${link('email/delivery')}>${t('Set up SMTP')}</a>`,
   };
 }
 

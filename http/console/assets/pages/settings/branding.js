@@ -15,7 +15,6 @@ const FIELDS = [
   { name: 'settings.branding.faviconUrl', label: t('Favicon URL'), type: 'url', placeholder: 'https://' },
   { name: 'settings.branding.termsUrl', label: t('Terms URL'), type: 'url', placeholder: 'https://' },
   { name: 'settings.branding.privacyUrl', label: t('Privacy policy URL'), type: 'url', placeholder: 'https://' },
-  { name: 'settings.mail.from', label: t('Email sender'), isHalf: false },
 ];
 
 export const brandingPlaces = () => placesOf({ title: t('Brand'), fields: FIELDS });
@@ -25,8 +24,8 @@ const restoreDefaults = action({
   role: 'admin',
   label: t('Restore defaults'),
   isDestructive: true,
-  description: t('Removes name, logos, colour, links and sender.'),
-  body: () => ({ settings: { branding: null, mail: { brand: null, from: null } } }),
+  description: t('Removes name, logos, colour and links.'),
+  body: () => ({ settings: { branding: null, mail: { brand: null } } }),
   success: t('Defaults restored.'),
 });
 

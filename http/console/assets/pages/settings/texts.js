@@ -1,4 +1,4 @@
-/** Texts: the wording of hosted pages and mails in each language, with a preview. */
+/** Texts: the wording of the hosted pages in each language. Emails use the same editor. */
 
 import { useState } from 'preact/hooks';
 
@@ -19,7 +19,11 @@ import {
 import { action, html, link, request, t, useDebounced, useQuery } from '../../lib/index.js';
 import { saveSection } from './section.js';
 
-/** @typedef {Output<'GET /tenant/texts/{language}'>} Saved */
+/**
+ * @typedef {Output<'GET /tenant/texts/{language}'>} Saved
+ * @typedef {Output<'GET /tenant/texts'>['languages']} Languages
+ * @typedef {Pick<Field, 'label' | 'type'> & { key: string }} TextField
+ */
 
 /** The texts that the preview of the sign-in page shows. */
 const ON_SIGN_IN =
@@ -31,21 +35,42 @@ export function Texts(props) {
   return html`<${TextsOfLanguage} key=${props.params.language ?? 'en'} ...${props} />`;
 }
 
-/** @param {PageProps} props */
-function TextsOfLanguage({ tenant, params: { language = 'en', search = '', cursor } }) {
+/** @param {string} language */
+export function useTexts(language) {
   const languages = useQuery(request('GET /tenant/texts', {})).data?.languages ?? [];
   const query = useQuery(request('GET /tenant/texts/{language}', { path: { language } }));
   const saved = query.data ?? { language, texts: {}, defaults: {} };
-  const texts = { ...saved.defaults, ...saved.texts };
+  return { languages, query, saved, texts: { ...saved.defaults, ...saved.texts } };
+}
+
+/**
+ * English is the value of an absent parameter or setting.
+ * @param {Languages} languages
+ */
+function languageChoices(languages) {
+  return languages.map(({ language, name }) => ({ value: language === 'en' ? '' : language, label: name }));
+}
+
+/** @param {Languages} languages */
+export function languageFilter(languages) {
+  return html`<${SelectFilter} name="language" label=${t('Language')} choices=${languageChoices(languages)} />`;
+}
+
+/** @type {(text: string, tenant: Tenant) => string} */
+export const withBrand = (text, { settings }) => text.replaceAll('{brand}', () => settings.mail.brand || 'Janua');
+
+/** @param {PageProps} props */
+function TextsOfLanguage({ tenant, params: { language = 'en', search = '', cursor } }) {
+  const { languages, query, saved, texts } = useTexts(language);
   /** @param {string} key */
   const rank = (key) => (saved.texts[key] ? 0 : ON_SIGN_IN.test(key) ? 1 : 2);
   const keys = Object.keys(texts)
+    .filter((key) => !key.startsWith('mail.'))
     .filter((key) => `${key} ${texts[key]} ${saved.defaults[key]}`.toLowerCase().includes(search.toLowerCase()))
     .sort((one, other) => rank(one) - rank(other));
   const end = Number(cursor ?? 0) + PAGE_SIZE;
   const page = { totalCount: keys.length, nextCursor: end < keys.length ? String(end) : undefined };
-  // English is the value of an absent parameter or setting.
-  const choices = languages.map(({ language, name }) => ({ value: language === 'en' ? '' : language, label: name }));
+  const choices = languageChoices(languages);
   const { locale } = tenant.settings.mail;
   const regional = choices.some(({ value }) => value === locale) ? [] : [{ value: locale, label: locale }];
   const setDefault = saveSection(tenant, {
@@ -61,16 +86,22 @@ function TextsOfLanguage({ tenant, params: { language = 'en', search = '', curso
     role: 'admin',
     label: t('Restore defaults'),
     isDestructive: true,
-    description: t('Removes all your texts in this language.'),
+    description: t('Removes all your texts in this language, also those of emails.'),
     success: t('Defaults restored.'),
   });
+  /** @param {string} key */
+  const editor = (key) => {
+    const fields = [{ key, label: t('Text'), type: 'textarea' }];
+    const preview = ON_SIGN_IN.test(key) ? { page: 'sign-in' } : undefined;
+    return html`<${TextEditor} tenant=${tenant} saved=${saved} name=${key} fields=${fields} preview=${preview} />`;
+  };
   const needsReview = languages.some((one) => one.language === language && one.needsReview);
   return html`
-    <${Page} title=${t('Texts')} lead=${t('The wording of the hosted pages and of emails.')} actions=${actionButton(addLanguage(languages))}>
+    <${Page} title=${t('Texts')} lead=${t('The wording of the hosted pages.')} actions=${actionButton(addLanguage(languages))}>
       ${needsReview && html`<${Notice} tone="warn"><p>${t('Not reviewed by a native speaker.')}</p><//>`}
       <div class="filters">
         <${SearchFilter} label=${t('Search texts')} />
-        <${SelectFilter} name="language" label=${t('Language')} choices=${choices} />
+        ${languageFilter(languages)}
       </div>
       <${Card}>
         ${table({
@@ -85,7 +116,7 @@ function TextsOfLanguage({ tenant, params: { language = 'en', search = '', curso
           ],
           details: {
             id: (key) => key,
-            content: (key) => html`<${Editor} tenant=${tenant} saved=${saved} name=${key} />`,
+            content: editor,
           },
           filters: ['search'],
           empty: { icon: 'search', text: t('Nothing matches your search.') },
@@ -115,41 +146,51 @@ function addLanguage(present) {
   });
 }
 
-/** @param {{ tenant: Tenant, saved: Saved, name: string }} props */
-function Editor({ tenant, saved: { language, texts, defaults }, name }) {
-  const original = defaults[name] ?? '';
-  const current = { local: { text: texts[name] ?? original } };
+/** @type {(text: string) => string[]} */
+const placeholdersOf = (text) => [...new Set(text.match(/{[^{}]*}/g))];
+
+/**
+ * One form for some texts, beside a preview of its input.
+ * @param {{ tenant: Tenant, saved: Saved, name: string, fields: TextField[], preview?: Record<string, string> }} props
+ */
+export function TextEditor({ tenant, saved: { language, texts, defaults }, name, fields, preview }) {
+  const entries = fields.map((field, index) => ({ ...field, index, original: defaults[field.key] ?? '' }));
+  const current = { local: entries.map(({ key, original }) => texts[key] ?? original) };
   const [values, setValues] = useState(current);
-  const draft = useDebounced(values.local.text || original);
   const save = action({
     operation: 'PUT /tenant/texts/{language}',
     path: { language },
     role: 'admin',
     label: t('Save'),
-    title: name,
+    title: fields[0]?.key,
     current,
-    fields: [
-      {
-        name: 'local.text',
-        label: t('Text'),
-        type: 'textarea',
-        fallback: { value: original, source: t('Built in'), isReplaced: name in texts },
-      },
-    ],
-    body: ({ local = current.local }) => ({ texts: { ...texts, [name]: local.text ?? undefined } }),
+    fields: entries.map(({ key, label, type, index, original }) => ({
+      name: /** @type {const} */ (`local.${index}`),
+      label,
+      type,
+      hint: original.includes('{') && t('Placeholders: {names}', { names: placeholdersOf(original).join(', ') }),
+      fallback: key in texts ? { value: original, source: t('Built in'), isReplaced: true } : undefined,
+    })),
+    body({ local = {} }) {
+      const changed = entries.filter(({ index }) => index in local);
+      return {
+        texts: { ...texts, ...Object.fromEntries(changed.map(({ key, index }) => [key, local[index] ?? undefined])) },
+      };
+    },
     success: t('Saved {name}.', { name }),
   });
-  const page = name.startsWith('mail.') ? 'mail' : ON_SIGN_IN.test(name) && 'sign-in';
-  const isValid = (draft.match(/{[^{}]*}/g) ?? []).every((placeholder) => original.includes(placeholder));
-  const address = `preview?${new URLSearchParams({
-    tenant: tenant.id,
-    page: String(page),
-    kind: /^mail\.(\w+)\./.exec(name)?.[1] ?? 'verification',
-    lang: language,
-    texts: JSON.stringify({ [name]: isValid ? draft : original }),
-  })}`;
-  const preview = page
+
+  // A text with a wrong placeholder shows its default until it is valid.
+  const drafts = entries.map(({ key, index, original }) => {
+    const draft = values.local[index] || original;
+    const text = placeholdersOf(draft).every((placeholder) => original.includes(placeholder)) ? draft : original;
+    return { key, text, isSaved: text === current.local[index] };
+  });
+  const unsaved = Object.fromEntries(drafts.filter(({ isSaved }) => !isSaved).map(({ key, text }) => [key, text]));
+  const query = new URLSearchParams({ ...preview, tenant: tenant.id, lang: language, texts: JSON.stringify(unsaved) });
+  const address = useDebounced(`preview?${query}`);
+  const shown = preview
     ? html`<iframe key=${address} title=${t('Preview')} src=${address} sandbox="allow-same-origin" />`
-    : html`<div><p class="hint">${t('Preview')}</p><p>${draft.replaceAll('{brand}', tenant.settings.mail.brand || 'Janua')}</p></div>`;
-  return html`<div class="columns"><${Card}><${Form} action=${save} onChange=${setValues} /><//>${preview}</div>`;
+    : html`<div><p class="hint">${t('Preview')}</p><p>${withBrand(drafts[0]?.text ?? '', tenant)}</p></div>`;
+  return html`<div class="columns"><${Card}><${Form} action=${save} onChange=${setValues} /><//>${shown}</div>`;
 }

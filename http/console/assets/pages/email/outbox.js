@@ -1,4 +1,4 @@
-/** Mail: the state of the mail server, and the outbox that replaces a missing one. */
+/** The state of the cluster's mail server, and the outbox that replaces a missing one. */
 
 import {
   actionButton,
@@ -9,14 +9,13 @@ import {
   loaded,
   none,
   Notice,
-  Page,
   PAGE_SIZE,
   status,
   subject,
   table,
   time,
-} from '../components/index.js';
-import { action, fill, formatNumber, html, request, session, t, useQuery } from '../lib/index.js';
+} from '../../components/index.js';
+import { action, fill, formatNumber, html, request, session, t, useQuery } from '../../lib/index.js';
 
 /** @type {Column<Api.OutboxMail>[]} */
 const COLUMNS = [
@@ -27,33 +26,33 @@ const COLUMNS = [
 ];
 
 /** @param {PageProps} props */
-export function Mail({ params: { cursor } }) {
+export function Outbox({ params: { cursor } }) {
   const server = useQuery(request('GET /admin/mail', {}));
   const outbox = useQuery(request('GET /admin/outbox', { query: { cursor, limit: PAGE_SIZE } }));
   const sendTest = testMail('POST /admin/mail/test', 'operator');
-  const lead = t('Verification, password resets and invitations depend on it.');
   return html`
-    <${Page} title=${t('Mail')} lead=${lead} actions=${actionButton(sendTest, 'primary')}>
-      ${loaded(server, serverState)}
-      <${Card} title=${t('Outbox')} description=${t('Emails stay here while no mail server is configured.')}>
-        ${table({
-          query: outbox,
-          rows: outbox.data?.mails,
-          columns: COLUMNS,
-          details: { id: (mail) => mail.id, content: renderedMail },
-          empty: {
-            icon: 'mail',
-            text: t('The outbox is empty.'),
-            action: sendTest,
-            example: { to: 'ada@example.com' },
-          },
-        })}
-      <//>
+    ${loaded(server, (state) => serverState(state, sendTest))}
+    <${Card} title=${t('Outbox')} description=${t('Emails stay here while no mail server is configured.')}>
+      ${table({
+        query: outbox,
+        rows: outbox.data?.mails,
+        columns: COLUMNS,
+        details: { id: (mail) => mail.id, content: renderedMail },
+        empty: {
+          icon: 'mail',
+          text: t('The outbox is empty.'),
+          action: sendTest,
+          example: { to: 'ada@example.com' },
+        },
+      })}
     <//>`;
 }
 
-/** @param {Output<'GET /admin/mail'>} server */
-function serverState({ host, from, waiting, failingSince, lastError }) {
+/**
+ * @param {Output<'GET /admin/mail'>} server
+ * @param {Action} sendTest
+ */
+function serverState({ host, from, waiting, failingSince, lastError }, sendTest) {
   const state = failingSince ? status('bad', t('Failing')) : status('good', t('Healthy'));
   const setting = html`<code>mail.smtp_url</code>`;
   const missing = fill(
@@ -64,7 +63,7 @@ function serverState({ host, from, waiting, failingSince, lastError }) {
   return html`
     ${!host && html`<${Notice} tone="warn"><p>${missing}</p><//>`}
     ${failingSince && html`<${Notice} tone="bad"><p>${failing}</p><//>`}
-    <${Card}>
+    <${Card} title=${t('The mail server of the cluster')} actions=${actionButton(sendTest)}>
       ${facts([
         [t('Status'), host ? state : status('neutral', t('Not set'))],
         [t('Mail server'), host ?? none()],

@@ -1,31 +1,33 @@
 /** Email delivery: the tenant's own mail server or webhook, and its test. */
 
-import { actionButton, actionCard, Card, facts, Page } from '../../components/index.js';
+import { actionButton, actionCard, Card, facts, FormCard } from '../../components/index.js';
 import { action, html, t } from '../../lib/index.js';
-import { testMail } from '../mail.js';
+import { saveSection } from '../settings/section.js';
+import { testMail } from './outbox.js';
 
 const NO_DELIVERY = { smtpUrl: null, webhookUrl: null, secret: null };
 
+/** @type {import('../settings/section.js').Section} */
+export const SENDER = {
+  title: t('Sender'),
+  fields: [{ name: 'settings.mail.from', label: t('Email sender'), isHalf: false }],
+};
+
 /** @param {PageProps} props */
 export function Delivery({ tenant }) {
-  const { from, webhookUrl } = tenant.settings.mail;
+  const { webhookUrl } = tenant.settings.mail;
   const own = tenant.overrides.includes('settings.mail.smtpUrl') ? t('Your SMTP server') : webhookUrl;
   const shared = tenant.mailServer === 'none' ? t('Not set') : t('The mail server of the cluster');
   const test = {
     ...testMail('POST /tenant/mail/test', 'admin'),
     obstacle: own ? undefined : t('Set up SMTP or a webhook first.'),
   };
-  const lead = t('Verification, password resets and invitations depend on it.');
   return html`
-    <${Page} title=${t('Email delivery')} lead=${lead} actions=${actionButton(test, own ? 'primary' : 'plain')}>
-      <${Card}>
-        ${facts([
-          [t('Mail server'), own || shared],
-          [t('Email sender'), from],
-        ])}
-      <//>
-      ${actionCard(t('Your own delivery'), [setUpSmtp(tenant), setUpWebhook(tenant), Boolean(own) && remove])}
-    <//>`;
+    <${Card} title=${t('Delivery')} actions=${actionButton(test, own ? 'primary' : 'plain')}>
+      ${facts([[t('Mail server'), own || shared]])}
+    <//>
+    ${actionCard(t('Your own delivery'), [setUpSmtp(tenant), setUpWebhook(tenant), Boolean(own) && remove])}
+    <${FormCard} action=${saveSection(tenant, SENDER)} />`;
 }
 
 /** @param {Tenant} tenant */
