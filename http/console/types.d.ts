@@ -29,8 +29,8 @@ declare global {
   type Tenant = Output<'GET /tenant'>;
   type Administrator = Output<'GET /admin/me'>;
 
-  /** Parameters of an operation. `organization` is the header `X-Organization-ID`. */
-  type Input<O extends Operation> = sdk.Input<O> & { organization?: string };
+  /** Parameters of an operation. `organization` is the header `X-Organization-ID`, and `etag` is `If-Match`. */
+  type Input<O extends Operation> = sdk.Input<O> & { organization?: string; etag?: string };
 
   /** A request that is ready to be sent, or to be shown as a `curl` command. */
   interface ApiRequest<Result = unknown> {
@@ -61,6 +61,8 @@ declare global {
 
   interface Column<Row> {
     label: string;
+    /** Replaces the label above the column. */
+    heading?: Markup;
     cell: (row: Row) => Markup;
     /** The column has buttons, and no visible heading. */
     isActions?: boolean;
@@ -118,7 +120,10 @@ declare global {
     /** Parameters of the path that the form asks for. */
     pathOf?: (values: Values) => sdk.Input<O>['path'];
     query?: sdk.Input<O>['query'];
+    /** Parameters of the query that the form asks for. */
+    queryOf?: (values: Values) => sdk.Input<O>['query'];
     organization?: string;
+    etag?: string;
     /** Lowest role that may perform the action. */
     role: AdminRole;
     /** Text of the button that opens the form, and of the one that submits it. */

@@ -1,12 +1,13 @@
 /** The actions of each page, against a node. */
 
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import test, { after, afterEach } from 'node:test';
 
 import { launch, Visitor } from './browser.mjs';
-import { createBackup, IDP_METADATA, seed } from './seed.mjs';
-import { Node, PASSWORD, serve } from './server.mjs';
+import { IDP_METADATA, seed } from './seed.mjs';
+import { Node, PASSWORD, PROGRAM, serve } from './server.mjs';
 
 const node = await Node.start();
 const browser = await launch();
@@ -113,6 +114,33 @@ test('user', async () => {
   await page.keyboard.press('Escape');
   await act('Delete user', { 'to confirm': 'Grace Murray' });
   assert.equal((await api(`GET /users?email=${user.email}`)).totalCount, 0);
+});
+
+test('sort users, and act on a selection', async () => {
+  const team = await node.createTenant('team', 'Team');
+  const users = [];
+  for (const name of ['ann', 'bob', 'cy']) users.push(await team.api('POST /users', { email: `${name}@example.com` }));
+  const group = await team.api('POST /groups', { name: 'Pilots' });
+  const statuses = async () => (await team.api('GET /users?order=oldest')).users.map(({ status }) => status);
+  await visitor.open(`${team.id}/users`);
+  await page.locator('tbody tr').first().getByText('cy@example.com').waitFor();
+  await page.getByLabel('Order').selectOption('Oldest first');
+  await page.locator('tbody tr').first().getByText('ann@example.com').waitFor();
+
+  await visitor.fill(page, { 'Select ann@': true, 'Select cy@': true });
+  await visitor.check('selection');
+  await act('Suspend');
+  assert.deepEqual(await statuses(), ['suspended', 'active', 'suspended']);
+  await visitor.fill(page, { 'Select all': true });
+  await act('Reactivate');
+  await visitor.see('Done for 2 users.');
+  await act('Add to group', { Pilots: true });
+  assert.equal((await team.api(`GET /groups/${group.id}`)).memberCount, 3);
+
+  await team.api(`DELETE /users/${users[0].id}`);
+  assert.match(await act('Delete', { 'to confirm': '3 users' }), /were not changed.*ann@example.com/s);
+  assert.match(visitor.errors.shift(), /status of 404/);
+  assert.deepEqual(await statuses(), []);
 });
 
 test('SAML connection', async () => {
@@ -410,7 +438,26 @@ test('the export of users has all its pages, and their credentials', async () =>
   assert.match(users.find(({ email }) => email === 'last@example.com').passwordHash, /^\$argon2/);
 });
 
-test('tenants, cluster, backup and mail', async () => {
+test('the first backup creates the recovery key that decrypts it', async () => {
+  await open('backups');
+  await visitor.button('Create first backup').click();
+  const key = await dialog.locator('.copy code').innerText();
+  await visitor.button('Download backup', dialog).click();
+  await dialog.locator('input:invalid:focus').waitFor();
+  assert.equal((await node.api('GET /admin/backup/recovery-key')).fingerprint, null);
+  await visitor.check('recovery key');
+
+  await visitor.fill(dialog, { 'I have stored the key': true });
+  visitor.requests = [];
+  const [file] = await Promise.all([page.waitForEvent('download'), visitor.button('Download backup', dialog).click()]);
+  assert.ok(visitor.requests.every((request) => !request.postData()?.includes(key.replace('jrk_', ''))));
+  const options = { cwd: node.directory, env: { JANUA_RECOVERY_KEY: key }, stdio: 'pipe' };
+  execFileSync(PROGRAM, ['restore', '--check', await file.path()], options);
+  await outcome();
+  assert.ok((await download('Download backup')).length > 1000);
+});
+
+test('tenants, cluster and mail', async () => {
   await open('tenants');
   assert.match(await act('Create tenant', { Name: 'Staging', Slug: 'staging' }), /jsk_/);
   await page.getByRole('button', { name: /Tenant: Staging/ }).waitFor();
@@ -436,9 +483,6 @@ test('tenants, cluster, backup and mail', async () => {
   await visitor.see(`cluster.join=${node.settings['cluster.listen']}`);
   await page.keyboard.press('Escape');
 
-  await createBackup(node);
-  await open('backups');
-  assert.ok((await download('Download backup')).length > 1000);
   await open('email/outbox');
   await visitor.button('Details').click();
   await page.frameLocator('iframe').getByRole('link').first().waitFor();

@@ -1,10 +1,11 @@
 /** Resources and settings of a configuration file. */
 
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import test, { after } from 'node:test';
 
 import { launch, Visitor } from './browser.mjs';
-import { Node } from './server.mjs';
+import { Node, until } from './server.mjs';
 
 const REASON = 'Managed by git. Change it in the configuration file.';
 
@@ -70,4 +71,38 @@ test('only the settings of the file are disabled', async () => {
   await field('sessionTtl').press('Enter');
   await visitor.see('Saved');
   await visitor.check('settings');
+});
+
+test('an export is changed and applied, with exactly the plan that was shown', async () => {
+  const { id, api } = await node.createTenant('shop', 'Shop');
+  await api('POST /groups', { name: 'staff' });
+  await visitor.open(`${id}/configuration`);
+  const [file] = await Promise.all([page.waitForEvent('download'), perform('Export')]);
+  const exported = JSON.parse(readFileSync(await file.path(), 'utf8'));
+  const wiki = { name: 'Wiki', redirectUris: ['https://wiki.example.com/callback'] };
+  const groups = { ...exported.groups, admins: {} };
+  const buffer = Buffer.from(JSON.stringify({ ...exported, groups, clients: { wiki } }));
+  await page.getByLabel('File').setInputFiles({ name: 'shop.json', mimeType: 'application/json', buffer });
+  await until('the form has the file', async () => (await page.getByLabel('Document').inputValue()).includes('Wiki'));
+  await visitor.button('Show plan').click();
+  await visitor.row('groups.admins').getByText('Create').waitFor();
+  await visitor.row('groups.staff').getByText('managedBy').waitFor();
+  await visitor.check('plan');
+
+  await api('POST /groups', { name: 'admins' });
+  await visitor.button('Apply').click();
+  await visitor.see('Show the plan again.');
+  assert.equal((await api('GET /clients')).totalCount, 0);
+  await visitor.button('Show plan').click();
+  await visitor.row('groups.admins').getByText('Change').waitFor();
+  await visitor.button('Apply').click();
+  await dialog.getByText(/"clients.wiki": "jcs_/).waitFor();
+  await visitor.check('secrets', /status of 412/);
+  await visitor.button('Done').click();
+
+  await page.getByLabel('Document').fill(JSON.stringify({ groups, clients: {} }));
+  await visitor.button('Show plan').click();
+  await visitor.row('clients.wiki').getByText('Delete').waitFor();
+  await visitor.button('Apply').click();
+  await until('the application is deleted', async () => (await api('GET /clients')).totalCount === 0);
 });

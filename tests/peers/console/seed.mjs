@@ -189,6 +189,7 @@ export function tenantPages({ user, group, organization, connection, client, web
     ...tabs('administrators', 'team', 'account'),
     'applications?view=settings',
     'branding',
+    'configuration',
     'texts?search=sign_in_t&row=sign_in_title',
     ...tabs('email', 'delivery', 'templates?row=verification'),
   ];

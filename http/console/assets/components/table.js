@@ -62,7 +62,8 @@ export function table({ query, rows, columns, empty, filters = [], details, curs
  */
 export function plainTable(rows, columns, details) {
   const headings = columns.map(
-    ({ label, isActions }) => html`<th scope="col"><span class=${isActions ? 'unseen' : ''}>${label}</span></th>`,
+    ({ label, heading, isActions }) =>
+      html`<th scope="col">${heading ?? html`<span class=${isActions ? 'unseen' : ''}>${label}</span>`}</th>`,
   );
   const body = rows.map((row) => {
     const id = details?.id(row);
@@ -93,7 +94,7 @@ export function plainTable(rows, columns, details) {
  * @param {{ target: Element, currentTarget: Element }} event
  */
 function followRow({ target, currentTarget }) {
-  if (target.closest('a, button, td [tabindex]') || !getSelection()?.isCollapsed) return;
+  if (target.closest('a, button, input, td [tabindex]') || !getSelection()?.isCollapsed) return;
   const control = currentTarget.querySelector('.expander button') ?? currentTarget.querySelector('.person a');
   if (control instanceof HTMLElement) control.click();
 }

@@ -69,11 +69,12 @@ const pathsIn = (patch, prefix = '') =>
  * @param {Action} action
  * @param {Values} values
  */
-export function requestOf({ operation, path, pathOf, query, organization, fields, body }, values) {
+export function requestOf({ operation, path, pathOf, query, queryOf, organization, etag, fields, body }, values) {
   return request(operation, {
     path: pathOf?.(values) ?? path,
-    query,
+    query: queryOf?.(values) ?? query,
     organization,
+    etag,
     body: body ? body(values) : fields && values,
   });
 }

@@ -37,7 +37,7 @@ export class ApiError extends Error {
  * @param {Input<O>} input
  * @returns {ApiRequest<Output<O>>}
  */
-export function request(operation, { path, query, body, organization }) {
+export function request(operation, { path, query, body, organization, etag }) {
   const [method = '', template = ''] = operation.split(' ');
   const segments = new Map(Object.entries(path ?? {}));
   const filled = template.replace(/{(\w+)}/g, (_, name) => encodeURIComponent(String(segments.get(name))));
@@ -48,6 +48,7 @@ export function request(operation, { path, query, body, organization }) {
   const headers = {};
   if (!CLUSTER_PATH.test(template)) headers['X-Tenant-ID'] = route.value.tenant;
   if (organization) headers['X-Organization-ID'] = organization;
+  if (etag) headers['If-Match'] = etag;
   const isText = typeof body === 'string';
   if (body !== undefined) headers['Content-Type'] = isText ? 'application/x-ndjson' : 'application/json';
   return {

@@ -1,5 +1,6 @@
 /** The confirmation of an old login: the state of its dialog, and the signature of a passkey. */
 
+import { decodeBase64Url, encodeBase64Url } from './format.js';
 import { Store } from './store.js';
 
 /** @typedef {{ outcome: Promise<boolean>, settle: (isConfirmed: boolean) => void }} OpenConfirmation */
@@ -24,17 +25,6 @@ export function endConfirmation(isConfirmed) {
   confirmation.set(undefined);
 }
 
-/** @param {string} text base64url */
-function decode(text) {
-  return Uint8Array.from(atob(text.replaceAll('-', '+').replaceAll('_', '/')), (character) => character.charCodeAt(0));
-}
-
-/** @param {ArrayBuffer} bytes */
-function encode(bytes) {
-  const text = btoa(String.fromCharCode(...new Uint8Array(bytes)));
-  return text.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
-}
-
 /**
  * Lets a passkey sign a challenge.
  * @param {Api.RequestOptions} options
@@ -42,14 +32,14 @@ function encode(bytes) {
  * @throws {DOMException} if the administrator cancels
  */
 export async function signChallenge(options) {
-  const allowCredentials = options.allowCredentials.map(({ id, type }) => ({ id: decode(id), type }));
-  const publicKey = { ...options, challenge: decode(options.challenge), allowCredentials };
+  const allowCredentials = options.allowCredentials.map(({ id, type }) => ({ id: decodeBase64Url(id), type }));
+  const publicKey = { ...options, challenge: decodeBase64Url(options.challenge), allowCredentials };
   const { id, type, response } = /** @type {PublicKeyCredential} */ (await navigator.credentials.get({ publicKey }));
   const { clientDataJSON, authenticatorData, signature } = /** @type {AuthenticatorAssertionResponse} */ (response);
   const signed = {
-    clientDataJSON: encode(clientDataJSON),
-    authenticatorData: encode(authenticatorData),
-    signature: encode(signature),
+    clientDataJSON: encodeBase64Url(clientDataJSON),
+    authenticatorData: encodeBase64Url(authenticatorData),
+    signature: encodeBase64Url(signature),
   };
   return { id, rawId: id, type, response: signed };
 }

@@ -108,3 +108,14 @@ export function containsWords(text, search = '') {
 export function today() {
   return new Date().toISOString().slice(0, 10);
 }
+
+/** @param {string} text */
+export function decodeBase64Url(text) {
+  return Uint8Array.from(atob(text.replaceAll('-', '+').replaceAll('_', '/')), (character) => character.charCodeAt(0));
+}
+
+/** @param {ArrayBuffer} bytes */
+export function encodeBase64Url(bytes) {
+  const text = btoa(String.fromCharCode(...new Uint8Array(bytes)));
+  return text.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+}

@@ -12,6 +12,7 @@ export * from './leaving.js';
 export * from './managed.js';
 export * from './preferences.js';
 export * from './query.js';
+export * from './recovery-key.js';
 export * from './router.js';
 export * from './session.js';
 export * from './store.js';

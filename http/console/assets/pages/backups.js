@@ -1,20 +1,39 @@
 /** Backups: their age and list, the recovery key, and the download of a new one. */
 
+import { useEffect, useState } from 'preact/hooks';
+
 import {
   actionButton,
   Card,
+  closeDialog,
   CodeBlock,
+  Dialog,
   facts,
+  Form,
+  GuardedButton,
   Id,
   loaded,
   none,
   Notice,
   Page,
+  Secret,
+  showDialog,
   status,
   table,
   time,
 } from '../components/index.js';
-import { action, formatBytes, formatDuration, html, request, t, today, useQuery } from '../lib/index.js';
+import {
+  action,
+  createRecoveryKey,
+  formatBytes,
+  formatDuration,
+  html,
+  request,
+  send,
+  t,
+  today,
+  useQuery,
+} from '../lib/index.js';
 import { FIXED_ACTORS } from './audit/details.js';
 
 /** @typedef {Output<'GET /admin/backups'>['backups'][number]} Backup */
@@ -63,13 +82,62 @@ export function Backups() {
 }
 
 function firstBackup() {
+  const start = { role: 'operator', label: t('Create first backup') };
+  const open = () => showDialog(html`<${FirstBackup} />`);
+  const button = html`<${GuardedButton} action=${start} kind="plain small" onClick=${open} />`;
   return html`
-    <${Notice} tone="warn">
-      <div class="ways">
-        <p>${t('Run this command once. It prints the recovery key, which the server never stores.')}</p>
-        <${CodeBlock} code="janua backup first.backup" />
-      </div>
+    <${Notice} tone="warn" action=${button}>
+      <p>${t('Backups are encrypted with a recovery key. The first backup creates it.')}</p>
     <//>`;
+}
+
+/** @typedef {Awaited<ReturnType<typeof createRecoveryKey>>} RecoveryKey */
+
+/** Invariant: the operator has stored the key before the cluster encrypts anything to it. */
+function FirstBackup() {
+  const [key, setKey] = useState(/** @type {RecoveryKey | false | undefined} */ (undefined));
+  useEffect(() => void createRecoveryKey().then(setKey, () => setKey(false)), []);
+  const description = t('Only the recovery key decrypts your backups. The server never receives it.');
+  return html`
+    <${Dialog} title=${t('Create first backup')} description=${description}>
+      ${key && html`<${Form} action=${saveKey(key)} onDone=${closeDialog} onCancel=${closeDialog} />`}
+      ${
+        key === false &&
+        html`
+          <div class="stack">
+            <p>${t('To create the key here, you need HTTPS and a current browser. This command also creates it:')}</p>
+            <${CodeBlock} code="janua backup first.backup" />
+          </div>`
+      }
+    <//>`;
+}
+
+/** @param {RecoveryKey} key */
+function saveKey({ text, publicKey, authenticationKey }) {
+  const operation = 'PUT /admin/backup/recovery-key';
+  const body = { publicKey, authenticationKey };
+  return action({
+    operation,
+    role: 'operator',
+    label: t('Download backup'),
+    fields: [
+      {
+        // After a new login, the answer for one key must not count for another.
+        name: `local.${publicKey}`,
+        label: t('I have stored the key apart from the backups'),
+        type: 'checkbox',
+        isRequired: true,
+        before: () => html`<div class="stack"><${Secret} label=${t('Recovery key')} value=${text} /></div>`,
+      },
+    ],
+    body: () => body,
+    async run(_, idempotencyKey) {
+      await send(request(operation, { body }), { idempotencyKey });
+      return send(request('GET /admin/backup', {}));
+    },
+    download: `janua-${today()}.backup`,
+    success: t('Backup downloaded.'),
+  });
 }
 
 /**

@@ -8,6 +8,7 @@ import { applicationPlaces, Applications } from './applications/list.js';
 import { AuditLog } from './audit/log.js';
 import { Backups } from './backups.js';
 import { Cluster } from './cluster.js';
+import { Configuration } from './configuration.js';
 import { Email, emailPlaces } from './email/email.js';
 import { Group, Groups } from './groups.js';
 import { Hooks } from './hooks.js';
@@ -179,6 +180,15 @@ export const NAVIGATION = [
         role: 'admin',
         component: Hooks,
         places: () => [{ label: t('Hook'), keywords: 'registration login password migration' }],
+      },
+      {
+        name: 'configuration',
+        help: 'guides/configuration-file',
+        label: t('Configuration'),
+        icon: 'terminal',
+        role: 'viewer',
+        component: Configuration,
+        places: () => [{ label: t('Apply a document'), keywords: 'export import YAML JSON git' }],
       },
       {
         name: 'administrators',

@@ -1,4 +1,4 @@
-/** Users: search, filter, create and import. */
+/** Users: search, filter, sort, select, create and import. */
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 
@@ -40,6 +40,7 @@ import {
   toCurl,
   useQuery,
 } from '../../lib/index.js';
+import { selectionActions } from './selection.js';
 
 /** @type {Record<string, NonNullable<Input<'GET /users'>['query']>>} */
 const FILTERS = {
@@ -58,17 +59,21 @@ const STATUSES = [
   { value: 'unverified', label: t('Unverified') },
 ];
 
+const ORDERS = [
+  { value: '', label: t('Newest first') },
+  { value: 'oldest', label: t('Oldest first') },
+];
+
 /** @type {Column<Api.ManagedUser>[]} */
 const COLUMNS = [
-  { label: t('User'), cell: (user) => person(user, link(`users/${user.id}`)) },
   { label: t('Status'), cell: userStatus },
   { label: t('Login methods'), cell: (user) => tags(loginMethods(user)) },
+  { label: t('Signed up'), cell: (user) => time(user.createdAt) },
   { label: t('Last activity'), cell: (user) => time(user.lastActiveAt) },
 ];
 
 /** @type {Column<Api.ManagedUser>[]} */
 const WAITING_COLUMNS = [
-  ...COLUMNS.slice(0, 1),
   {
     label: t('Email address'),
     cell: (user) => (user.emailVerified ? status('good', t('Verified')) : status('warn', t('Unverified'), 'mail')),
@@ -112,10 +117,12 @@ const createUser = action({
 });
 
 /** @param {PageProps} props */
-export function Users({ params: { search, status = '', cursor } }) {
+export function Users({ params: { search, status = '', order, cursor } }) {
+  const sorted = order === 'oldest' ? order : 'newest';
   const query = useQuery(
-    request('GET /users', { query: { search, ...FILTERS[status], order: 'newest', limit: PAGE_SIZE, cursor } }),
+    request('GET /users', { query: { search, ...FILTERS[status], order: sorted, limit: PAGE_SIZE, cursor } }),
   );
+  const { selected, column } = useSelection(query);
   const importUsers = { role: 'admin', label: t('Import'), icon: 'upload' };
   const actions = html`
     <${GuardedButton} action=${importUsers} onClick=${() => showDialog(html`<${ImportDialog} />`)} />
@@ -125,12 +132,13 @@ export function Users({ params: { search, status = '', cursor } }) {
       <div class="filters">
         <${SearchFilter} label=${t('Search by email, name or ID')} />
         <${SelectFilter} name="status" label=${t('Status')} choices=${STATUSES} />
+        <${SelectFilter} name="order" label=${t('Order')} choices=${ORDERS} />
       </div>
       <${Card}>
         ${table({
           query,
           rows: query.data?.users,
-          columns: status === 'pending' ? WAITING_COLUMNS : COLUMNS,
+          columns: [column, ...(status === 'pending' ? WAITING_COLUMNS : COLUMNS)],
           filters: ['search', 'status'],
           empty: {
             icon: 'users',
@@ -140,7 +148,44 @@ export function Users({ params: { search, status = '', cursor } }) {
           },
         })}
       <//>
+      ${
+        selected.length > 0 &&
+        html`
+          <div class="card selection">
+            <b class="grow" role="status">${t('Selected: {count}', { count: selected.length })}</b>${selectionActions(selected)}
+          </div>`
+      }
     <//>`;
+}
+
+/**
+ * Returns the selected users, and the column that selects them. Another page or filter ends the selection.
+ * @param {Query<Output<'GET /users'>>} query
+ */
+function useSelection({ request, data }) {
+  const [ids, setIds] = useState(/** @type {string[]} */ ([]));
+  useEffect(() => setIds([]), [request?.path]);
+  const users = data?.users ?? [];
+  const selected = users.filter(({ id }) => ids.includes(id));
+  const isAll = selected.length === users.length;
+  const toggleAll = () => setIds(isAll ? [] : users.map(({ id }) => id));
+  /** @param {string} id */
+  const toggle = (id) => setIds((ids) => (ids.includes(id) ? ids.filter((other) => other !== id) : [...ids, id]));
+  /** @type {Column<Api.ManagedUser>} */
+  const column = {
+    label: t('User'),
+    heading: html`
+      <div class="selectable">
+        <input type="checkbox" aria-label=${t('Select all on this page')} checked=${isAll} indeterminate=${!isAll && selected.length > 0} onChange=${toggleAll} />
+        ${t('User')}
+      </div>`,
+    cell: (user) => html`
+      <div class="selectable">
+        <input type="checkbox" aria-label=${t('Select {name}', { name: loginName(user) })} checked=${ids.includes(user.id)} onChange=${() => toggle(user.id)} />
+        ${person(user, link(`users/${user.id}`))}
+      </div>`,
+  };
+  return { selected, column };
 }
 
 /** @param {Api.ManagedUser} user */
