@@ -54,6 +54,12 @@ fn every_page_performs_its_actions() {
 
 #[test]
 #[ignore = "needs Chromium and Node.js"]
+fn each_writable_field_has_a_form_or_a_reason() {
+    pass("fields.test.mjs");
+}
+
+#[test]
+#[ignore = "needs Chromium and Node.js"]
 fn an_administrator_sets_the_policy_by_clicking() {
     pass("policy.test.mjs");
 }

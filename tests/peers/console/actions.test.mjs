@@ -223,6 +223,8 @@ test('organization', async () => {
   await act('Change role', { Role: { option: 'Billing' } }, visitor.row('Amara'));
   await visitor.row('Amara').getByText('Billing').waitFor();
   await act('Remove', {}, visitor.row('Amara'));
+  await act('Add member', { User: 'priya', 'priya@example.com': true });
+  await visitor.row('Priya').waitFor();
   await act('Invite member', { 'Email address': 'new@globex.example', Role: { option: 'Administrator' } });
   await open(`${path}/invitations`);
   await act('Resend', {}, visitor.row('new@globex.example'));
@@ -336,12 +338,18 @@ test('sign-in and branding', async () => {
     'Client secret': 'secret',
   });
   await visitor.see('/auth/oauth/okta/callback');
+  await act('Edit', { 'Trust email addresses': true, 'Further audiences': 'portal' }, visitor.row('okta'));
+  const { trustEmail, requireNonce, trustedAudiences } = (await api('GET /tenant')).settings.oauth.okta;
+  assert.deepEqual([trustEmail, requireNonce, trustedAudiences], [true, true, ['portal']]);
   await visitor.button('Add provider').click();
   await visitor.button('X').click();
   const callback = await dialog.locator('.copy code').innerText();
   await visitor.button('Cancel').click();
   await act('X', { 'Client ID': 'id', 'Client secret': 'secret' });
   assert.equal((await api('GET /tenant')).providers.find(({ id }) => id === 'x').callbackUrl, callback);
+  await open('sign-in/registration');
+  await save('Text messages', { 'SMS webhook': 'https://acme.example/sms', 'Signing secret': 'secret-of-the-test' });
+  assert.equal((await api('GET /tenant')).settings.sms.webhookUrl, 'https://acme.example/sms');
   await open('sign-in/tokens');
   assert.match(await act('Rotate signing key'), /ID of the new key/);
 
@@ -368,6 +376,7 @@ test('hook', async () => {
 test('API key and webhook', async () => {
   await open('api-keys');
   await visitor.button('Create API key').click();
+  await dialog.getByText('members:read').waitFor();
   const marked = await dialog.locator('.choices label:has(.tag) .hint').allInnerTexts();
   await page.keyboard.press('Escape');
   await api('POST /api-keys', { name: 'Backend', type: 'secret', scopes: ['users:write'] });
@@ -381,6 +390,9 @@ test('API key and webhook', async () => {
   assert.doesNotMatch(await visitor.row('Reports').innerText(), /Privileged/);
   await act('Edit', { 'Rate limit': '600', Period: { option: 'per minute' } }, visitor.row('Reports'));
   assert.equal((await api('GET /api-keys')).apiKeys.find(({ name }) => name === 'Reports').rateLimit, '600/min');
+  await act('Edit', { 'groups:read': true }, visitor.row('Reports'));
+  const { scopes, rateLimit } = (await api('GET /api-keys')).apiKeys.find(({ name }) => name === 'Reports');
+  assert.deepEqual([scopes.sort(), rateLimit], [['groups:read', 'tenant:read'], '600/min']);
   assert.match(await act('Rotate', {}, visitor.row('Reports')), /jsk_/);
   await act('Revoke', {}, visitor.row('Reports'));
   assert.equal((await tenant.send('GET /tenant', undefined, { 'X-API-Key': key })).status, 401);
@@ -412,6 +424,8 @@ test('audit log and administrators', async () => {
   await visitor.button('Verify chain').click();
   assert.match(await outcome(), /The chain is intact/);
   assert.match(String(await download('Export')), /"hashChain"/);
+  await act('Retention', { 'Keep events for': '365' });
+  await visitor.see('Events are kept for 365 days.');
 
   await open('administrators');
   assert.match(

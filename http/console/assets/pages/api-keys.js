@@ -91,8 +91,7 @@ const COLUMNS = [
 
 export function ApiKeys() {
   const list = useList('apiKeys', ['name', 'prefix', 'id', 'scopes'], (query) => request('GET /api-keys', { query }));
-  const catalogue = useQuery(request('GET /permissions', {}));
-  const create = createKey(catalogue.data?.permissions ?? []);
+  const create = createKey();
   const lead = t('Credentials with which your code calls the API.');
   return html`
     <${Page} title=${t('API keys')} lead=${lead} actions=${actionButton(create, 'primary')}>
@@ -127,12 +126,26 @@ function keyDetails({ id, createdAt, rateLimit, scopes, privileged }) {
   ]);
 }
 
-/** @param {Api.DefinedPermission[]} permissions */
-function createKey(permissions) {
+/** @returns {Choice[]} */
+function useScopes() {
+  const permissions = useQuery(request('GET /permissions', {})).data?.permissions ?? [];
   // Only the permissions that a tenant defines have `roles`. They are no scopes.
   const scopes = [...permissions.filter(({ roles }) => !roles), ...SERVER_SCOPES]
     .sort((one, other) => one.id.localeCompare(other.id))
     .map(({ id, name, privileged }) => ({ value: id, label: name, hint: id, mark: privileged && privilegedTag() }));
+  return [{ value: '*', label: t('All scopes'), hint: '*', mark: privilegedTag() }, ...scopes];
+}
+
+/** @type {Field<'scopes'>} */
+const SCOPES = { name: 'scopes', label: t('Scopes'), type: 'checks', hint: PRIVILEGED_HINT, useChoices: useScopes };
+
+/** @type {Field<'name' | 'expiresAt'>[]} */
+const GENERAL = [
+  { name: 'name', label: t('Name'), isRequired: true, isHalf: true },
+  { name: 'expiresAt', label: t('Expiry (optional)'), type: 'time', isHalf: true },
+];
+
+function createKey() {
   return action({
     operation: 'POST /api-keys',
     role: 'admin',
@@ -140,8 +153,7 @@ function createKey(permissions) {
     icon: 'plus',
     initial: { type: 'secret', local: { period: 'hour' } },
     fields: [
-      { name: 'name', label: t('Name'), isRequired: true, isHalf: true },
-      { name: 'expiresAt', label: t('Expiry (optional)'), type: 'time', isHalf: true },
+      ...GENERAL,
       {
         name: 'type',
         label: t('Type'),
@@ -155,14 +167,7 @@ function createKey(permissions) {
           },
         ],
       },
-      {
-        name: 'scopes',
-        label: t('Scopes'),
-        type: 'checks',
-        hint: PRIVILEGED_HINT,
-        choices: [{ value: '*', label: t('All scopes'), hint: '*', mark: privilegedTag() }, ...scopes],
-        isShown: ({ type }) => type === 'secret',
-      },
+      { ...SCOPES, isShown: ({ type }) => type === 'secret' },
       ...RATE,
     ],
     body: withRate,
@@ -176,7 +181,8 @@ function showKey({ name, key }) {
 }
 
 /** @param {Api.ApiKey} key */
-function keyActions({ id: keyId, name, rateLimit: rate }) {
+function keyActions(key) {
+  const { id: keyId, name, rateLimit: rate } = key;
   const [rateLimit, period = 'hour'] = rate?.split('/') ?? [];
   return rowActions(
     action({
@@ -186,9 +192,10 @@ function keyActions({ id: keyId, name, rateLimit: rate }) {
       label: t('Edit'),
       submitLabel: t('Save'),
       title: name,
-      initial: { name, local: { rateLimit, period } },
-      fields: [{ name: 'name', label: t('Name'), isRequired: true }, ...RATE],
-      body: withRate,
+      current: { ...key, local: { rateLimit, period } },
+      fields: [...GENERAL, { ...SCOPES, isShown: () => key.type === 'secret' }, ...RATE],
+      body: ({ local, ...others }) =>
+        local ? withRate({ ...others, local: { rateLimit, period, ...local } }) : others,
       success: t('Saved {name}.', { name }),
     }),
     action({

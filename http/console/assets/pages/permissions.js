@@ -18,10 +18,11 @@ import { roleChoices, roleName } from './organizations/roles.js';
 /** The built-in permissions that a tenant may delete. */
 const OPTIONAL = /^(analytics|billing|campaigns|content):/;
 
-/** @type {Field<'name' | 'description' | 'roles'>[]} */
+/** @type {Field<'name' | 'description' | 'category' | 'roles'>[]} */
 const FIELDS = [
   { name: 'name', label: t('Name'), isRequired: true },
   { name: 'description', label: t('Description') },
+  { name: 'category', label: t('Category'), placeholder: 'Application' },
   {
     name: 'roles',
     label: t('Roles'),

@@ -207,6 +207,12 @@ const PROTOCOL = [
     isHalf: true,
   },
   {
+    name: 'jwks',
+    label: t('Public keys'),
+    type: 'json',
+    isShown: (values) => values.authMethod === 'private_key_jwt' && !values.jwksUri,
+  },
+  {
     name: 'idTokenAlgorithm',
     label: t('Algorithm of ID tokens'),
     type: 'select',

@@ -29,6 +29,7 @@ import {
   today,
   useQuery,
 } from '../../lib/index.js';
+import { saveSection } from '../settings/section.js';
 import { FIXED_ACTORS, shortName } from './details.js';
 import { CONSOLE_EVENTS, eventTable, TENANT_EVENTS } from './events.js';
 
@@ -43,6 +44,21 @@ const TABS = [
   { name: 'tenant', label: t('This tenant'), component: Events },
   { name: 'console', label: t('Console and cluster'), component: (props) => html`<${Events} ...${props} isConsole />` },
 ];
+
+/** @type {import('../settings/section.js').Section} */
+const RETENTION = {
+  title: t('Retention'),
+  description: t('Older events are deleted for good. 0 keeps all events.'),
+  fields: [
+    {
+      name: 'settings.auditRetentionDays',
+      label: t('Keep events for'),
+      type: 'number',
+      unit: t('days'),
+      isHalf: false,
+    },
+  ],
+};
 
 const verifyChain = action({
   operation: 'GET /audit/verify',
@@ -78,15 +94,16 @@ export function AuditLog({ tenant, id: tab, params }) {
     success: t('Audit log exported.'),
   });
   const days = tab === 'console' ? 0 : tenant.settings.auditRetentionDays;
+  const retention = { ...saveSection(tenant, RETENTION), label: RETENTION.title, submitLabel: t('Save') };
   const toggleLive = () => setFilters({ live: params.live ? '' : '1' });
   const actions = html`
     <button class="plain live" aria-pressed=${Boolean(params.live)} onClick=${toggleLive}>
       <${Icon} name="activity" />${t('Follow live')}
     </button>
-    ${tab !== 'console' && [actionButton(verifyChain), actionButton(exportLog)]}`;
+    ${tab !== 'console' && [actionButton(retention), actionButton(verifyChain), actionButton(exportLog)]}`;
   return html`
     <${Page} title=${t('Audit log')} lead=${t('Every login and every change, in a chain that reveals tampering.')} actions=${actions}>
-      ${days > 0 && html`<${Notice} tone="neutral">${t('Events are kept for {days} days (auditRetentionDays). Use "Export" or a webhook to keep them longer.', { days })}<//>`}
+      ${days > 0 && html`<${Notice} tone="neutral">${t('Events are kept for {days} days. Use "Export" or a webhook to keep them longer.', { days })}<//>`}
       ${
         allows('operator')
           ? tabs(TABS, { selected: tab, href: (tab) => link(`audit/${tab}`), props: { params } })

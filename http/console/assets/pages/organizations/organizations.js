@@ -134,7 +134,7 @@ function Members({ organization: { id: orgId }, params: { search, role, cursor }
   const roles = useRoles(orgId).data?.roles;
   const inviteMember = invite(orgId, roles);
   return html`
-    <div class="filters"><${SearchFilter} label=${t('Search members')} />${roleFilter(roles)}${actionButton(inviteMember, 'primary')}</div>
+    <div class="filters"><${SearchFilter} label=${t('Search members')} />${roleFilter(roles)}<div class="actions">${actionButton(addMember(orgId, roles))}${actionButton(inviteMember, 'primary')}</div></div>
     <${Card}>
       ${table({
         query,
@@ -217,6 +217,23 @@ function invite(orgId, roles) {
       { name: 'message', label: t('Message'), type: 'textarea', hint: t('Optional. It appears in the email.') },
     ],
     success: ({ email }) => t('Invitation sent to {email}.', { email }),
+  });
+}
+
+/** @type {typeof invite} */
+function addMember(orgId, roles) {
+  return action({
+    operation: 'POST /organizations/{orgId}/members',
+    path: { orgId },
+    role: 'admin',
+    label: t('Add member'),
+    description: t('An existing user joins at once, without an invitation.'),
+    initial: { role: 'member' },
+    fields: [
+      { name: 'userId', label: t('User'), type: 'users', isSingle: true, isRequired: true },
+      { name: 'role', label: t('Role'), type: 'select', choices: roleChoices(roles) },
+    ],
+    success: t('Member added.'),
   });
 }
 

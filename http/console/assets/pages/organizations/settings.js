@@ -19,6 +19,8 @@ const PROFILE = [
   { name: 'logo', label: t('Logo URL'), type: 'url', isHalf: true },
   { name: 'externalId', label: t('External ID'), isHalf: true },
   { name: 'plan', label: t('Plan'), isHalf: true },
+  { name: 'subscriptionStatus', label: t('Subscription status'), isHalf: true },
+  { name: 'domain', label: t('Main domain'), placeholder: 'example.com', isHalf: true },
   {
     name: 'maxMembers',
     label: t('Maximum number of members'),

@@ -150,6 +150,17 @@ const ACCESS_KEYS = {
   ],
 };
 
+/** @type {Section} */
+const SMS = {
+  title: t('Text messages'),
+  description: t('Your server receives each code that verifies a phone number as a signed request, and sends it.'),
+  showsDefaults: false,
+  fields: [
+    { name: 'settings.sms.webhookUrl', label: t('SMS webhook'), type: 'url', placeholder: 'https://' },
+    { name: 'settings.sms.secret', label: t('Signing secret'), type: 'password' },
+  ],
+};
+
 const rotateKey = action({
   operation: 'POST /tenant/signing-keys/rotate',
   role: 'admin',
@@ -168,7 +179,11 @@ function ClaimsAndKey({ tenant }) {
 const TABS = [
   { name: 'methods', label: t('Methods'), sections: [METHODS, PASSWORDS, PASSKEYS] },
   { name: 'providers', label: t('Providers'), sections: [], Rest: Providers },
-  { name: 'registration', label: t('Registration'), sections: [REGISTRATION, USERNAMES, DOMAINS, TERMS, SELF_SERVICE] },
+  {
+    name: 'registration',
+    label: t('Registration'),
+    sections: [REGISTRATION, USERNAMES, DOMAINS, TERMS, SMS, SELF_SERVICE],
+  },
   { name: 'security', label: t('MFA and protection'), sections: [MFA, DEVICES, LOCKOUT, BOTS, IMPERSONATION] },
   { name: 'addresses', label: t('Addresses'), sections: [ADDRESSES] },
   { name: 'tokens', label: t('Tokens'), sections: [TOKENS, ACCESS_KEYS], Rest: ClaimsAndKey },
@@ -313,6 +328,10 @@ function providerActions(tenant, { id, name, enabled, source, callbackUrl }) {
   const question = () => lastMethodQuestion(tenant, { withoutProvider: id });
   const hasSecret = source === 'cluster' || overrides.includes(`settings.oauth.${id}.clientSecret`);
   const own = settings.oauth[id];
+  // Another issuer does not inherit the trust.
+  const isSameIssuer = (/** @type {Values} */ values) =>
+    !own?.issuer || values.settings.oauth[id].issuer === own.issuer;
+  const isCustom = (/** @type {Values} */ values) => Boolean(own?.issuer) && isSameIssuer(values);
   const configure = action({
     operation: 'PATCH /tenant',
     role: 'admin',
@@ -337,11 +356,26 @@ function providerActions(tenant, { id, name, enabled, source, callbackUrl }) {
       },
       { name: `settings.oauth.${id}.issuer`, label: t('Issuer'), type: 'url', isShown: () => Boolean(own?.issuer) },
       { name: `settings.oauth.${id}.enabled`, label: t('Offer it on the sign-in page'), type: 'checkbox' },
-      // Another issuer does not inherit the trust.
+      { name: `settings.oauth.${id}.trustMfa`, ...TRUST_MFA, isShown: isSameIssuer },
       {
-        name: `settings.oauth.${id}.trustMfa`,
-        ...TRUST_MFA,
-        isShown: (values) => !own?.issuer || values.settings.oauth[id].issuer === own.issuer,
+        name: `settings.oauth.${id}.trustEmail`,
+        label: t('Trust email addresses without a status'),
+        type: 'checkbox',
+        hint: t('They count as verified. Turn this on only if its users cannot choose their address.'),
+        isShown: isCustom,
+      },
+      {
+        name: `settings.oauth.${id}.requireNonce`,
+        label: t('Require a nonce in ID tokens'),
+        type: 'checkbox',
+        isShown: isCustom,
+      },
+      {
+        name: `settings.oauth.${id}.trustedAudiences`,
+        label: t('Further audiences of ID tokens'),
+        type: 'lines',
+        hint: t('One per line.'),
+        isShown: isCustom,
       },
     ],
     success: t('Saved {name}.', { name }),

@@ -189,6 +189,12 @@ function userActions(user) {
           type: 'checkbox',
           isShown: ({ email }) => Boolean(email),
         },
+        {
+          name: 'phoneVerified',
+          label: t('Phone number is verified'),
+          type: 'checkbox',
+          isShown: ({ phoneNumber }) => Boolean(phoneNumber),
+        },
       ],
       success: t('Profile saved.'),
     }),
