@@ -13,6 +13,7 @@ PROGRAM = """
 import importlib.metadata, pathlib, janua
 assert importlib.metadata.version("janua") == janua.__version__
 assert (pathlib.Path(janua.__file__).parent / "py.typed").exists()
+assert (pathlib.Path(janua.__file__).parent / "_web" / "elements.js").exists()
 janua.JanuaClient(base_url="https://id.example.com")
 """
 

@@ -20,8 +20,10 @@ from fastapi.testclient import TestClient
 import janua.django
 import janua.fastapi
 from janua import JanuaClient
+from janua._sync.web import WebAuth
 from janua._sync.web_sessions import WebSessions
 from janua._web.cookies import Cookies
+from janua._web.messages import RequestHead
 from janua._web.settings import AuthOptions, Settings
 
 OPTIONS: AuthOptions = {
@@ -95,6 +97,40 @@ def test_an_access_key_is_accepted_as_a_bearer_token(new_client: Callable[[], An
     keys.revoke(organization, member.id)
     assert [get(key).status_code for key in (viewer.key, member.key)] == [403, 401]
     assert JanuaClient(base_url="http://janua.invalid").access_keys.verify(key="jak_1_" + "0" * 51) is None
+
+
+def test_a_personal_key_without_an_organization_passes_a_guard_with_consent() -> None:
+    SERVER.tenant.update(settings={"access_keys": {"enabled": True}})
+    user = SERVER.users.create(email=new_address(), email_verified=True).id
+    personal = SERVER.access_keys.users.create(user, name="Script").key
+    organization = SERVER.organizations.create(name="Acme").id
+    of_organization = SERVER.access_keys.organizations.create(organization, name="CI", role="viewer").key
+
+    def status(key: str | None, allows: bool, permission: str | None = None) -> int:
+        options: AuthOptions = {**OPTIONS, "allow_access_keys": allows}
+        visitor = WebAuth(**options).authenticate(RequestHead("GET", "/", "", {"authorization": f"Bearer {key}"}))
+        reply = visitor.guard(permission)
+        return reply.status if reply else 200
+
+    assert status(personal, True) == 200
+    assert {status(personal, False), status(personal, True, "content:read"), status(of_organization, True)} == {403}
+
+
+def test_a_guard_refreshes_at_most_every_ten_seconds_and_updates_the_claims(monkeypatch: pytest.MonkeyPatch) -> None:
+    (user, headers), auth = signed_in(), WebAuth(**OPTIONS)
+    rejected = auth.authenticate(RequestHead("GET", "/", "", {"cookie": headers["Cookie"]}))
+    assert rejected.guard("billing:read")
+    request = RequestHead("GET", "/", "", {"cookie": "; ".join(f"{one.name}={one.value}" for one in rejected.cookies)})
+    organization = SERVER.organizations.create(name="Acme", owner_id=user).id
+    assert auth.authenticate(request).guard("billing:read")
+
+    # The check of the session is due too, and also writes the cookie.
+    now = time.time
+    monkeypatch.setattr(time, "time", lambda: now() + 60)
+    visitor = auth.authenticate(request)
+    assert visitor.guard("billing:read") is None
+    assert visitor.claims
+    assert (visitor.claims.organization_id, len(visitor.cookies)) == (organization, 1)
 
 
 @pytest.mark.parametrize("new_browser", [Client, lambda: TestClient(app)])

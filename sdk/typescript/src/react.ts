@@ -2,14 +2,30 @@
 
 /** React components and hooks for an application that keeps its session in the browser. */
 import { createContext, createElement, Fragment, type ReactElement, type ReactNode } from 'react';
+import type { DetailedHTMLProps, HTMLAttributes } from 'react';
 import { useContext, useEffect, useMemo, useState } from 'react';
 
 import { claimsOf } from './claims.js';
 import { type ClientOptions, JanuaClient } from './client.js';
+import { clientSource } from './elements/client-source.js';
+import { showSession } from './elements/index.js';
 import { JanuaError } from './errors.js';
 import type { Organization, Profile } from './generated/types.gen.js';
+import { absolute, CALLBACK_PATH } from './redirect.js';
 import type { StoredSession } from './storage.js';
 import type { AccessTokenClaims } from './tokens.js';
+
+type ElementProps = DetailedHTMLProps<HTMLAttributes<HTMLElement>, HTMLElement>;
+
+declare module 'react' {
+  namespace JSX {
+    interface IntrinsicElements {
+      'janua-user-button': ElementProps;
+      'janua-organization-switcher': ElementProps;
+      'janua-signed-in': ElementProps & { permission?: string };
+    }
+  }
+}
 
 /** Delay before a failed request for the user or the organization is repeated. */
 const RETRY_DELAY = 10_000;
@@ -18,6 +34,8 @@ const RETRY_DELAY = 10_000;
 export type JanuaProviderProps = (ClientOptions | { client: JanuaClient }) & {
   /** Opens the page at which a login has started. By default the browser loads it; a router can do without that. */
   navigate?: (path: string) => void;
+  /** The application's callback, for the logins that the elements start; `/auth/callback` by default. */
+  redirectUri?: string;
   children?: ReactNode;
 };
 
@@ -44,9 +62,14 @@ interface State extends SessionState {
 
 const Context = createContext<State | undefined>(undefined);
 
-/** Provides the session to the hooks, and completes the login of `signInWithRedirect`. It reads its options once. */
-export function JanuaProvider({ children, navigate, ...options }: JanuaProviderProps): ReactElement {
+/**
+ * Provides the session to the hooks and to elements such as `<janua-user-button>`, and completes the login of
+ * `signInWithRedirect`. It reads its options once.
+ */
+export function JanuaProvider(props: JanuaProviderProps): ReactElement {
+  const { children, navigate, redirectUri = CALLBACK_PATH, ...options } = props;
   const [client] = useState(() => ('client' in options ? options.client : new JanuaClient(options)));
+  const [source] = useState(() => clientSource(client, redirectUri));
   const [state, setState] = useState<SessionState>({ isLoaded: false });
   const [reloads, setReloads] = useState(0);
 
@@ -65,14 +88,25 @@ export function JanuaProvider({ children, navigate, ...options }: JanuaProviderP
         if (isActive && isElsewhere) (navigate ?? ((path) => location.replace(path)))(login.returnTo);
         return start();
       },
-      // A parameter `code` of an unknown login may belong to the application.
-      (error) => start(error instanceof JanuaError && error.code === 'invalid_state' ? undefined : error),
+      (error) => {
+        if (!(error instanceof JanuaError) || error.code !== 'invalid_state') return start(error);
+        // An impersonation link sends a code without `state`. Anybody could send one, so a login of this browser follows.
+        const { origin, pathname, searchParams } = new URL(location.href);
+        const lacksState = origin + pathname === absolute(redirectUri) && !searchParams.get('state');
+        if (isActive && lacksState) return client.signInWithRedirect({ redirectUri, returnTo: '/' });
+        // A parameter `code` of an unknown login may belong to the application.
+        return start();
+      },
     );
     return () => {
       isActive = false;
       unsubscribe?.();
     };
   }, [client]);
+
+  useEffect(() => {
+    if (state.isLoaded) showSession(source);
+  }, [source, state, reloads]);
 
   const claims = useMemo(() => (state.session ? claimsOf(state.session) : {}), [state.session]);
   const user = useLoaded(claims.sub, `${claims.jti} ${reloads}`, (signal) => client.users.me.get({ signal }));

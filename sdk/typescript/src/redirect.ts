@@ -6,21 +6,29 @@ import { readItem } from './storage.js';
 /** Pending logins are in `localStorage`, because a mailed link continues the login in another tab. */
 const PREFIX = 'janua.login.';
 
+/** The default `callbackPath` of an application. */
+export const CALLBACK_PATH = '/auth/callback';
+
 export interface RedirectOptions {
-  /** Page that calls `handleCallback`: one of the tenant's `redirectUrls`. By default it is `/` of this origin. */
+  /** The application's callback, which calls `handleCallback`. By default it is `/auth/callback` of this origin. */
   redirectUri?: string;
   /** Page of this origin that `handleCallback` returns; by default the current one. */
   returnTo?: string;
   /** Organization of the login: an id, a slug or `none`. By default a member of several chooses one. */
   organization?: string;
-  /** First hosted page; `sign-in` by default. */
-  page?: 'sign-in' | 'sign-up';
+  /** First hosted page; `sign-in` by default. `continue` shows the step that `organization` requires. */
+  page?: 'sign-in' | 'sign-up' | 'continue';
   /** `en` or `es`. */
   lang?: string;
 }
 
 /** A completed login, with the page at which it has started. */
 export type CompletedRedirect = ExchangedLogIn & { returnTo: string };
+
+/** Returns the URL of a callback. The server compares it exactly, so an absolute one stays unchanged. */
+export function absolute(redirectUri: string): string {
+  return redirectUri.startsWith('/') ? location.origin + redirectUri : redirectUri;
+}
 
 /** Login on the hosted pages, for an application that runs in the browser. */
 export class Redirects {
@@ -32,7 +40,7 @@ export class Redirects {
   }
 
   async start({
-    redirectUri = '/',
+    redirectUri = CALLBACK_PATH,
     returnTo = location.href,
     page = 'sign-in',
     lang,
@@ -43,9 +51,8 @@ export class Redirects {
     }
     const { login, query } = await startLogin(localPath(returnTo, location.origin));
     localStorage.setItem(PREFIX + login.state, JSON.stringify(login));
-    // The server compares the address exactly, so an absolute one stays unchanged.
-    if (redirectUri.startsWith('/')) redirectUri = location.origin + redirectUri;
-    location.assign(this.#client.auth.pageUrl(page, { ...query, redirectUri, lang, organization }));
+    const parameters = { ...query, redirectUri: absolute(redirectUri), lang, organization };
+    location.assign(this.#client.auth.pageUrl(page, parameters));
   }
 
   /** Calls for the same login share one exchange: React runs effects twice in development. */

@@ -14,6 +14,8 @@ export interface AccessTokenClaims {
   tid: string;
   /** Id of the session. */
   sid: string;
+  /** The application whose callback has received the login. It is absent after a login through the REST API. */
+  client_id?: string;
   /** Organization in which the session acts, with the roles and permissions of the user there. */
   org?: string;
   roles?: string[];
@@ -56,6 +58,8 @@ export interface OAuthTokenClaims extends SharedClaims {
 export interface ExpectedClaims {
   audience?: string;
   issuer?: string;
+  /** Accepts only tokens of this application. A user whom its access rule denies can still obtain other tokens. */
+  clientId?: string;
   /** Accepts tokens with the claim `restricted`. Serve them only data of their `org`, and nothing personal. */
   allowRestricted?: boolean;
 }
@@ -75,7 +79,7 @@ export async function verifyToken<Claims extends AccessTokenClaims | OAuthTokenC
   keys: KeyCache,
   type: 'JWT' | 'at+jwt',
   token: string,
-  { audience, issuer, allowRestricted }: ExpectedClaims = {},
+  { audience, issuer, clientId, allowRestricted }: ExpectedClaims = {},
 ): Promise<Claims> {
   const [header = '', payload = '', signature = '', ...rest] = String(token).split('.');
   const { kid, crit, typ } = parse<Record<string, unknown> | null>(header) ?? {};
@@ -99,6 +103,7 @@ export async function verifyToken<Claims extends AccessTokenClaims | OAuthTokenC
   if ((audience != null && ![claims.aud].flat().includes(audience)) || (issuer ?? claims.iss) !== claims.iss) {
     throw invalid('The access token is for another audience or from another issuer');
   }
+  if (clientId != null && claims.client_id !== clientId) throw invalid('The access token is for another application');
   if (claims.cnf) throw invalid('The access token is bound to a DPoP key, and is no bearer token');
   if (claims.restricted && !allowRestricted) throw restrictedSession();
   return claims;

@@ -4,7 +4,7 @@ import test from 'node:test';
 
 import { createAuth } from '@janua/sdk/server';
 
-import { baseUrl, createTenant } from './support/node.js';
+import { baseUrl, createTenant, newEmail } from './support/node.js';
 
 const appUrl = 'https://app.example.com';
 const tenant = await createTenant({ accessKeys: { enabled: true } });
@@ -34,6 +34,28 @@ test('the middleware accepts an access key as a bearer token', async (context) =
   counted.mock.resetCalls();
   assert.equal((await send(key.slice(0, -1) + (key.endsWith('0') ? '1' : '0'))).status, 401);
   assert.equal(counted.mock.callCount(), 0);
+});
+
+test('only a personal key without an organization passes a guard without a permission, and only with consent', async () => {
+  const { users, organizations, accessKeys } = createAuth(settings).client;
+  const user = await users.create({ email: newEmail(), emailVerified: true });
+  const personal = await accessKeys.users.create(user.id, { name: 'Script' });
+  const { id } = await organizations.create({ name: 'Initech', ownerId: user.id });
+  const limited = await accessKeys.users.create(user.id, {
+    name: 'CI',
+    organizationId: id,
+    permissions: ['content:read'],
+  });
+  const ofOrganization = await accessKeys.organizations.create(id, { name: 'CI', role: 'viewer' });
+  const statusOf = async ({ key }, allowAccessKeys, permission) => {
+    const request = new Request(appUrl, { headers: { Authorization: `Bearer ${key}` } });
+    const visitor = await createAuth({ ...settings, allowAccessKeys }).authenticate(request);
+    return (await visitor.guard(permission))?.status ?? 200;
+  };
+  assert.equal(await statusOf(personal, true), 200);
+  assert.equal(await statusOf(personal, false), 403);
+  assert.equal(await statusOf(personal, true, 'content:read'), 403);
+  for (const key of [limited, ofOrganization]) assert.equal(await statusOf(key, true), 403);
 });
 
 test('the first example of the guide works', async () => {

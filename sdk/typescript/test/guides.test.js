@@ -24,7 +24,7 @@ const LOGINS = {
 /** Returns the blocks of code of a guide. The last link to an example before a block names its file. */
 async function blocksOf(guide) {
   const text = await readFile(`${GUIDES}/${guide}.md`, 'utf8');
-  return [...text.matchAll(/^```(js|tsx?|python|sh)\n(.*?)^```$/gms)].map(({ 1: language, 2: code, index }) => {
+  return [...text.matchAll(/^```(js|tsx?|css|python|sh)\n(.*?)^```$/gms)].map(({ 1: language, 2: code, index }) => {
     const link = [...text.slice(0, index).matchAll(/]\((\.\.\/\.\.\/sdk\/\w+\/examples\/[^)]+)\)/g)].at(-1);
     return { language, code, file: link && join(GUIDES, link[1]) };
   });
@@ -59,7 +59,7 @@ test('each application has at most 15 lines about login, and its guide shows all
 });
 
 test('the commands of the guides configure a tenant', async () => {
-  const expected = { react: 'http://localhost:4000/', webhooks: undefined };
+  const expected = { webhooks: undefined };
   for (const guide of [...Object.keys(LOGINS), 'webhooks']) {
     const tenant = await createTenant();
     const { code } = (await blocksOf(guide)).find((block) => block.code.startsWith('curl'));
@@ -69,7 +69,7 @@ test('the commands of the guides configure a tenant', async () => {
     assert.ok(success, guide);
     assert.equal(
       data.settings?.redirectUrls[0],
-      guide in expected ? expected[guide] : 'http://localhost:4000/auth/callback',
+      guide in expected ? expected[guide] : 'http://localhost:4100/auth/callback',
     );
   }
 });

@@ -106,6 +106,33 @@ test('a cookie is valid only with its secret, application and tenant', async () 
   }
 });
 
+test('the cookie of an application has its port', async () => {
+  const names = ['http://localhost:4100', 'https://app.example.com:443'].map(async (appUrl) => {
+    const { headers } = await createAuth({ ...settings, appUrl }).handle(new Request(`${appUrl}/auth/login`));
+    return headers.get('Set-Cookie').split('.')[0];
+  });
+  assert.deepEqual(await Promise.all(names), ['janua-app-4100', '__Host-janua-app']);
+});
+
+test('a guard refreshes at most every ten seconds, also if that fails, and updates the claims', async (context) => {
+  let [refreshes, isDown] = [0, true];
+  const countingFetch = async (url, init) =>
+    url.endsWith('/refresh') && ++refreshes && isDown ? new Response(null, { status: 502 }) : fetch(url, init);
+  const { auth, agent, open } = await signedIn({ fetch: countingFetch, maxRetries: 0 });
+  const ownerId = JSON.parse((await open()).text).user.id;
+  const { id } = await auth.client.organizations.create({ name: 'Acme', ownerId });
+  agent.send = auth.middleware(
+    async (_, visitor) => (await visitor.guard('billing:read')) ?? new Response(visitor.claims.org),
+  );
+  assert.equal((await open()).status, 403);
+  isDown = false;
+  assert.deepEqual([(await open()).status, refreshes], [403, 1]);
+  // The check of the session is due too, and also writes the cookie.
+  context.mock.timers.enable({ apis: ['Date'], now: Date.now() + 60_000 });
+  const { text, cookies } = await open();
+  assert.deepEqual([text, refreshes, cookies.length], [id, 2, 1]);
+});
+
 test('an invalid option is named', () => {
   assert.throws(() => createAuth({ ...settings, cookieSecret: undefined }), /JANUA_COOKIE_SECRET/);
   assert.throws(() => createAuth({ ...settings, cookieSecret: 'short' }), /32 characters/);

@@ -33,7 +33,7 @@ class Project:
         self.state = Path(f"{name}.sh").resolve()
         self.state.write_text(f"mkdir {name} && cd {name}")
         local = {"http://localhost:3000": site.url, "jsk_…": os.environ["JANUA_SECRET_KEY"], "CHECKOUT": clone()}
-        self.blocks = site.guide(name, {"4000": self.port, **local})
+        self.blocks = site.guide(name, {"4000": self.port, "4100": self.port, **local})
 
     def run(self, script):
         return shell(f"source '{self.state}'\n{script}\n(export -p; printf 'cd %q' \"$PWD\") > '{self.state}'")
@@ -57,7 +57,8 @@ class Project:
 def check_login(project, start):
     with project.started(start):
         browser = Browser(MEMBER)
-        assert "Sign in" in browser.request(project.url).text
+        assert "<janua-user-button>" in browser.request(project.url).text
+        assert "customElements.define" in browser.request(f"{project.url}/auth/elements.js").text
         page = browser.sign_in(f"{project.url}/dashboard")
         assert f"Hello {MEMBER}" in page.text, page
         assert browser.request(f"{project.url}/billing").status == 403
@@ -67,21 +68,19 @@ def check_login(project, start):
 
 def nextjs(site):
     project = Project(site, "nextjs")
-    allow, create, install, auth, proxy, home, dashboard, _, start = project.blocks
+    allow, create, install, auth, proxy, layout, styles, home, dashboard, billing, _, start = project.blocks
     project.run(allow + create + install)
-    project.write({"auth.ts": auth, "proxy.ts": proxy, "app/page.tsx": home, "app/dashboard/page.tsx": dashboard})
-    # The template downloads fonts from Google. This run needs only package registries.
-    layout = project.path("app/layout.tsx")
-    layout.write_text(re.sub(r'import .*"next/font/google";|(?<== )Geist\w*', "", layout.read_text()))
+    project.write({"auth.ts": auth, "proxy.ts": proxy, "app/layout.tsx": layout, "app/globals.css": styles})
+    project.write({"app/page.tsx": home, "app/dashboard/page.tsx": dashboard, "app/billing/page.tsx": billing})
     check_login(project, start)
 
 
 def react(site):
     """Checks the types and the build. `tests/sdk` runs the same component in Chromium."""
     project = Project(site, "react")
-    allow, create, install, app, _, start = project.blocks
+    allow, create, install, app, styles, _, start = project.blocks
     project.run(allow + create + install)
-    project.write({"src/App.tsx": app})
+    project.write({"src/App.tsx": app, "src/index.css": styles})
     with project.started(start):
         script = re.search(r'<script[^>]* src="(.*?)"', Browser().request(f"{project.url}/dashboard").text)[1]
         assert site.url in Browser().request(project.url + script).text

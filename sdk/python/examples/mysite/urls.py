@@ -4,20 +4,43 @@ from django.utils.html import escape
 
 from janua.django import require_auth
 
+HEADER = """<!doctype html>
+<html lang="en">
+<meta name="viewport" content="width=device-width">
+<title>My app</title>
+<script type="module" src="/auth/elements.js"></script>
+<style>
+  :root { color-scheme: light dark; font: 1rem/1.5 system-ui, sans-serif; }
+  body { max-width: 60rem; margin: 0 auto; padding: 0 1rem; }
+  header { display: flex; align-items: center; gap: 1rem; height: 4rem; border-bottom: 1px solid #8884; }
+  header a { color: inherit; font-weight: 500; text-decoration: none; }
+  janua-organization-switcher { margin-left: auto; }
+  janua-signed-in:not(:defined) { display: none; }
+</style>
+<header>
+  <a href="/dashboard">Dashboard</a>
+  <janua-signed-in permission="billing:read"><a href="/billing">Billing</a></janua-signed-in>
+  <janua-organization-switcher></janua-organization-switcher>
+  <janua-user-button></janua-user-button>
+</header>"""
+
+
+def page(title: str) -> HttpResponse:
+    return HttpResponse(f"{HEADER}<main><h1>{escape(title)}</h1></main>")
+
 
 def home(request: HttpRequest) -> HttpResponse:
-    return HttpResponse('<h1>Home</h1><a href="/auth/login?returnTo=/dashboard">Sign in</a>')
+    return page("Home")
 
 
 @require_auth()
 def dashboard(request: HttpRequest) -> HttpResponse:
-    return HttpResponse(f"""<h1>Hello {escape(request.visitor.user.email or request.visitor.user.id)}</h1>
-        <form method="post" action="/auth/logout"><button>Sign out</button></form>""")
+    return page(f"Hello {request.visitor.user.email}")
 
 
 @require_auth("billing:read")
 def billing(request: HttpRequest) -> HttpResponse:
-    return HttpResponse("<h1>Billing</h1>")
+    return page("Billing")
 
 
 urlpatterns = [path("", home), path("dashboard", dashboard), path("billing", billing)]

@@ -50,6 +50,8 @@ class AccessToken(VerifiedToken):
     user_id: str = Field(alias="sub")
     session_id: str = Field(alias="sid")
     tenant_id: str = Field(alias="tid")
+    client_id: str | None = None
+    """The application whose callback has received the login. `None` after a login through the REST API."""
     authenticated_at: AwareDatetime = Field(alias="auth_time")
 
 
@@ -83,6 +85,12 @@ def reject_restricted(token: str) -> None:
     """Rejects the token of a restricted session. The owner of its organization can obtain one for each guest."""
     if claims_of(token).get("restricted"):
         raise InvalidTokenError("The session is restricted to one organization. Sign in another way")
+
+
+def reject_other_client(token: str, client_id: str | None) -> None:
+    """Rejects a token that does not name this application. `None` accepts every token."""
+    if client_id is not None and claims_of(token).get("client_id") != client_id:
+        raise InvalidTokenError("The access token is for another application")
 
 
 def refresh_time(token: str) -> float:

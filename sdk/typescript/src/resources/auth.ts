@@ -34,9 +34,9 @@ export type Page =
 export interface PageQuery {
   /** Id of the tenant; by default `tenantId` of the client. */
   tenant?: string;
-  /** Page of the application that receives a code after the login: one of the tenant's `redirectUrls`. */
+  /** Page of the application that receives a code after the login: its callback, or one of `redirectUrls`. */
   redirectUri?: string;
-  /** Application that the page links to: one of the tenant's `redirectUrls`. */
+  /** Application that the page links to: its callback, or one of `redirectUrls`. */
   application?: string;
   /** Organization of the login: an id, a slug or `none`. By default a member of several chooses one. */
   organization?: string;

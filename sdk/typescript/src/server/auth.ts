@@ -1,9 +1,12 @@
 import type { JanuaClient } from '../client.js';
+import { lacksOrganization, organizationsOf, type SessionView, viewOf } from '../elements/source.js';
 import { JanuaError } from '../errors.js';
 import { codeOf, isPending, LOGIN_LIFETIME, localPath, startLogin, unknownLogin } from '../login.js';
 import type { Awaitable } from '../storage.js';
 import type { CallOptions } from '../transport.js';
 import { Cookies } from './cookies.js';
+import { ELEMENTS } from './elements.gen.js';
+import { forwardCookies } from './next.js';
 import { failure, redirect, reject, rejectCrossOrigin, type RequestHead, withHeaders } from './responses.js';
 import { type CookieSession, Sessions } from './sessions.js';
 import { type AuthOptions, type Settings, settingsOf } from './settings.js';
@@ -23,7 +26,16 @@ const METHODS = new Map([
   ['callback', 'GET'],
   ['logout', 'POST'],
   ['switch', 'POST'],
+  ['session', 'GET'],
+  ['elements.js', 'GET'],
 ]);
+
+const SESSION_HEADERS = { 'Cache-Control': 'private, no-store', 'X-Content-Type-Options': 'nosniff' };
+const ELEMENTS_HEADERS = {
+  'Cache-Control': 'public, max-age=3600',
+  'Content-Type': 'text/javascript; charset=utf-8',
+  'X-Content-Type-Options': 'nosniff',
+};
 
 export interface AuthenticateOptions {
   /** IP address of the visitor, from a source that the visitor cannot forge. Events and IP rules use it. */
@@ -61,7 +73,9 @@ export class JanuaAuth {
       const response = await this.handle(request, options);
       if (response) return response;
       const visitor = await this.authenticate(request, options);
-      return withHeaders(await next(request, visitor), visitor.headers);
+      const page = withHeaders(await next(request, visitor), visitor.headers);
+      forwardCookies(request, page, visitor.headers.getSetCookie());
+      return page;
     };
   }
 
@@ -82,11 +96,15 @@ export class JanuaAuth {
     const stored = (await cookies.get(SESSION)) as CookieSession | undefined;
     if (!stored) return visitor({});
     cookies.forbidCaching();
+    const store = async (previous: CookieSession, next: CookieSession | undefined) => {
+      if (!next) cookies.delete(SESSION);
+      else if (next !== previous) await cookies.set(SESSION, next, SESSION_LIFETIME);
+      return next;
+    };
+    const call = callOptions(options);
+    const refresh = async (session: CookieSession) => store(session, await this.#sessions.refreshEarly(session, call));
     try {
-      const session = await this.#sessions.renew(stored, callOptions(options));
-      if (!session) cookies.delete(SESSION);
-      else if (session !== stored) await cookies.set(SESSION, session, SESSION_LIFETIME);
-      return visitor({ session });
+      return visitor({ session: await store(stored, await this.#sessions.renew(stored, call)), refresh });
     } catch (error) {
       if (!(error instanceof JanuaError)) throw error;
       return visitor({ error });
@@ -94,13 +112,14 @@ export class JanuaAuth {
   }
 
   /**
-   * Serves the routes below `basePath`, and returns `undefined` for other requests. Each route but the callback ends at
-   * the page in its parameter `returnTo`.
+   * Serves the routes below `basePath`, and returns `undefined` for other requests. Login, logout and switch end at the
+   * page in their parameter `returnTo`.
    *
    * - `GET /auth/login`, with `page=sign-up` for the registration, and `organization=…` for an id, a slug or `none`
    * - `GET /auth/callback`
    * - `POST /auth/logout`
    * - `POST /auth/switch?organizationId=…`
+   * - `GET /auth/session` and `GET /auth/elements.js`, for the custom elements
    */
   async handle(request: RequestHead, options?: AuthenticateOptions): Promise<Response | undefined> {
     const { origin, basePath } = this.#settings;
@@ -115,12 +134,33 @@ export class JanuaAuth {
     }
     const crossOrigin = rejectCrossOrigin(request, origin);
     if (crossOrigin) return crossOrigin;
+    if (route === 'elements.js') return new Response(ELEMENTS, { headers: ELEMENTS_HEADERS });
+    if (route === 'session') return this.#session(request, options);
 
     const cookies = new Cookies(this.#settings, request.headers.get('Cookie'));
     const response = await this.#run(route, searchParams, cookies, callOptions(options)).then(redirect, (error) =>
       failure(request, error),
     );
     return withHeaders(response, cookies.headers);
+  }
+
+  get #callbackUrl(): string {
+    return `${this.#settings.origin}${this.#settings.basePath}/callback`;
+  }
+
+  async #session(request: RequestHead, options?: AuthenticateOptions): Promise<Response> {
+    const visitor = await this.authenticate(request, options);
+    if (visitor.error) return failure(request, visitor.error);
+    return withHeaders(Response.json(await this.#viewOf(visitor), { headers: SESSION_HEADERS }), visitor.headers);
+  }
+
+  async #viewOf(visitor: Visitor): Promise<SessionView> {
+    if (!visitor.claims) return { user: null };
+    const organizations = await organizationsOf(visitor.client, visitor.claims);
+    if (lacksOrganization(visitor.claims, organizations)) await visitor.refresh();
+    if (!visitor.user) return { user: null };
+    const accountUrl = this.client.auth.pageUrl('account', { application: this.#callbackUrl });
+    return viewOf(visitor.user, visitor.claims, organizations, accountUrl);
   }
 
   async #verify(key: string, options?: AuthenticateOptions): Promise<Pick<Authentication, 'accessKey' | 'error'>> {
@@ -147,17 +187,18 @@ export class JanuaAuth {
   }
 
   async #login(parameters: URLSearchParams, returnTo: string, cookies: Cookies): Promise<string> {
-    const { origin, basePath } = this.#settings;
     const open = cookies.names().filter((name) => name.startsWith(LOGIN));
     for (const name of open.slice(0, 1 - MAX_LOGINS)) cookies.delete(name);
     const { login, query } = await startLogin(returnTo);
     await cookies.set(LOGIN + login.state, login, LOGIN_LIFETIME);
     const page = (['sign-up', 'continue'] as const).find((page) => page === parameters.get('page')) ?? 'sign-in';
     const organization = parameters.get('organization') || undefined;
-    return this.client.auth.pageUrl(page, { ...query, organization, redirectUri: `${origin}${basePath}/callback` });
+    return this.client.auth.pageUrl(page, { ...query, organization, redirectUri: this.#callbackUrl });
   }
 
   async #callback(query: URLSearchParams, cookies: Cookies, options: CallOptions): Promise<string> {
+    // An impersonation link sends a code without `state`. Anybody could send one, so a login of this browser follows.
+    if (!query.get('state')) return `${this.#settings.basePath}/login`;
     const name = LOGIN + query.get('state');
     const login = await cookies.get(name);
     if (!isPending(login)) throw unknownLogin();

@@ -14,6 +14,8 @@ export class Cookies {
   /** Headers for the response. */
   readonly headers = new Headers();
   readonly #received = new Map<string, string>();
+  /** `Set-Cookie` of each part. A part that changes twice is sent once. */
+  readonly #changes = new Map<string, string>();
   readonly #cipher: Cipher;
   readonly #prefix: string;
   readonly #attributes: string;
@@ -58,7 +60,9 @@ export class Cookies {
   }
 
   #write(part: string, value: string, maxAge: number): void {
-    this.headers.append('Set-Cookie', `${this.#prefix}${part}=${value}; Max-Age=${maxAge}; ${this.#attributes}`);
+    this.#changes.set(part, `${this.#prefix}${part}=${value}; Max-Age=${maxAge}; ${this.#attributes}`);
+    this.headers.delete('Set-Cookie');
+    for (const line of this.#changes.values()) this.headers.append('Set-Cookie', line);
     this.forbidCaching();
   }
 

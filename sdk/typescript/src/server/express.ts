@@ -41,8 +41,7 @@ export function januaMiddleware(options?: AuthOptions | JanuaAuth): Middleware {
     const route = await auth.handle(head, { clientAddress: request.ip });
     if (route) return route;
     request.visitor = await auth.authenticate(head, { clientAddress: request.ip });
-    copyHeaders(request.visitor.headers, response);
-    if (request.visitor.headers.has('Set-Cookie')) keepUncached(response);
+    addHeaders(request.visitor.headers, response);
     return undefined;
   });
 }
@@ -76,11 +75,21 @@ function copyHeaders(headers: Headers, response: ExpressResponse): void {
   }
 }
 
-/** Restores `Cache-Control` when the response starts, because a handler may have allowed shared caches. */
-function keepUncached(response: ExpressResponse): void {
+/**
+ * Adds the headers of a visitor. The cookies follow when the response starts, because a guard may change them. They
+ * restore `Cache-Control`, because a handler may have allowed shared caches.
+ */
+function addHeaders(headers: Headers, response: ExpressResponse): void {
+  const caching = headers.get('Cache-Control');
+  if (!caching) return;
+  response.setHeader('Cache-Control', caching);
+  response.append('Vary', 'Cookie');
   const writeHead = response.writeHead.bind(response);
   response.writeHead = (...parameters) => {
-    response.setHeader('Cache-Control', 'private, no-store');
+    for (const cookie of headers.getSetCookie()) {
+      response.append('Set-Cookie', cookie);
+      response.setHeader('Cache-Control', caching);
+    }
     return writeHead(...parameters);
   };
 }

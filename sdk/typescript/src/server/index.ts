@@ -1,5 +1,5 @@
+export type { SessionUser, SessionView } from '../elements/source.js';
 export type { VerifiedAccessKey } from '../resources/access-keys.js';
 export { type AuthenticateOptions, createAuth, type JanuaAuth } from './auth.js';
 export type { AuthOptions } from './settings.js';
-export type { SessionUser } from './sessions.js';
 export type { Visitor } from './visitor.js';

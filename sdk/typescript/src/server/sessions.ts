@@ -1,21 +1,20 @@
 import { randomKey } from '../base64.js';
 import { claimsOf, refreshTime } from '../claims.js';
 import { JanuaClient } from '../client.js';
+import type { SessionUser } from '../elements/source.js';
 import { isSessionEnd, JanuaError } from '../errors.js';
-import type { Profile } from '../generated/types.gen.js';
 import { memoryStorage } from '../storage.js';
 import { restrictedSession } from '../tokens.js';
 import type { CallOptions } from '../transport.js';
 import type { Settings } from './settings.js';
-
-/** The fields of a user that the cookie contains. `visitor.client.users.me.get()` returns all. */
-export type SessionUser = Pick<Profile, 'id' | 'email' | 'username' | 'emailVerified' | 'firstName' | 'lastName'>;
 
 /** Content of the session cookie. */
 export interface CookieSession extends Tokens {
   user: SessionUser;
   /** Time of the last check at Janua. */
   checkedAt: number;
+  /** Time of the last refresh. It is absent after the login. */
+  refreshedAt?: number;
 }
 
 interface Tokens {
@@ -32,6 +31,9 @@ interface Tokens {
 
 /** Codes with which Janua rejects the refresh of a session that still exists. Only a new login can help. */
 const NEEDS_LOGIN = ['account_suspended', 'mfa_required', 'reauthentication_required', 'sso_required'];
+
+/** Milliseconds after a refresh in which no early one follows. Requests with the previous cookie end meanwhile. */
+const EARLY_REFRESH_INTERVAL = 10_000;
 
 /**
  * Requests to Janua about the sessions of visitors.
@@ -70,11 +72,26 @@ export class Sessions {
   /** Returns the session after a refresh or check that was due, or `undefined` if it has ended. */
   async renew(session: CookieSession, options: CallOptions): Promise<CookieSession | undefined> {
     const isChecked = Math.abs(Date.now() - session.checkedAt) < this.#settings.checkInterval * 1000;
-    if (isChecked && Date.now() < session.refreshAt) return session;
-    const key = `${session.accessToken} ${session.refreshKey}`;
+    const isDue = Date.now() >= session.refreshAt;
+    if (isChecked && !isDue) return session;
+    const key = `${session.accessToken} ${session.refreshKey} ${isDue}`;
     const renewal = this.#renewals.get(key) ?? this.#renew(session, options).finally(() => this.#renewals.delete(key));
     this.#renewals.set(key, renewal);
     return renewal;
+  }
+
+  /**
+   * Returns the session with the user's present permissions, or `undefined` if it has ended. Shortly after another
+   * refresh, and after a failure, it keeps its tokens.
+   */
+  async refreshEarly(session: CookieSession, options: CallOptions): Promise<CookieSession | undefined> {
+    if (Math.abs(Date.now() - (session.refreshedAt ?? 0)) < EARLY_REFRESH_INTERVAL) return session;
+    try {
+      return await this.renew({ ...session, refreshAt: 0 }, options);
+    } catch (error) {
+      if (!(error instanceof JanuaError)) throw error;
+      return { ...session, refreshedAt: Date.now() };
+    }
   }
 
   /** Selects the organization in which the session acts. */
@@ -113,7 +130,7 @@ export class Sessions {
       );
       // The refresh has checked the session, so the previous profile can stay.
       const user = await this.#userOf(tokens, this.#onceAtEachNode()).catch(() => session.user);
-      return { ...tokens, user, checkedAt: Date.now() };
+      return { ...tokens, user, checkedAt: Date.now(), refreshedAt: Date.now() };
     } catch (error) {
       if (hasEnded(error)) return undefined;
       throw error;

@@ -4,7 +4,7 @@ import type { TransportOptions } from '../transport.js';
 export interface AuthOptions extends Pick<TransportOptions, 'fetch' | 'maxRetries' | 'timeout'> {
   /** Address of Janua, or of several nodes. Browsers must reach it too. `JANUA_URL` */
   baseUrl?: string | string[];
-  /** Secret key of the tenant. `JANUA_SECRET_KEY` */
+  /** Secret key of the application. `JANUA_SECRET_KEY` */
   apiKey?: string;
   /** Id of the tenant; `default` by default. `JANUA_TENANT_ID` */
   tenantId?: string;
@@ -15,7 +15,7 @@ export interface AuthOptions extends Pick<TransportOptions, 'fetch' | 'maxRetrie
    * all decrypt. `JANUA_COOKIE_SECRET`, with commas between secrets
    */
   cookieSecret?: string | string[];
-  /** Start of the names of the cookies; `janua-app` by default. */
+  /** Start of the names of the cookies; by default `janua-app`, or `janua-app-4100` for the port 4100. */
   cookieName?: string;
   /** Path of the routes; `/auth` by default. */
   basePath?: string;
@@ -23,6 +23,8 @@ export interface AuthOptions extends Pick<TransportOptions, 'fetch' | 'maxRetrie
   checkInterval?: number;
   /** Accepts sessions with `claims.restricted`. Serve them only data of `claims.org`, and nothing personal. */
   allowRestricted?: boolean;
+  /** Lets a personal access key without an organization pass a guard that names no permission. */
+  allowAccessKeys?: boolean;
 }
 
 export type Settings = ReturnType<typeof settingsOf>;
@@ -46,7 +48,9 @@ export function settingsOf({ fetch, maxRetries = 2, timeout = 5_000, ...options 
   if (!/^https?:\/\/[^/?#]+\/?$/.test(appUrl)) {
     throw new TypeError('appUrl must be an origin such as https://app.example.com. A path belongs in basePath');
   }
-  const { cookieName = 'janua-app', basePath = '/auth', checkInterval = 60 } = options;
+  const { origin, port } = new URL(appUrl);
+  // A browser sends the cookies of a host to all its ports.
+  const { cookieName = port ? `janua-app-${port}` : 'janua-app', basePath = '/auth', checkInterval = 60 } = options;
   if (!/^(\/[\w.~-]+)+$/.test(basePath)) throw new TypeError('basePath must be a path such as /auth');
   if (!/^[\w-]+$/.test(cookieName)) throw new TypeError('cookieName may contain letters, digits, - and _');
 
@@ -56,11 +60,12 @@ export function settingsOf({ fetch, maxRetries = 2, timeout = 5_000, ...options 
     // A visitor can exhaust the own limit. Waiting requests would then occupy the application.
     client: { baseUrl, tenantId, fetch, maxRetries, timeout, retriesRateLimit: false },
     apiKey: required('apiKey', 'JANUA_SECRET_KEY'),
-    origin: new URL(appUrl).origin,
+    origin,
     secrets,
     cookieName,
     basePath,
     checkInterval,
     allowRestricted: options.allowRestricted === true,
+    allowAccessKeys: options.allowAccessKeys === true,
   };
 }

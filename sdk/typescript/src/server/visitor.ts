@@ -1,10 +1,11 @@
 import { claimsOf } from '../claims.js';
 import type { JanuaClient, PermissionContext } from '../client.js';
+import type { SessionUser } from '../elements/source.js';
 import { isSessionEnd, JanuaError } from '../errors.js';
 import type { VerifiedAccessKey } from '../resources/access-keys.js';
 import type { AccessTokenClaims } from '../tokens.js';
 import { acceptsPage, failure, isRead, redirect, reject, rejectCrossOrigin, type RequestHead } from './responses.js';
-import type { CookieSession, Sessions, SessionUser } from './sessions.js';
+import type { CookieSession, Sessions } from './sessions.js';
 import type { Settings } from './settings.js';
 
 /** Codes with which a rule of an organization rejects a session. A hosted page repairs or explains each. */
@@ -14,6 +15,8 @@ const RULES = ['mfa_required', 'sso_required', 'reauthentication_required', 'ip_
 export interface Authentication {
   headers: Headers;
   session?: CookieSession;
+  /** Refreshes the session before that is due, and updates the cookie. */
+  refresh?(session: CookieSession): Promise<CookieSession | undefined>;
   /** True if the request has an access key, valid or not. Its cookies then do not count. */
   hasKey?: boolean;
   accessKey?: VerifiedAccessKey;
@@ -39,19 +42,16 @@ export class Visitor {
 
   /** @internal */
   constructor(authentication: Authentication, request: RequestHead, settings: Settings, sessions: Sessions) {
-    const { session, error } = authentication;
-    this.user = session?.user;
-    // The cookie is authenticated, and its token came from Janua.
-    this.claims = session && (claimsOf(session) as AccessTokenClaims);
     this.accessKey = authentication.accessKey;
-    this.error = error;
+    this.error = authentication.error;
     this.#authentication = authentication;
     this.#request = request;
     this.#settings = settings;
     this.#sessions = sessions;
+    this.#setSession(authentication.session);
   }
 
-  /** `Set-Cookie`, `Cache-Control` and `Vary` for the response. The middleware adds them. */
+  /** `Set-Cookie`, `Cache-Control` and `Vary` for the response. A guard may change them. The middleware adds them. */
   get headers(): Headers {
     return this.#authentication.headers;
   }
@@ -82,7 +82,10 @@ export class Visitor {
   /**
    * Returns `undefined` for a user or access key with the permission, and else the response that rejects the request:
    * a redirect to the login or to the step of an organization for a page, 401, 403 or 503.
-   * It also rejects changes that a page of another origin requests. Without a permission, it admits only users.
+   * It also rejects changes that a page of another origin requests. Without a permission, it admits only users,
+   * unless `allowAccessKeys` is set.
+   *
+   * The token may be older than a permission. The guard therefore refreshes it before a 403, which updates `claims`.
    */
   async guard(permission?: string, context?: PermissionContext): Promise<Response | undefined> {
     if (this.#authentication.hasKey) return this.#guardKey(permission, context);
@@ -90,14 +93,37 @@ export class Visitor {
     const crossOrigin = rejectCrossOrigin(request, this.#settings.origin);
     if (crossOrigin) return crossOrigin;
     if (this.error) return failure(request, this.error);
-    if (!this.user) return this.#toLogin({}) ?? reject(request, 401, 'authentication_required', 'Sign in to continue.');
+    if (!this.user) return this.#rejectAnonymous();
     try {
       if (permission === undefined || (await this.has(permission, context))) return undefined;
+      if ((await this.refresh()) && (await this.has(permission, context))) return undefined;
+      if (!this.user) return this.#rejectAnonymous();
       const step = await this.#toOpenStep(this.user.id, permission, context?.organizationId ?? this.claims?.org);
       return step ?? reject(request, 403, 'insufficient_permissions', `You need the permission ${permission}.`);
     } catch (error) {
       return (isSessionEnd(error) && this.#toLogin({})) || failure(request, error);
     }
+  }
+
+  /**
+   * Refreshes the token before that is due. Returns true if it has changed.
+   * @internal
+   */
+  async refresh(): Promise<boolean> {
+    const { session, refresh } = this.#authentication;
+    if (session && refresh) this.#setSession(await refresh(session));
+    return this.accessToken !== session?.accessToken;
+  }
+
+  #setSession(session: CookieSession | undefined): void {
+    this.#authentication.session = session;
+    this.#client = undefined;
+    // The cookie is authenticated, and its token came from Janua.
+    Object.assign(this, { user: session?.user, claims: session && claimsOf(session) });
+  }
+
+  #rejectAnonymous(): Response {
+    return this.#toLogin({}) ?? reject(this.#request, 401, 'authentication_required', 'Sign in to continue.');
   }
 
   /** A browser adds no key by itself, so other origins are no risk. */
@@ -110,8 +136,11 @@ export class Visitor {
     }
     if (this.error) return failure(request, this.error);
     if (!this.accessKey) return reject(request, 401, 'invalid_token', 'The access key is invalid.');
-    // Decision: a key is limited to its permissions, so a route that names none is closed to it.
-    if (permission === undefined) return reject(request, 403, 'insufficient_permissions', 'This route needs a login.');
+    if (permission === undefined) {
+      // Decision: a key in an organization is limited to its permissions, so a route that names none is closed to it.
+      if (this.#settings.allowAccessKeys && !this.accessKey.organizationId) return undefined;
+      return reject(request, 403, 'insufficient_permissions', 'This route needs a login.');
+    }
     if (await this.has(permission, context)) return undefined;
     return reject(request, 403, 'insufficient_permissions', `The access key needs the permission ${permission}.`);
   }

@@ -1,5 +1,6 @@
 /** The same attacks and failures against the middleware of both SDKs. */
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -89,6 +90,15 @@ async function attack(context, name) {
     assert.match((await victim.request(`${url}/dashboard`)).text, new RegExp(victim.email));
   });
 
+  await context.test('a callback without state discards its code, and starts a login', async () => {
+    const [attacker, victim] = [new Agent(), new Agent()];
+    const callback = new URL(await attacker.startLogin(url));
+    callback.searchParams.delete('state');
+    proxy.requests.length = 0;
+    const { location, cookies } = await victim.request(callback);
+    assert.deepEqual([location, cookies, proxy.requests], [`${ORIGIN}/auth/login`, [], []]);
+  });
+
   await context.test('a user of another tenant is not signed in', async () => {
     const attacker = new Agent();
     const page = new URL((await attacker.request(`${url}/auth/login?page=sign-up`)).location);
@@ -141,8 +151,58 @@ async function attack(context, name) {
     assert.deepEqual(agent.names('session'), []);
   });
 
+  const refreshes = () => proxy.requests.splice(0).filter((one) => one.url.endsWith('/refresh')).length;
+
+  await context.test('a new owner passes a guard at once, and keeps the new token', async () => {
+    const agent = await signedIn();
+    await server.organizations.create({ name: 'Acme', ownerId: (await userOf(agent)).id });
+    refreshes();
+    const { status, headers } = await agent.request(`${url}/billing`);
+    assert.deepEqual([status, headers.get('Cache-Control')], [200, 'private, no-store']);
+    assert.deepEqual([await statusOf(agent, '/billing', otherUrl), refreshes()], [200, 1]);
+  });
+
+  await context.test('rejected requests share one refresh, and a revoked session ends at it', async () => {
+    const [agent, revoked] = [await signedIn(), await signedIn()];
+    refreshes();
+    for (let count = 0; count < 3; count++) assert.equal(await statusOf(agent, '/billing'), 403);
+    assert.equal(refreshes(), 1);
+    await server.users.revokeSessions((await userOf(revoked)).id);
+    assert.deepEqual([await statusOf(revoked, '/billing'), revoked.names('session')], [303, []]);
+  });
+
+  const sessionOf = async (agent) => {
+    const { headers, text } = await agent.request(`${url}/auth/session`);
+    assert.equal(headers.get('Cache-Control'), 'private, no-store');
+    return JSON.parse(text);
+  };
+
+  await context.test('the elements receive their module, and the session without a token', async () => {
+    assert.deepEqual(await sessionOf(new Agent()), { user: null });
+    const agent = await signedIn();
+    const script = await agent.request(`${url}/auth/elements.js`);
+    assert.ok(script.text === (await readFile('../python/src/janua/_web/elements.js', 'utf8')));
+    assert.deepEqual([script.headers.get('Content-Type'), script.cookies], ['text/javascript; charset=utf-8', []]);
+
+    const user = { id: (await userOf(agent)).id, email: agent.email, emailVerified: false };
+    const { id, name, slug } = await server.organizations.create({ name: 'Acme', ownerId: user.id });
+    const { permissions, accountUrl, ...session } = await sessionOf(agent);
+    assert.deepEqual(session, {
+      user: { ...user, firstName: null, lastName: null },
+      organization: { id, name, slug },
+      organizations: [{ id, name, slug }],
+    });
+    assert.ok(permissions.includes('billing:read'));
+    assert.ok((await agent.request(accountUrl.replace(proxy.url, baseUrl))).text.includes(`href="${ORIGIN}`));
+
+    intercept = () => ({ status: 429 });
+    const limited = await sessionOf(agent).finally(() => (intercept = () => undefined));
+    assert.deepEqual(limited, { ...session, organization: null, organizations: null, permissions, accountUrl });
+  });
+
   await context.test('a long token is split, and permissions that it omits are requested', async () => {
     const agent = await signedIn();
+    assert.equal(await statusOf(agent, '/billing'), 403);
     const organization = await server.organizations.create({ name: 'Acme', ownerId: (await userOf(agent)).id });
     let count = 0;
     const selectWith = async (further) => {
@@ -154,10 +214,10 @@ async function attack(context, name) {
       assert.equal(await statusOf(agent, '/billing'), 200);
       return [agent.names('session').length, proxy.requests.some((one) => one.url.endsWith('/check'))];
     };
-    assert.equal(await statusOf(agent, '/billing'), 403);
     proxy.requests.length = 0;
     assert.deepEqual(await selectWith(85), [3, false]);
     assert.deepEqual(await selectWith(20), [1, true]);
+    assert.ok((await sessionOf(agent)).permissions.includes('billing:read'));
   });
 
   await context.test('a guard leads to the open step of an organization', async () => {

@@ -26,12 +26,12 @@ const SCRIPT = `
     renders.push({ sub: claims.sub, user: user?.id, organization: organization?.name, roles, canPay, error: error?.code });
   }
   if (location.pathname === '/react') {
-    const application = <JanuaProvider client={janua} navigate={(path) => (window.opened = path)}><Hooks /></JanuaProvider>;
+    const application = <JanuaProvider client={janua} redirectUri="/react" navigate={(path) => (window.opened = path)}><Hooks /></JanuaProvider>;
     createRoot(document.body).render(<StrictMode>{application}</StrictMode>);
   }`;
 
 test('in a browser', { concurrency: 3 }, async (context) => {
-  const tenant = await createTenant({ redirectUrls: ['http://localhost/', 'http://localhost/react'] });
+  const tenant = await createTenant({ redirectUrls: ['http://localhost/auth/callback', 'http://localhost/react'] });
   const options = { baseUrl, apiKey: tenant.publishableKey, tenantId: tenant.id };
   const { outputFiles } = await build({
     stdin: { contents: SCRIPT, loader: 'jsx', resolveDir: '.' },
@@ -71,11 +71,11 @@ test('in a browser', { concurrency: 3 }, async (context) => {
     await page.evaluate(() => void janua.signInWithRedirect());
     await page.waitForURL(/code_challenge_method=S256/);
     await signUpOn(page, email, password);
-    await page.waitForURL(`${url}/?*`);
+    await page.waitForURL(`${url}/auth/callback?*`);
     const returned = page.url();
     assert.equal(await callback(page, returned.replace('state=', 'state=x')), 'invalid_state');
     const [login] = await page.evaluate(() => Promise.all([janua.handleCallback(), janua.handleCallback()]));
-    assert.deepEqual([login.user.email, login.returnTo, page.url()], [email, '/orders?page=2', `${url}/`]);
+    assert.deepEqual([login.user.email, login.returnTo, page.url()], [email, '/orders?page=2', `${url}/auth/callback`]);
     assert.equal(await callback(page, returned), 'invalid_state');
     assert.deepEqual(await page.evaluate(() => Object.keys(localStorage)), ['janua.session']);
   });
@@ -86,6 +86,11 @@ test('in a browser', { concurrency: 3 }, async (context) => {
     await page.waitForURL(`${url}/react`);
     await page.waitForFunction(() => renders.at(-1).user);
     assert.equal(await page.evaluate(() => opened), '/');
+  });
+
+  inPage('the provider discards a code without state, and starts a login', '/', async (page) => {
+    await page.goto(`${url}/react?code=unasked`, { waitUntil: 'commit' });
+    await page.waitForURL(/\/ui\/sign-in.*state=/);
   });
 
   inPage('a passkey is registered and signs in with one call each', '/', async (page, account) => {

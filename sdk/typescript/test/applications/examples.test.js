@@ -6,14 +6,15 @@ import { JanuaClient } from '@janua/sdk';
 
 import { Agent } from '../support/agent.js';
 import { launchBrowser, newPage, signUpOn, startExample, until } from '../support/applications.js';
+import { useElements } from '../support/elements.js';
 import { baseUrl, createTenant, newEmail, operator, password } from '../support/node.js';
 
 const SERVERS = ['express', 'nextjs', 'fastapi', 'django'];
 
 test('the example applications', { concurrency: true }, async (context) => {
   // The server accepts any port of a loopback address.
-  const redirectUrls = ['http://localhost/auth/callback', 'http://localhost/'];
-  const tenant = await createTenant({ redirectUrls, tokens: { accessTtl: 10 } });
+  const redirectUrls = ['http://localhost/auth/callback'];
+  const tenant = await createTenant({ redirectUrls });
   const server = new JanuaClient({ baseUrl, apiKey: tenant.secretKey });
   const browser = await launchBrowser();
   context.after(() => browser.close());
@@ -22,6 +23,24 @@ test('the example applications', { concurrency: true }, async (context) => {
   const applications = Object.fromEntries(await Promise.all(starts));
   await operator.admin.tenants.update(tenant.id, { settings: { allowedOrigins: [applications.react.url] } });
 
+  const visits = Object.entries(applications).map(([name, { url }]) =>
+    context.test(`${name}: the elements work by keyboard, under a strict policy, in light and dark`, async (context) =>
+      useElements(await newPage(context, browser), name, url, server),
+    ),
+  );
+  await Promise.all(visits);
+
+  await context.test('nextjs: a page reads the claims with which the guard has admitted a new owner', async () => {
+    const [agent, { url }] = [new Agent(), applications.nextjs];
+    await agent.signIn(url);
+    const [user] = (await server.users.list({ email: agent.email })).users;
+    const { id } = await server.organizations.create({ name: 'Acme', ownerId: user.id });
+    const { text, headers } = await agent.request(`${url}/billing/organization`);
+    assert.equal(text, id);
+    assert.doesNotMatch([...headers.keys()].join(), /x-middleware-request/);
+  });
+
+  await operator.admin.tenants.update(tenant.id, { settings: { tokens: { accessTtl: 10 } } });
   const journeys = Object.entries(applications).map(([name, { url }]) =>
     context.test(`${name}: sign up, protected page, refresh and logout in Chromium`, async (context) => {
       const page = await newPage(context, browser);
@@ -30,7 +49,8 @@ test('the example applications', { concurrency: true }, async (context) => {
       const stored = async () => {
         if (name === 'react')
           return page.evaluate(() => JSON.parse(localStorage['janua.session'] ?? '{}').refreshToken);
-        return (await page.context().cookies()).find((one) => one.name === 'janua-app.session.0')?.value;
+        const cookie = `janua-app-${new URL(url).port}.session.0`;
+        return (await page.context().cookies()).find((one) => one.name === cookie)?.value;
       };
       const openDashboard = async () => {
         await page.goto(`${url}/dashboard`);
@@ -51,7 +71,8 @@ test('the example applications', { concurrency: true }, async (context) => {
       await greeting.waitFor();
       assert.ok(first && (await stored()) !== first);
 
-      await page.getByRole('button', { name: 'Sign out' }).click();
+      await page.getByRole('button', { name: `Account: ${email}` }).click();
+      await page.getByRole('menuitem', { name: 'Sign out' }).click();
       await page.getByRole('heading', { name: 'Home' }).waitFor();
       assert.equal(await stored(), undefined);
       const [user] = (await server.users.list({ email })).users;

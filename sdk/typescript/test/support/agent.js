@@ -19,7 +19,7 @@ export class Agent {
 
   /** Returns the names of the application's cookies that contain a text. */
   names(text) {
-    return [...this.cookies.keys()].filter((name) => name.includes(`janua-app.${text}`));
+    return [...this.cookies.keys()].filter((name) => name.match(`janua-app[-\\d]*\\.${text}`));
   }
 
   async request(url, { headers, ...init } = {}) {

@@ -2,7 +2,7 @@
 import { execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { cp, mkdtemp, rm } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import net from 'node:net';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -18,6 +18,10 @@ const PYTHON = resolve('../../target/peers/python/venv/bin/python');
 const NEXT = join(FRAMEWORKS, 'node_modules/next/dist/bin/next');
 const VITE = join(FRAMEWORKS, 'node_modules/vite/bin/vite.js');
 const DJANGO = 'django.core.asgi:get_asgi_application';
+
+/** A further route of Next.js behind the guard for `/billing`. It returns the organization that a page would read. */
+const NEXT_ROUTE = `import { auth } from '../../../auth';
+  export const GET = async (request) => new Response((await auth.authenticate(request.headers)).claims.org);`;
 
 export const newSecret = () => randomBytes(32).toString('base64');
 
@@ -84,10 +88,13 @@ export async function startExample(context, name, tenant, variables = {}) {
 }
 
 /** Copies an example. Next.js receives JavaScript, because its type check is slow; `tests/long/guides` runs that check. */
-function copyExample(name, outdir) {
+async function copyExample(name, outdir) {
   if (name !== 'nextjs') return cp(`examples/${name}`, outdir, { recursive: true });
   const entryPoints = ['examples/nextjs/*.ts', 'examples/nextjs/app/**/*.tsx'];
-  return esbuild.build({ entryPoints, outdir, jsx: 'preserve' });
+  await esbuild.build({ entryPoints, outdir, jsx: 'preserve' });
+  await cp('examples/nextjs/app/globals.css', join(outdir, 'app/globals.css'));
+  await mkdir(join(outdir, 'app/billing/organization'));
+  await writeFile(join(outdir, 'app/billing/organization/route.js'), NEXT_ROUTE);
 }
 
 export async function launchBrowser() {

@@ -4,7 +4,7 @@ import { januaMiddleware, requireAuth } from '@janua/sdk/express';
 import { JanuaProvider, SignedIn, useOrganization, useUser } from '@janua/sdk/react';
 import { createAuth } from '@janua/sdk/server';
 import express from 'express';
-import { createElement } from 'react';
+import { createElement, type JSX } from 'react';
 
 const janua = new JanuaClient({ baseUrl: 'http://localhost:3000' });
 
@@ -39,6 +39,8 @@ export const handler: (request: Request) => Promise<Response> = createAuth().mid
   async (request: Request, visitor) =>
     (await visitor.guard()) ?? Response.json(await verifyWebhook(await request.blob(), request.headers, '')),
 );
+
+export const signedIn: JSX.IntrinsicElements['janua-signed-in'] = { permission: 'billing:read' };
 
 const Name = () => `${useUser().user?.email} ${useOrganization().organization?.name}`;
 createElement(JanuaProvider, { client: janua }, createElement(SignedIn, null, createElement(Name)));

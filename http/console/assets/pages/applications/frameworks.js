@@ -13,6 +13,11 @@ export const SDK_CALLBACK = '/auth/callback';
 
 const NPM = 'npm install "$(npm pack --silent CHECKOUT/sdk/typescript)"';
 
+/** A page with the elements of the SDKs. The middleware serves their script. */
+const PAGE = `<script type="module" src="/auth/elements.js"></script>
+<janua-organization-switcher></janua-organization-switcher>
+<janua-user-button></janua-user-button>`;
+
 /** @type {Framework[]} */
 export const FRAMEWORKS = [
   {
@@ -28,6 +33,17 @@ export default createAuth().middleware(
 );
 
 export const config = { matcher: '/((?!_next/static|_next/image|favicon.ico).*)' };`,
+      'app/page.tsx': `import type {} from '@janua/sdk/react'; // the types of the elements
+
+export default function Home() {
+  return (
+    <header>
+      <script type="module" src="/auth/elements.js" async />
+      <janua-organization-switcher />
+      <janua-user-button />
+    </header>
+  );
+}`,
     }),
   },
   {
@@ -38,28 +54,26 @@ export const config = { matcher: '/((?!_next/static|_next/image|favicon.ico).*)'
       'server.mjs': `import { januaMiddleware, requireAuth } from '@janua/sdk/express';
 import express from 'express';
 
+const PAGE = \`${PAGE}\`;
+
 const app = express();
 app.use(januaMiddleware());
-app.get('/', requireAuth(), (request, response) => response.json(request.visitor.user));
+app.get('/', requireAuth(), (request, response) => response.send(PAGE));
 app.listen(${new URL(url).port || 4000});`,
     }),
   },
   {
     name: 'React',
     install: NPM,
-    files: ({ publicUrl, id }) => ({
-      'src/App.tsx': `import { JanuaProvider, SignedIn, SignedOut, useJanua, useUser } from '@janua/sdk/react';
-
-function SignIn() {
-  const janua = useJanua();
-  return <button onClick={() => janua.signInWithRedirect()}>Sign in</button>;
-}
+    files: ({ publicUrl, id }, url) => ({
+      'src/App.tsx': `import { JanuaProvider, SignedIn, useUser } from '@janua/sdk/react';
 
 const Hello = () => <h1>Hello {useUser().user?.email}</h1>;
 
 export default () => (
-  <JanuaProvider baseUrl="${publicUrl}" tenantId="${id}">
-    <SignedOut><SignIn /></SignedOut>
+  <JanuaProvider baseUrl="${publicUrl}" tenantId="${id}" redirectUri="${url}">
+    <janua-organization-switcher />
+    <janua-user-button />
     <SignedIn><Hello /></SignedIn>
   </JanuaProvider>
 );`,
@@ -71,14 +85,17 @@ export default () => (
     install: 'pip install "CHECKOUT/sdk/python[fastapi]"',
     files: () => ({
       'main.py': `from fastapi import Depends, FastAPI
+from fastapi.responses import HTMLResponse
 from janua.fastapi import JanuaMiddleware, require_auth
+
+PAGE = """${PAGE}"""
 
 app = FastAPI()
 app.add_middleware(JanuaMiddleware)
 
 @app.get("/")
 async def home(user=Depends(require_auth())):
-    return {"email": user.email}`,
+    return HTMLResponse(PAGE)`,
     }),
   },
   {
@@ -87,13 +104,15 @@ async def home(user=Depends(require_auth())):
     install: 'pip install "CHECKOUT/sdk/python[django]"',
     files: () => ({
       'settings.py': 'MIDDLEWARE += ["janua.django.JanuaMiddleware"]',
-      'urls.py': `from django.http import JsonResponse
+      'urls.py': `from django.http import HttpResponse
 from django.urls import path
 from janua.django import require_auth
 
+PAGE = """${PAGE}"""
+
 @require_auth()
 def home(request):
-    return JsonResponse({"email": request.visitor.user.email})
+    return HttpResponse(PAGE)
 
 urlpatterns = [path("", home)]`,
     }),

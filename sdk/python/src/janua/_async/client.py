@@ -12,7 +12,15 @@ from typing_extensions import Self, TypedDict, Unpack
 
 from .._async_runtime import Connections, RefreshCallback
 from .._requests import Nodes, Options
-from ..access_tokens import AccessToken, OAuthToken, claims_of, covers, refresh_time, reject_restricted
+from ..access_tokens import (
+    AccessToken,
+    OAuthToken,
+    claims_of,
+    covers,
+    refresh_time,
+    reject_other_client,
+    reject_restricted,
+)
 from ..errors import APIError, JanuaError, is_session_end
 from ..models import SessionTokens
 from .access_keys import AsyncAccessKeys
@@ -144,19 +152,21 @@ class AsyncJanuaClient:
         return self._transport.session.tokens if self._transport.session else None
 
     async def verify_access_token(
-        self, token: str, *, audience: str | None = None, allow_restricted: bool = False
+        self, token: str, *, audience: str | None = None, client_id: str | None = None, allow_restricted: bool = False
     ) -> AccessToken:
         """Verifies an access token of the client's tenant with cached keys, without a request.
 
         A token stays valid until it expires, even if its session was revoked. `users.me.get` detects revoked sessions.
+        `client_id` accepts only tokens of that application. A user whom its access rule denies can still obtain others.
         With `allow_restricted`, serve a `restricted` token only data of its organization, and nothing personal.
         """
         if not allow_restricted:
             reject_restricted(token)
+        reject_other_client(token, client_id)
         return await self._keys.verify(token, AccessToken, audience)
 
     async def verify_oauth_token(
-        self, token: str, *, issuer: str, audience: str, allow_restricted: bool = False
+        self, token: str, *, issuer: str, audience: str, client_id: str | None = None, allow_restricted: bool = False
     ) -> OAuthToken:
         """Verifies a bearer token that the OpenID provider has issued for a resource server.
 
@@ -168,6 +178,7 @@ class AsyncJanuaClient:
             raise ValueError("pass the audience, and an issuer that ends with /tenants/ID")
         if not allow_restricted:
             reject_restricted(token)
+        reject_other_client(token, client_id)
         if issuer not in self._issuer_keys:
             self._issuer_keys[issuer] = AsyncKeys(self._transport, f"{path[0]}/oauth/jwks")
         return await self._issuer_keys[issuer].verify(token, OAuthToken, audience, issuer)

@@ -1,8 +1,10 @@
 """Login of a web application: routes, session cookies and guards, independent of the framework."""
 
 import ipaddress
+import json
 import re
-from functools import cached_property
+from collections.abc import Sequence
+from typing import Any
 from urllib.parse import urlencode
 
 from typing_extensions import Unpack
@@ -11,6 +13,7 @@ from .._web.cookies import NO_STORE, Cookie, Cookies
 from .._web.messages import (
     Reply,
     RequestHead,
+    elements,
     failure,
     local_path,
     redirect,
@@ -22,7 +25,7 @@ from .._web.settings import AuthOptions, Settings
 from .._web.values import LOGIN_LIFETIME, SESSION_LIFETIME, CookieSession, PendingLogin, SessionUser
 from ..access_tokens import AccessToken, claims_of
 from ..errors import APIError, InvalidTokenError, JanuaError, is_session_end
-from ..models import ValidAccessKey
+from ..models import Organization, OrganizationSummary, ValidAccessKey
 from .client import AsyncJanuaClient
 from .web_sessions import AsyncWebSessions
 
@@ -32,41 +35,55 @@ MAX_LOGINS = 3
 """Logins that a browser can have open. More cookies could exceed a server's limit for headers."""
 RULES = ("mfa_required", "sso_required", "reauthentication_required", "ip_not_allowed")
 """Codes with which a rule of an organization rejects a session. A hosted page repairs or explains each."""
-METHODS = {"login": "GET", "callback": "GET", "logout": "POST", "switch": "POST"}
+METHODS = {
+    "login": "GET",
+    "callback": "GET",
+    "logout": "POST",
+    "switch": "POST",
+    "session": "GET",
+    "elements.js": "GET",
+}
 
 
 class AsyncVisitor:
     """The sender of one request."""
 
+    user: SessionUser | None
+    """The user, or `None` if nobody is signed in."""
+    access_token: str | None
+    """Token for requests to your other servers."""
+    claims: AccessToken | None
+    """Claims of the access token, such as `organization_id` and `roles`."""
+    _client: AsyncJanuaClient | None
+
     def __init__(
         self,
         auth: "AsyncWebAuth",
         request: RequestHead,
-        cookies: list[Cookie],
+        cookies: Cookies,
         session: CookieSession | None = None,
         error: JanuaError | None = None,
         access_key: ValidAccessKey | None = None,
     ) -> None:
         self._auth = auth
         self._request = request
-        self.cookies = cookies
-        """Cookies for the response. The middleware adds them."""
-        self.user: SessionUser | None = session.user if session else None
-        """The user, or `None` if nobody is signed in."""
-        self.access_token = session.access_token if session else None
-        """Token for requests to your other servers."""
-        # The cookie is authenticated, and its token came from Janua.
-        self.claims = AccessToken.of(claims_of(session.access_token)) if session else None
-        """Claims of the access token, such as `organization_id` and `roles`."""
+        self._cookies = cookies
+        self._set_session(session)
         self.access_key = access_key
         """The valid access key in `Authorization`. The visitor then has neither `user` nor `claims`."""
         self.error = error
         """Failure of a necessary refresh or check. The visitor then has no `user`, but keeps the cookie."""
 
-    @cached_property
+    @property
+    def cookies(self) -> list[Cookie]:
+        """Cookies for the response. A guard may change them. The middleware adds them."""
+        return self._cookies.changes
+
+    @property
     def client(self) -> AsyncJanuaClient:
         """Client that acts as the user during this request. It has no secret key."""
-        return self._auth._sessions.client_of(self.access_token)
+        self._client = self._client or self._auth._sessions.client_of(self.access_token)
+        return self._client
 
     def cache_control(self, given: str | None) -> str | None:
         """Returns `Cache-Control` for the response, or `None` if the response is for everybody.
@@ -94,7 +111,10 @@ class AsyncVisitor:
         """Returns `None` for a user or access key with the permission, and else the response that rejects the request.
 
         That is a redirect to the login or to the step of an organization for a page, 401, 403 or 503. It also rejects
-        changes that a page of another origin requests. Without a permission, it admits only users.
+        changes that a page of another origin requests. Without a permission, it admits only users, unless
+        `allow_access_keys` is set.
+
+        The token may be older than a permission. The guard therefore refreshes it before a 403, which updates `claims`.
         """
         request, settings = self._request, self._auth._settings
         if request.access_key:
@@ -108,11 +128,64 @@ class AsyncVisitor:
         try:
             if permission is None or await self.has(permission):
                 return None
+            if await self._refresh() and await self.has(permission):
+                return None
+            if self._session is None:
+                return self._to_login() or reject_anonymous(request)
             step = await self._to_open_step(self.user.id, permission)
         except JanuaError as error:
             has_ended = isinstance(error, APIError) and is_session_end(error)
             return (self._to_login() if has_ended else None) or failure(request, error)
         return step or reject(request, 403, "insufficient_permissions", f"You need the permission {permission}.")
+
+    def _set_session(self, session: CookieSession | None) -> None:
+        self._session = session
+        self._client = None
+        self.user = session.user if session else None
+        self.access_token = session.access_token if session else None
+        # The cookie is authenticated, and its token came from Janua.
+        self.claims = AccessToken.of(claims_of(session.access_token)) if session else None
+
+    async def _refresh(self) -> bool:
+        """Refreshes the token before that is due, and updates the cookie. Returns true if the token has changed."""
+        if (previous := self._session) is None:
+            return False
+        self._set_session(await self._auth._sessions.refresh_early(previous, self._request.client_address))
+        _store(self._cookies, previous, self._session)
+        return self.access_token != previous.access_token
+
+    async def _view(self, account_url: str) -> dict[str, Any]:
+        """Returns the session as the custom elements show it. It contains no token."""
+        found = await self._organizations()
+        # The user has joined a first organization since the token was issued, so the next token will name it.
+        if self.claims and not self.claims.organization_id and found and len(found) == 1:
+            await self._refresh()
+        if self.user is None or self.claims is None:
+            return {"user": None}
+        current = next((one for one in found or [] if one.id == self.claims.organization_id), None)
+        # A token omits a long list of permissions.
+        listed = current.user_permissions if isinstance(current, OrganizationSummary) else None
+        fields = {"id", "name", "slug"}
+        return {
+            "user": self.user.model_dump(by_alias=True, exclude=None if self.user.username else {"username"}),
+            "organization": current.model_dump(include=fields) if current else None,
+            "organizations": None if found is None else [one.model_dump(include=fields) for one in found],
+            "permissions": (listed or []) if self.claims.permissions is None else self.claims.permissions,
+            "accountUrl": account_url,
+        }
+
+    async def _organizations(self) -> Sequence[Organization | OrganizationSummary] | None:
+        """Returns the organizations of the user, or `None` if Janua does not list them. The user stays signed in."""
+        if self.claims is None:
+            return None
+        try:
+            # A restricted session can read only its own organization.
+            if self.claims.restricted:
+                return [await self.client.organizations.get(self.claims.organization_id or "")]
+            # A user has at most 100 memberships.
+            return (await self.client.organizations.list(limit=100).page()).organizations
+        except JanuaError:
+            return None
 
     async def _guard_key(self, permission: str | None) -> Reply | None:
         """A browser adds no key by itself, so other origins are no risk."""
@@ -125,8 +198,10 @@ class AsyncVisitor:
             return failure(request, self.error)
         if self.access_key is None:
             return reject(request, 401, "invalid_token", "The access key is invalid.")
-        # Decision: a key is limited to its permissions, so a route that names none is closed to it.
         if permission is None:
+            # Decision: a key in an organization is limited to its permissions, so a route that names none is closed.
+            if self._auth._settings.allow_access_keys and not self.access_key.organization_id:
+                return None
             return reject(request, 403, "insufficient_permissions", "This route needs a login.")
         if await self.has(permission):
             return None
@@ -172,23 +247,20 @@ class AsyncWebAuth:
 
     async def authenticate(self, request: RequestHead) -> AsyncVisitor:
         """Returns the visitor of a request, and refreshes the session if necessary."""
-        if key := request.access_key:
-            return await self._verify(request, key)
         cookies = Cookies(self._settings, request.headers.get("cookie", ""))
+        if key := request.access_key:
+            return await self._verify(request, cookies, key)
         stored = cookies.get(SESSION, CookieSession)
         if stored is None:
-            return AsyncVisitor(self, request, [])
+            return AsyncVisitor(self, request, cookies)
         try:
             session = await self._sessions.renew(stored, request.client_address)
         except JanuaError as error:
-            return AsyncVisitor(self, request, [], error=error)
-        if session is None:
-            cookies.delete(SESSION)
-        elif session is not stored:
-            cookies.set(SESSION, session, SESSION_LIFETIME)
-        return AsyncVisitor(self, request, cookies.changes, session)
+            return AsyncVisitor(self, request, cookies, error=error)
+        _store(cookies, stored, session)
+        return AsyncVisitor(self, request, cookies, session)
 
-    async def _verify(self, request: RequestHead, key: str) -> AsyncVisitor:
+    async def _verify(self, request: RequestHead, cookies: Cookies, key: str) -> AsyncVisitor:
         try:
             address = str(ipaddress.ip_address(request.client_address or ""))
         except ValueError:
@@ -196,18 +268,19 @@ class AsyncWebAuth:
         try:
             result = await self._sessions.server.access_keys.verify(key=key, ip_address=address)
         except JanuaError as error:
-            return AsyncVisitor(self, request, [], error=error)
-        return AsyncVisitor(self, request, [], access_key=result)
+            return AsyncVisitor(self, request, cookies, error=error)
+        return AsyncVisitor(self, request, cookies, access_key=result)
 
     async def handle(self, request: RequestHead) -> Reply | None:
         """Serves the routes below `base_path`, and returns `None` for other requests.
 
-        Each route but the callback ends at the page in its parameter `returnTo`.
+        Login, logout and switch end at the page in their parameter `returnTo`.
 
         - `GET /auth/login`, with `page=sign-up` for the registration, and `organization=…` for an id, a slug or `none`
         - `GET /auth/callback`
         - `POST /auth/logout`
         - `POST /auth/switch?organizationId=…`
+        - `GET /auth/session` and `GET /auth/elements.js`, for the custom elements
         """
         directory, _, route = request.path.rpartition("/")
         if directory != self._settings.base_path or route not in METHODS:
@@ -218,6 +291,10 @@ class AsyncWebAuth:
             return reply
         if rejection := reject_cross_origin(request, self._settings.origin):
             return rejection
+        if route == "elements.js":
+            return elements()
+        if route == "session":
+            return await self._session(request)
         cookies = Cookies(self._settings, request.headers.get("cookie", ""))
         routes = {"login": self._login, "callback": self._callback, "logout": self._logout, "switch": self._switch}
         try:
@@ -228,6 +305,17 @@ class AsyncWebAuth:
             reply = failure(request, error)
         reply.cookies = cookies.changes
         return reply
+
+    @property
+    def _callback_url(self) -> str:
+        return f"{self._settings.origin}{self._settings.base_path}/callback"
+
+    async def _session(self, request: RequestHead) -> Reply:
+        visitor = await self.authenticate(request)
+        if visitor.error:
+            return failure(request, visitor.error)
+        view = await visitor._view(self._sessions.server.auth.page_url("account", application=self._callback_url))
+        return Reply(200, {}, "", json.dumps(view), "application/json", visitor.cookies)
 
     def _return_to(self, request: RequestHead) -> str:
         path = local_path(request.parameter("returnTo"), self._settings.origin)
@@ -243,10 +331,12 @@ class AsyncWebAuth:
         query = login.query()
         if organization := request.parameter("organization"):
             query["organization"] = organization
-        callback = f"{self._settings.origin}{self._settings.base_path}/callback"
-        return redirect(self._sessions.server.auth.page_url(page, redirect_uri=callback, **query))
+        return redirect(self._sessions.server.auth.page_url(page, redirect_uri=self._callback_url, **query))
 
     async def _callback(self, request: RequestHead, cookies: Cookies) -> Reply:
+        # An impersonation link sends a code without `state`. Anybody could send one, so a new login follows.
+        if not request.parameter("state"):
+            return redirect(f"{self._settings.origin}{self._settings.base_path}/login")
         name = LOGIN + request.parameter("state")
         login = cookies.get(name, PendingLogin)
         if login is None or not login.is_pending:
@@ -279,3 +369,11 @@ class AsyncWebAuth:
         session = await self._sessions.switch(session, organization_id, request.client_address)
         cookies.set(SESSION, session, SESSION_LIFETIME)
         return redirect(self._settings.origin + self._return_to(request))
+
+
+def _store(cookies: Cookies, previous: CookieSession, session: CookieSession | None) -> None:
+    """Writes a session into its cookie if it has changed, and deletes the cookie if it has ended."""
+    if session is None:
+        cookies.delete(SESSION)
+    elif session is not previous:
+        cookies.set(SESSION, session, SESSION_LIFETIME)

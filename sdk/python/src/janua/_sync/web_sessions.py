@@ -17,6 +17,8 @@ from .client import JanuaClient
 
 NEEDS_LOGIN = {"account_suspended", "mfa_required", "reauthentication_required", "sso_required"}
 """Codes with which Janua rejects the refresh of a session that still exists. Only a new login can help."""
+EARLY_REFRESH_INTERVAL = 10
+"""Seconds after a refresh in which no early one follows. Requests with the previous cookie end meanwhile."""
 
 
 @dataclass
@@ -37,7 +39,7 @@ class WebSessions:
 
     def __init__(self, settings: Settings) -> None:
         self._settings = settings
-        self._renewals: WeakValueDictionary[tuple[str, str], Renewal] = WeakValueDictionary()
+        self._renewals: WeakValueDictionary[tuple[str, str, bool], Renewal] = WeakValueDictionary()
         self.server = JanuaClient(
             base_url=settings.base_urls,
             api_key=settings.api_key,
@@ -66,9 +68,10 @@ class WebSessions:
     def renew(self, session: CookieSession, address: str | None) -> CookieSession | None:
         """Returns the session after a refresh or check that was due, or `None` if it has ended."""
         now = time.time()
-        if abs(now - session.checked_at) < self._settings.check_interval and now < session.refresh_at:
+        is_due = now >= session.refresh_at
+        if abs(now - session.checked_at) < self._settings.check_interval and not is_due:
             return session
-        key = (session.access_token, session.refresh_key)
+        key = (session.access_token, session.refresh_key, is_due)
         renewal = self._renewals.setdefault(key, Renewal())
         with renewal.lock:
             if not renewal.is_done:
@@ -82,6 +85,18 @@ class WebSessions:
         if renewal.error:
             raise renewal.error
         return renewal.session
+
+    def refresh_early(self, session: CookieSession, address: str | None) -> CookieSession | None:
+        """Returns the session with the user's present permissions, or `None` if it has ended.
+
+        Shortly after another refresh, and after a failure, it keeps its tokens.
+        """
+        if abs(time.time() - session.refreshed_at) < EARLY_REFRESH_INTERVAL:
+            return session
+        try:
+            return self.renew(session.model_copy(update={"refresh_at": 0}), address)
+        except JanuaError:
+            return session.model_copy(update={"refreshed_at": time.time()})
 
     def switch(self, session: CookieSession, organization_id: str, address: str | None) -> CookieSession:
         """Selects the organization in which the session acts."""
@@ -127,7 +142,7 @@ class WebSessions:
         # The refresh has checked the session, so the previous profile can stay.
         with suppress(JanuaError):
             user = self._user_of(tokens.access_token, once_at_each_node)
-        return self._session_of(tokens, user)
+        return (self._session_of(tokens, user)).model_copy(update={"refreshed_at": time.time()})
 
     def _admit(self, access_token: str) -> None:
         if not self._settings.allow_restricted:

@@ -94,6 +94,8 @@ class Cookies:
                 self._write(f"{name}.{index}", "", 0)
 
     def _write(self, part: str, value: str, max_age: int) -> None:
+        # A part that changes twice is sent once.
+        self.changes[:] = [cookie for cookie in self.changes if cookie.name != self._prefix + part]
         self.changes.append(Cookie(self._prefix + part, value, max_age, self._is_secure))
 
     def _cipher(self, secret: str, salt: bytes, name: str) -> AESGCM:

@@ -5,6 +5,8 @@ import logging
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from functools import cache
+from importlib.resources import files
 from urllib.parse import parse_qsl, quote
 
 from ..errors import APIError, JanuaError
@@ -48,7 +50,7 @@ class RequestHead:
 
 @dataclass
 class Reply:
-    """A response of the login. No cache may store it."""
+    """A response of the login. By default, no cache may store it."""
 
     status: int
     headers: dict[str, str]
@@ -58,7 +60,17 @@ class Reply:
     cookies: list[Cookie] = field(default_factory=list)
 
     def __post_init__(self) -> None:
-        self.headers |= {"Cache-Control": NO_STORE, "X-Content-Type-Options": "nosniff"}
+        self.headers = {"Cache-Control": NO_STORE, "X-Content-Type-Options": "nosniff", **self.headers}
+
+
+def elements() -> Reply:
+    """Returns the module with the custom elements. It is the same for all visitors."""
+    return Reply(200, {"Cache-Control": "public, max-age=3600"}, "", _module(), "text/javascript; charset=utf-8")
+
+
+@cache
+def _module() -> str:
+    return files("janua._web").joinpath("elements.js").read_text("utf-8")
 
 
 def redirect(location: str) -> Reply:

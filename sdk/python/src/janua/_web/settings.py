@@ -15,7 +15,7 @@ class AuthOptions(TypedDict, total=False):
     base_url: str | Sequence[str]
     """Address of Janua, or of several nodes. Browsers must reach it too. `JANUA_URL`"""
     api_key: str
-    """Secret key of the tenant. `JANUA_SECRET_KEY`"""
+    """Secret key of the application. `JANUA_SECRET_KEY`"""
     tenant_id: str
     """Id of the tenant; `default` by default. `JANUA_TENANT_ID`"""
     app_url: str
@@ -24,13 +24,15 @@ class AuthOptions(TypedDict, total=False):
     """Random secret of at least 32 characters that encrypts the cookies. Of several secrets, the first one encrypts and
     all decrypt. `JANUA_COOKIE_SECRET`, with commas between secrets"""
     cookie_name: str
-    """Start of the names of the cookies; `janua-app` by default."""
+    """Start of the names of the cookies; by default `janua-app`, or `janua-app-4100` for the port 4100."""
     base_path: str
     """Path of the routes; `/auth` by default."""
     check_interval: float
     """Seconds after which Janua checks a session again; 60 by default. With 0, each request checks it."""
     allow_restricted: bool
     """Accepts sessions with `claims.restricted`. Serve them only data of their organization, and nothing personal."""
+    allow_access_keys: bool
+    """Lets a personal access key without an organization pass a guard that names no permission."""
     timeout: float
     """Time limit of one attempt of a request to Janua in seconds; 5 by default."""
     max_retries: int
@@ -57,11 +59,14 @@ class Settings:
         self.base_path = options.get("base_path", "/auth")
         if not re.fullmatch(r"(/[\w.~-]+)+", self.base_path, re.ASCII):
             raise ValueError("base_path must be a path such as /auth")
-        self.cookie_name = options.get("cookie_name", "janua-app")
+        # A browser sends the cookies of a host to all its ports.
+        port = httpx.URL(app_url).port
+        self.cookie_name = options.get("cookie_name", f"janua-app-{port}" if port else "janua-app")
         if not re.fullmatch(r"[\w-]+", self.cookie_name, re.ASCII):
             raise ValueError("cookie_name may contain letters, digits, - and _")
         self.check_interval = options.get("check_interval", 60)
         self.allow_restricted = options.get("allow_restricted", False)
+        self.allow_access_keys = options.get("allow_access_keys", False)
         self.timeout = options.get("timeout", 5)
         self.max_retries = options.get("max_retries", 2)
 

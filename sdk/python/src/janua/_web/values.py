@@ -5,7 +5,8 @@ import hashlib
 import secrets
 import time
 
-from pydantic import Field
+from pydantic import AliasGenerator, ConfigDict, Field
+from pydantic.alias_generators import to_camel
 
 from .._model import Model
 
@@ -36,6 +37,8 @@ class PendingLogin(Model):
 class SessionUser(Model):
     """The fields of a user that the cookie contains. `visitor.client.users.me.get()` returns all."""
 
+    model_config = ConfigDict(alias_generator=AliasGenerator(serialization_alias=to_camel))
+
     id: str
     email: str | None
     username: str | None = None
@@ -54,4 +57,6 @@ class CookieSession(Model):
     same one, also after a lost response. It is random, so a copy of the cookie gets another key and is detected."""
     refresh_at: float
     checked_at: float
+    refreshed_at: float = 0
+    """Time of the last refresh; 0 after the login."""
     user: SessionUser

@@ -1,24 +1,8 @@
-import { JanuaProvider, SignedIn, SignedOut, useJanua, useUser } from '@janua/sdk/react';
-
-function Home() {
-  const janua = useJanua();
-  return (
-    <main>
-      <h1>Home</h1>
-      <button onClick={() => janua.signInWithRedirect({ returnTo: '/dashboard' })}>Sign in</button>
-    </main>
-  );
-}
+import { JanuaProvider, SignedIn, SignedOut, useUser } from '@janua/sdk/react';
 
 function Dashboard() {
-  const janua = useJanua();
   const { user } = useUser();
-  return (
-    <main>
-      <h1>Hello {user?.email}</h1>
-      <button onClick={() => janua.auth.logout()}>Sign out</button>
-    </main>
-  );
+  return <h1>{location.pathname === '/billing' ? 'Billing' : `Hello ${user?.email}`}</h1>;
 }
 
 const { VITE_JANUA_URL, VITE_JANUA_TENANT_ID } = import.meta.env;
@@ -26,8 +10,16 @@ const { VITE_JANUA_URL, VITE_JANUA_TENANT_ID } = import.meta.env;
 export default function App() {
   return (
     <JanuaProvider baseUrl={VITE_JANUA_URL} tenantId={VITE_JANUA_TENANT_ID} watchSession>
-      <SignedOut><Home /></SignedOut>
-      <SignedIn><Dashboard /></SignedIn>
+      <header>
+        <a href="/dashboard">Dashboard</a>
+        <janua-signed-in permission="billing:read"><a href="/billing">Billing</a></janua-signed-in>
+        <janua-organization-switcher />
+        <janua-user-button />
+      </header>
+      <main>
+        <SignedOut><h1>Home</h1></SignedOut>
+        <SignedIn><Dashboard /></SignedIn>
+      </main>
     </JanuaProvider>
   );
 }

@@ -11,10 +11,5 @@ async function Greeting() {
 }
 
 export default function Dashboard() {
-  return (
-    <main>
-      <Suspense fallback={<p>Loading…</p>}><Greeting /></Suspense>
-      <form method="post" action="/auth/logout"><button>Sign out</button></form>
-    </main>
-  );
+  return <Suspense fallback={<p>Loading…</p>}><Greeting /></Suspense>;
 }

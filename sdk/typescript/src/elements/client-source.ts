@@ -1,0 +1,27 @@
+import { claimsOf } from '../claims.js';
+import type { JanuaClient } from '../client.js';
+import { absolute } from '../redirect.js';
+import { lacksOrganization, organizationsOf, type SessionSource, viewOf } from './source.js';
+
+/** Returns the source for an application that keeps its session in the browser. */
+export function clientSource(client: JanuaClient, redirectUri: string): SessionSource {
+  // A rule of the organization can keep it out of each token, so one attempt must be enough.
+  let hasRefreshed = false;
+  return {
+    async load() {
+      const accessToken = await client.session.accessToken();
+      if (!accessToken) return { user: null };
+      let claims = claimsOf({ accessToken });
+      const [user, organizations] = await Promise.all([client.users.me.get(), organizationsOf(client, claims)]);
+      if (!hasRefreshed && lacksOrganization(claims, organizations)) {
+        hasRefreshed = true;
+        claims = await client.session.refresh({ accessToken }).then(claimsOf, () => claims);
+      }
+      const accountUrl = client.auth.pageUrl('account', { application: absolute(redirectUri) });
+      return viewOf(user, claims, organizations, accountUrl);
+    },
+    signIn: (query) => client.signInWithRedirect({ ...query, redirectUri }),
+    signOut: () => client.auth.logout(),
+    switch: (organizationId) => client.organizations.switch(organizationId),
+  };
+}

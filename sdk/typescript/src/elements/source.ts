@@ -1,0 +1,68 @@
+import type { JanuaClient } from '../client.js';
+import type { Organization, Profile } from '../generated/types.gen.js';
+import type { AccessTokenClaims } from '../tokens.js';
+
+/** The fields of a user that the cookie contains. `visitor.client.users.me.get()` returns all. */
+export type SessionUser = Pick<Profile, 'id' | 'email' | 'username' | 'emailVerified' | 'firstName' | 'lastName'>;
+
+export type OrganizationName = Pick<Organization, 'id' | 'name' | 'slug'>;
+
+/** A signed-in user, as the elements show it. It contains no token. */
+export interface SignedInView {
+  user: SessionUser;
+  /** The organization in which the session acts. */
+  organization: OrganizationName | null;
+  /** The user's organizations; `null` if the request for them has failed. */
+  organizations: OrganizationName[] | null;
+  /** The user's permissions in the organization of the session. */
+  permissions: string[];
+  /** URL of the hosted account page, which links back to the application. */
+  accountUrl: string;
+}
+
+/** The response of `GET /auth/session`. */
+export type SessionView = SignedInView | { user: null };
+
+/** The session behind the elements: the cookie of a middleware, or a client in the browser. */
+export interface SessionSource {
+  load(): Promise<SessionView>;
+  /** Opens the hosted pages, and returns to the current page. */
+  signIn(query?: { page: 'continue'; organization: string }): unknown;
+  signOut(): Promise<unknown>;
+  /** Selects an organization. An error has the `status` of its response. */
+  switch(organizationId: string): Promise<unknown>;
+}
+
+type Claims = Partial<AccessTokenClaims>;
+
+/** Returns the organizations of a client's user, or `null` if Janua does not list them. The user stays signed in. */
+export async function organizationsOf(client: JanuaClient, claims: Claims) {
+  try {
+    // A restricted session can read only its own organization.
+    if (claims.restricted) return [{ ...(await client.organizations.get(claims.org!)), userPermissions: null }];
+    // A user has at most 100 memberships.
+    return (await client.organizations.list({ limit: 100 })).organizations;
+  } catch {
+    return null;
+  }
+}
+
+type Organizations = Awaited<ReturnType<typeof organizationsOf>>;
+
+/** True if the user has joined a first organization since the token was issued, so the next token will name it. */
+export function lacksOrganization(claims: Claims, organizations: Organizations): boolean {
+  return !claims.org && organizations?.length === 1;
+}
+
+export function viewOf(user: SessionUser, claims: Claims, all: Organizations, accountUrl: string): SignedInView {
+  const nameOf = ({ id, name, slug }: OrganizationName) => ({ id, name, slug });
+  const current = all?.find(({ id }) => id === claims.org);
+  return {
+    user,
+    organization: current ? nameOf(current) : null,
+    organizations: all && all.map(nameOf),
+    // A token omits a long list of permissions.
+    permissions: claims.permissions ?? current?.userPermissions ?? [],
+    accountUrl,
+  };
+}

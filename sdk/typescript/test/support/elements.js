@@ -1,0 +1,125 @@
+/** A visit that uses the three custom elements of an example, by keyboard. */
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+
+import { baseUrl, password } from './node.js';
+
+const AXE = await readFile('../../target/peers/axe/node_modules/axe-core/axe.min.js', 'utf8');
+
+/** A directory that receives a picture of each checked state. */
+const { SCREENSHOTS } = process.env;
+
+const MARKUP = '<img src=x> & Sons';
+
+/** Returns a policy that allows only files of the origin, and the inline code of the page itself. */
+function policyOf(name, html) {
+  const hashes = (tag) =>
+    [...html.matchAll(new RegExp(`<${tag}[^>]*>(.*?)</${tag}>`, 'gs'))]
+      .map(([, code]) => `'sha256-${createHash('sha256').update(code).digest('base64')}'`)
+      .join(' ');
+  return [
+    "default-src 'none'; base-uri 'none'; form-action 'none'; img-src 'self'",
+    `script-src 'self' ${hashes('script')}; style-src 'self' ${hashes('style')}`,
+    `connect-src ${name === 'react' ? baseUrl : "'self'"}`,
+    // Next.js loads its own scripts without Trusted Types.
+    name === 'nextjs' ? '' : "require-trusted-types-for 'script'; trusted-types 'none'",
+  ].join(';');
+}
+
+/** Runs the visit in a page. `server` is a client with the tenant's secret key. */
+export async function useElements(page, name, url, server) {
+  const faults = [];
+  page.on('pageerror', (error) => faults.push(error.message));
+  await page.exposeFunction('report', (fault) => faults.push(fault));
+  await page.addInitScript(() => addEventListener('securitypolicyviolation', (one) => report(one.violatedDirective)));
+  await page.route(`${url}/`, async (route) => {
+    const response = await route.fetch();
+    const headers = { ...response.headers(), 'content-security-policy': policyOf(name, await response.text()) };
+    await route.fulfill({ response, headers });
+  });
+  // Chromium treats a page from a route as public.
+  await page.context().grantPermissions(['local-network-access']);
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+  await page.setViewportSize({ width: 800, height: 320 });
+
+  const check = async (state) => {
+    await page.evaluate(`window.axe ?? (() => { ${AXE} })(); 0`);
+    for (const colorScheme of ['dark', 'light']) {
+      await page.emulateMedia({ colorScheme });
+      const { violations } = await page.evaluate(() => axe.run({ preload: false, resultTypes: ['violations'] }));
+      const findings = violations.flatMap(({ id, nodes }) => nodes.map(({ html }) => `${id}: ${html}`));
+      assert.deepEqual(findings, [], `${state}, ${colorScheme}`);
+      if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${name}-${state}-${colorScheme}.png`) });
+    }
+  };
+  const button = (name) => page.getByRole('button', { name, exact: true });
+  /** Presses keys, and checks the label of the element that then has the focus. */
+  const press = async (keys, expected) => {
+    for (const key of keys.split(' ')) await page.keyboard.press(key);
+    if (!expected) return;
+    const focused = await page.evaluate(() => {
+      const one = document.activeElement.shadowRoot?.activeElement ?? document.activeElement;
+      return one.ariaLabel ?? one.lastChild.textContent;
+    });
+    assert.equal(focused, expected);
+  };
+  const billing = page.getByRole('link', { name: 'Billing' });
+  const email = `ada@${name}.example`;
+  const user = await server.users.create({ email, password, firstName: 'Ada', lastName: 'Lovelace' });
+
+  await page.goto(`${url}/`);
+  await button('Sign in').waitFor();
+  await check('signed-out');
+  await press('Tab Tab', 'Sign in');
+  await press('Enter');
+  await page.locator('[name=email]').fill(email);
+  await page.locator('[name=password]').fill(password);
+  await press('Enter');
+
+  await button('No organization').waitFor();
+  assert.deepEqual([page.url(), await billing.isVisible()], [`${url}/`, false]);
+  await button('No organization').focus();
+  await press('Enter', 'Create organization');
+  await press('Enter');
+  await page.locator('[name=name]').fill('Acme');
+  await press('Enter');
+  await page.waitForURL(/done=created/);
+  await page.locator(`a[href^="${url}"]`).first().click();
+  // The new owner has the organization and its permissions at once.
+  await button('Organization: Acme').waitFor();
+  await billing.waitFor();
+
+  for (const name of ['Globex', MARKUP]) {
+    const { id } = await server.organizations.create({ name });
+    await server.organizations.members.add(id, { userId: user.id, role: 'member' });
+  }
+  await page.reload();
+  await billing.waitFor();
+  await press('Tab Tab Tab', 'Organization: Acme');
+  await press('ArrowUp', 'Create organization');
+  await press('ArrowDown ArrowDown', MARKUP);
+  await check('organizations');
+  await press('Escape', 'Organization: Acme');
+  await press('Space End ArrowUp', 'Globex');
+  await press('Tab', 'Account: Ada Lovelace');
+  assert.equal(await page.getByRole('menu').count(), 0);
+  await press('Shift+Tab ArrowDown End ArrowUp Enter');
+  await button('Organization: Globex').waitFor();
+  assert.equal(await billing.isVisible(), false);
+
+  const account = button('Account: Ada Lovelace');
+  assert.equal(await account.locator('.initials').getAttribute('data-letters'), 'AL');
+  for (const isOpen of [true, false, true]) {
+    await account.click();
+    assert.equal(await account.getAttribute('aria-expanded'), String(isOpen));
+  }
+  await check('account');
+  await press('Home', 'Manage account');
+  assert.match(await page.getByRole('menuitem', { name: 'Manage account' }).getAttribute('href'), /\/ui\/account\?/);
+  await press('ArrowDown Space');
+  await button('Sign in').waitFor();
+  assert.deepEqual((await server.users.sessions(user.id)).sessions, []);
+  assert.deepEqual(faults, []);
+}
