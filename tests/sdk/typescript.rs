@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use janua_tests::program::workspace;
+use janua_tests::program::{janua, workspace};
 use janua_tests::requirements::{Requirement, require};
 
 use crate::{pass_with_failing_cluster, pass_with_node};
@@ -11,6 +11,7 @@ fn command(program: &str, arguments: &[&str]) -> Command {
     require(Requirement::Npm);
     let mut command = Command::new(program);
     command.args(arguments).current_dir(workspace().join("sdk/typescript"));
+    command.env("JANUA_PROGRAM", janua());
     command
 }
 

@@ -28,6 +28,9 @@ def test_a_token_of_the_provider_is_verified_for_its_resource_server(janua: Janu
     verified = janua.verify_oauth_token(token, issuer=issuer, audience=audience)
     assert (verified.client_id, verified.scopes) == (client.id, ["read"])
     assert (verified.claims["organization_id"], verified.organization_id) == ("own", None)
+    janua.verify_oauth_token(token, issuer=issuer, audience=audience, client_id=client.id)
+    with pytest.raises(InvalidTokenError, match="another application"):
+        janua.verify_oauth_token(token, issuer=issuer, audience=audience, client_id="other")
 
     login = janua.auth.register(email=new_address(), password=PASSWORD)
     assert login.user

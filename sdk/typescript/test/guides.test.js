@@ -58,20 +58,23 @@ test('each application has at most 15 lines about login, and its guide shows all
   }
 });
 
-test('the commands of the guides configure a tenant', async () => {
-  const expected = { webhooks: undefined };
-  for (const guide of [...Object.keys(LOGINS), 'webhooks']) {
+test('one command of each guide creates its application', async () => {
+  const program = process.env.JANUA_PROGRAM ?? '../../target/debug/janua';
+  for (const guide of Object.keys(LOGINS)) {
     const tenant = await createTenant();
-    const { code } = (await blocksOf(guide)).find((block) => block.code.startsWith('curl'));
-    const command = code.replace('http://localhost:3000', baseUrl).replace('tenants/default', `tenants/${tenant.id}`);
-    const env = { ...process.env, JANUA_SECRET_KEY: tenant.secretKey };
-    const { success, data } = JSON.parse(execFileSync('sh', ['-c', command], { env, stdio: 'pipe' }));
-    assert.ok(success, guide);
-    assert.equal(
-      data.settings?.redirectUrls[0],
-      guide in expected ? expected[guide] : 'http://localhost:4100/auth/callback',
-    );
+    const [{ code }] = await blocksOf(guide);
+    const command = `${code.trim().replace(/^janua/, '"$0"')} --tenant ${tenant.id}`;
+    assert.match(execFileSync('sh', ['-c', command, program], { encoding: 'utf8' }), /secret key +jsk_/);
+    const { clients } = await new JanuaClient({ baseUrl, apiKey: tenant.secretKey }).clients.list();
+    assert.deepEqual(clients[0].sdk, { origin: 'http://localhost:4100', callbackPath: '/auth/callback' });
   }
+});
+
+test('the command of the guide about webhooks works', async () => {
+  const { code } = (await blocksOf('webhooks')).find((block) => block.code.startsWith('curl'));
+  const env = { ...process.env, JANUA_SECRET_KEY: (await createTenant()).secretKey };
+  const command = code.replace('http://localhost:3000', baseUrl);
+  assert.ok(JSON.parse(execFileSync('sh', ['-c', command], { env, stdio: 'pipe' })).success);
 });
 
 test('the steps of the guide about organizations work', async () => {

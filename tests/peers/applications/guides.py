@@ -32,11 +32,16 @@ class Project:
         self.url = f"http://localhost:{self.port}"
         self.state = Path(f"{name}.sh").resolve()
         self.state.write_text(f"mkdir {name} && cd {name}")
-        local = {"http://localhost:3000": site.url, "jsk_…": os.environ["JANUA_SECRET_KEY"], "CHECKOUT": clone()}
+        local = {"http://localhost:3000": site.url, "jsk_…": "$SECRET_KEY", "CHECKOUT": clone()}
         self.blocks = site.guide(name, {"4000": self.port, "4100": self.port, **local})
 
     def run(self, script):
         return shell(f"source '{self.state}'\n{script}\n(export -p; printf 'cd %q' \"$PWD\") > '{self.state}'")
+
+    def set_up(self, register, *steps):
+        """Creates the application, and runs the next steps with the secret key that the command prints."""
+        key = re.search(r"jsk_\S+", self.run(register))[0]
+        self.run(f"SECRET_KEY={key}\n{''.join(steps)}")
 
     def path(self, name):
         return Path(self.run("pwd").strip(), name)
@@ -68,8 +73,8 @@ def check_login(project, start):
 
 def nextjs(site):
     project = Project(site, "nextjs")
-    allow, create, install, auth, proxy, layout, styles, home, dashboard, billing, _, start = project.blocks
-    project.run(allow + create + install)
+    register, create, install, auth, proxy, layout, styles, home, dashboard, billing, _, start = project.blocks
+    project.set_up(register, create, install)
     project.write({"auth.ts": auth, "proxy.ts": proxy, "app/layout.tsx": layout, "app/globals.css": styles})
     project.write({"app/page.tsx": home, "app/dashboard/page.tsx": dashboard, "app/billing/page.tsx": billing})
     check_login(project, start)
@@ -78,8 +83,8 @@ def nextjs(site):
 def react(site):
     """Checks the types and the build. `tests/sdk` runs the same component in Chromium."""
     project = Project(site, "react")
-    allow, create, install, app, styles, _, start = project.blocks
-    project.run(allow + create + install)
+    register, create, install, app, styles, _, start = project.blocks
+    project.set_up(register, create, install)
     project.write({"src/App.tsx": app, "src/index.css": styles})
     with project.started(start):
         script = re.search(r'<script[^>]* src="(.*?)"', Browser().request(f"{project.url}/dashboard").text)[1]
@@ -88,16 +93,16 @@ def react(site):
 
 def single_file(site, name, file):
     project = Project(site, name)
-    allow, create, install, code, start = project.blocks
-    project.run(allow + create + install)
+    register, create, install, code, start = project.blocks
+    project.set_up(register, create, install)
     project.write({file: code})
     check_login(project, start)
 
 
 def django(site):
     project = Project(site, "django")
-    allow, create, install, middleware, urls, start = project.blocks
-    project.run(allow + create + install)
+    register, create, install, middleware, urls, start = project.blocks
+    project.set_up(register, create, install)
     settings = project.path("mysite/settings.py").read_text()
     project.write({"mysite/settings.py": settings + middleware, "mysite/urls.py": urls})
     check_login(project, start)

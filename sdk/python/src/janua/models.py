@@ -8,12 +8,15 @@ from janua._model import Model, Refreshable
 
 
 class AccessCheck(Model):
-    """The access of a user. Each login must also meet `mfa` and `allowedIpRanges`."""
+    """The access of a user. Each login must also meet `allowedIpRanges`, and use the required factor."""
 
     granted: bool
-    """True if the client admits the user. The check ignores `mfa` and `allowedIpRanges`."""
+    """False if `GET /users/{userId}/applications` lists a blocker for the client."""
     reason: str
-    """`everyone`, `user`, `group`, `organization`; `not_allowed`, `not_member`, `user_inactive`, `client_disabled`."""
+    """
+    `everyone`, `user`, `group`, `organization`; or else `client_disabled`,
+    `user_inactive`, `not_member`, `not_allowed`, `email_not_verified`, `mfa_required`.
+    """
 
 
 class AccessKeyFields(Model):
@@ -243,14 +246,25 @@ class ClientResource(Model):
     """The scopes of the resource server that the client may obtain."""
 
 
-class ClientSecret(Model):
-    """The new secret of a client."""
+class ClientSdk(Model):
+    """An application that uses an SDK of Janua. In a change, absent fields stay."""
 
-    secret: str
+    callback_path: str | None = Field(None, alias="callbackPath")
+    """Path at which the application receives its login codes; `/auth/callback` by default."""
+    origin: str | None = None
+    """Origin of the application: `https`, or `http` on loopback, without a path. CORS allows it."""
+
+
+class ClientSecret(Model):
     """
-    The new secret, returned only in this response. The previous one stays valid for 24 hours,
-    or until the next rotation.
+    The new secret of a client, returned only once. After a rotation, the previous one stays valid for
+    24 hours, or until the next rotation.
     """
+
+    secret: str | None = None
+    """The secret of an OAuth client, when it receives one."""
+    secret_key: str | None = Field(None, alias="secretKey")
+    """The secret of a client with `sdk`: a secret key with the scope `access_keys:read`."""
 
 
 class ClientWorkload(Model):
@@ -1036,7 +1050,7 @@ class LoginBlocker(Model):
     """A rule that refuses a login."""
 
     code: str
-    """The error code of the login."""
+    """The error code of the login, or `client_disabled`."""
     message: str
     """Explanation of the rule, as readable text."""
     organization_id: str | None = Field(..., alias="organizationId")
@@ -1555,7 +1569,10 @@ class Session(Model):
     browser_session_id: str | None = Field(None, alias="browserSessionId")
     """The session of the browser in which an application has obtained this one."""
     client_id: str | None = Field(None, alias="clientId")
-    """The OAuth client that holds the session for offline access."""
+    """
+    The `clientId` of the application with an SDK to which the session belongs, or of the OAuth
+    client that holds it for offline access.
+    """
     created_at: AwareDatetime = Field(..., alias="createdAt")
     """Time at which the session began."""
     device_id: str = Field(..., alias="deviceId")
@@ -2032,6 +2049,30 @@ class UpdatedProfile(Model):
     """Phone number in E.164 format; `null` if none is set."""
     username: str | None = None
     """Username, unique in the tenant. Absent if the user has none."""
+
+
+class UserApplication(Model):
+    """An application, with the rules by which it refuses a user."""
+
+    blockers: list[LoginBlocker]
+    """Rules of this application that block the user; empty if it admits the user."""
+    client_id: str = Field(..., alias="clientId")
+    """The `clientId`. It equals `id`, unless you chose one at creation."""
+    home_url: str | None = Field(..., alias="homeUrl")
+    """URL of the application's home page; `null` if there is none."""
+    id: str
+    """Unique id of the client."""
+    logo_url: str | None = Field(..., alias="logoUrl")
+    """URL of the application's logo; `null` if there is none."""
+    name: str
+    """Name of the application, as users see it."""
+
+
+class UserApplications(PageInfo):
+    """One page of applications."""
+
+    applications: list[UserApplication]
+    """Clients of all kinds, oldest first."""
 
 
 class UserGroups(PageInfo):
@@ -2823,7 +2864,7 @@ class NewUser(Model):
 
 
 class OAuthClient(Model):
-    """An OAuth client."""
+    """An application: an OAuth client, or one that uses forward authentication or an SDK."""
 
     access: ClientAccess
     """Rule for the users who may sign in to the client."""
@@ -2906,6 +2947,7 @@ class OAuthClient(Model):
     """Resource servers that the client may use, each with its scopes."""
     rotates_refresh_tokens: bool = Field(..., alias="rotatesRefreshTokens")
     """True if each refresh returns a new refresh token. A public client always rotates."""
+    sdk: ClientSdk | None = Field(...)
     source: Literal["api", "registration"] | str
     """Origin of the client: `api` if you created it, or `registration` if it registered itself."""
     subject: Literal["id", "externalId"] | str
@@ -3173,11 +3215,8 @@ class Webhooks(PageInfo):
     """Webhooks on this page, without their secrets."""
 
 
-class ClientWithSecret(OAuthClient):
+class ClientWithSecret(OAuthClient, ClientSecret):
     """A client with its new secret."""
-
-    secret: str | None = None
-    """Returned only once, when the client receives a method with a secret."""
 
 
 class Clients(PageInfo):

@@ -41,11 +41,16 @@ async function load(): Promise<void> {
 }
 
 function define(name: string, styles: string, content: (view: SessionView, host: HTMLElement) => Node[]): void {
-  const sheet = new CSSStyleSheet();
-  sheet.replaceSync(styles);
   class JanuaElement extends HTMLElement {
     static observedAttributes = ['permission'];
-    readonly #root = Object.assign(this.attachShadow({ mode: 'open' }), { adoptedStyleSheets: [sheet] });
+    readonly #root = this.attachShadow({ mode: 'open' });
+
+    constructor() {
+      super();
+      const sheet = new CSSStyleSheet();
+      sheet.replaceSync(styles);
+      this.#root.adoptedStyleSheets = [sheet];
+    }
 
     connectedCallback() {
       if (connected.add(this).size === 1) load();

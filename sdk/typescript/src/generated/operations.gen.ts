@@ -150,6 +150,7 @@ export interface Operations {
   'GET /users/me/mfa': { input: types.GetUsersMeMfaData; output: types.GetUsersMeMfaResponse };
   'GET /users/{userId}': { input: types.GetUsersUserIdData; output: types.GetUsersUserIdResponse };
   'GET /users/{userId}/access-keys': { input: types.GetUsersUserIdAccessKeysData; output: types.GetUsersUserIdAccessKeysResponse };
+  'GET /users/{userId}/applications': { input: types.GetUsersUserIdApplicationsData; output: types.GetUsersUserIdApplicationsResponse };
   'GET /users/{userId}/grants': { input: types.GetUsersUserIdGrantsData; output: types.GetUsersUserIdGrantsResponse };
   'GET /users/{userId}/groups': { input: types.GetUsersUserIdGroupsData; output: types.GetUsersUserIdGroupsResponse };
   'GET /users/{userId}/identities': { input: types.GetUsersUserIdIdentitiesData; output: types.GetUsersUserIdIdentitiesResponse };
@@ -310,6 +311,7 @@ export interface Operations {
 
 /** The error codes of the API. */
 export type ErrorCode =
+  | 'access_denied'
   | 'account_link_required'
   | 'account_locked'
   | 'account_suspended'

@@ -2,13 +2,13 @@ import type { Body, Query } from '../api.js';
 import type { CallOptions } from '../transport.js';
 import { Resource } from './resource.js';
 
-/** OAuth clients of the tenant's OpenID provider. Requires a secret key. */
+/** Applications of the tenant: with an SDK, OpenID Connect or forward authentication. Requires a secret key. */
 export class Clients extends Resource {
   list(query: Query<'GET /clients'> = {}, options?: CallOptions) {
     return this.items('GET /clients', 'clients', { query }, options);
   }
 
-  /** Creates a client. Only this result contains its secret. */
+  /** Creates a client. Only this result contains its `secret`, or with `sdk` its `secretKey`. */
   create(client: Body<'POST /clients'>, options?: CallOptions) {
     return this.request('POST /clients', { body: client }, options);
   }

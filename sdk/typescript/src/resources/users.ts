@@ -87,9 +87,14 @@ export class Users extends Resource {
     return this.request('GET /users/{userId}/overview', { path: { userId } }, options);
   }
 
-  /** Returns the rules that refuse a login of the user. */
-  checkLogin(userId: string, options?: CallOptions) {
-    return this.request('GET /users/{userId}/login-check', { path: { userId } }, options);
+  /** Returns the rules that refuse a login of the user. `clientId` adds those of an application. */
+  checkLogin(userId: string, query: Query<'GET /users/{userId}/login-check'> = {}, options?: CallOptions) {
+    return this.request('GET /users/{userId}/login-check', { path: { userId }, query }, options);
+  }
+
+  /** Lists the applications, each with the rules by which it refuses the user. */
+  applications(userId: string, query: Query<'GET /users/{userId}/applications'> = {}, options?: CallOptions) {
+    return this.items('GET /users/{userId}/applications', 'applications', { path: { userId }, query }, options);
   }
 
   mfa(userId: string, options?: CallOptions) {

@@ -8,12 +8,11 @@ import { JanuaClient } from '@janua/sdk';
 
 import { Agent } from '../support/agent.js';
 import { newSecret, startExample } from '../support/applications.js';
-import { baseUrl, createTenant, operator } from '../support/node.js';
+import { baseUrl, createApplication, createTenant, operator } from '../support/node.js';
 import { startProxy } from '../support/proxy.js';
 
 /** The address that browsers would see. The processes are behind a proxy with TLS. */
 const ORIGIN = 'https://app.example.com';
-const redirectUrls = [`${ORIGIN}/auth/callback`];
 const post = (headers) => ({ method: 'POST', headers });
 
 describe('the middleware', { concurrency: true }, () => {
@@ -22,15 +21,16 @@ describe('the middleware', { concurrency: true }, () => {
 });
 
 async function attack(context, name) {
-  const tenant = await createTenant({ redirectUrls });
+  const tenant = await createTenant();
+  const { secretKey, ...application } = await createApplication(tenant, ORIGIN);
   const server = new JanuaClient({ baseUrl, apiKey: tenant.secretKey });
   let intercept = () => undefined;
   const proxy = await startProxy((request) => intercept(request));
   context.after(proxy.close);
   const [secret, nextSecret] = [newSecret(), newSecret()];
+  const variables = { JANUA_URL: proxy.url, JANUA_APP_URL: ORIGIN, JANUA_SECRET_KEY: secretKey };
   const start = async (JANUA_COOKIE_SECRET) =>
-    (await startExample(context, name, tenant, { JANUA_URL: proxy.url, JANUA_APP_URL: ORIGIN, JANUA_COOKIE_SECRET }))
-      .url;
+    (await startExample(context, name, tenant, { ...variables, JANUA_COOKIE_SECRET })).url;
   // Two processes during the replacement of the secret.
   const [url, otherUrl] = [await start(`${secret},${nextSecret}`), await start(`${nextSecret},${secret}`)];
   const statusOf = async (agent, path = '/dashboard', at = url) => (await agent.request(at + path)).status;
@@ -102,7 +102,7 @@ async function attack(context, name) {
   await context.test('a user of another tenant is not signed in', async () => {
     const attacker = new Agent();
     const page = new URL((await attacker.request(`${url}/auth/login?page=sign-up`)).location);
-    page.searchParams.set('tenant', (await createTenant({ redirectUrls })).id);
+    page.searchParams.set('tenant', (await createTenant({ redirectUrls: [`${ORIGIN}/auth/callback`] })).id);
     const { status } = await attacker.request(`${url}/auth/callback${await attacker.signInAt(page)}`);
     assert.ok([401, 403].includes(status));
     assert.deepEqual(attacker.names('session'), []);
@@ -169,6 +169,14 @@ async function attack(context, name) {
     assert.equal(refreshes(), 1);
     await server.users.revokeSessions((await userOf(revoked)).id);
     assert.deepEqual([await statusOf(revoked, '/billing'), revoked.names('session')], [303, []]);
+  });
+
+  await context.test('a user whom the application no longer admits is signed out', async (context) => {
+    const [admitted, denied] = [await signedIn(), await signedIn()];
+    await server.clients.update(application.id, { access: { allow: { userIds: [(await userOf(admitted)).id] } } });
+    context.after(() => server.clients.update(application.id, { access: { allow: null } }));
+    assert.deepEqual([await statusOf(admitted, '/billing'), await statusOf(denied, '/billing')], [403, 303]);
+    assert.deepEqual(denied.names('session'), []);
   });
 
   const sessionOf = async (agent) => {

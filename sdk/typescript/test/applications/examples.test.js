@@ -12,16 +12,13 @@ import { baseUrl, createTenant, newEmail, operator, password } from '../support/
 const SERVERS = ['express', 'nextjs', 'fastapi', 'django'];
 
 test('the example applications', { concurrency: true }, async (context) => {
-  // The server accepts any port of a loopback address.
-  const redirectUrls = ['http://localhost/auth/callback'];
-  const tenant = await createTenant({ redirectUrls });
+  const tenant = await createTenant();
   const server = new JanuaClient({ baseUrl, apiKey: tenant.secretKey });
   const browser = await launchBrowser();
   context.after(() => browser.close());
   const starts = ['react', ...SERVERS].map(async (name) => [name, await startExample(context, name, tenant)]);
   await Promise.allSettled(starts);
   const applications = Object.fromEntries(await Promise.all(starts));
-  await operator.admin.tenants.update(tenant.id, { settings: { allowedOrigins: [applications.react.url] } });
 
   const visits = Object.entries(applications).map(([name, { url }]) =>
     context.test(`${name}: the elements work by keyboard, under a strict policy, in light and dark`, async (context) =>

@@ -46,10 +46,13 @@ export class Agent {
   async signInAt(location) {
     const { pathname, search } = new URL(location);
     const { text } = await this.request(baseUrl + pathname + search);
-    const path = pathname.endsWith('sign-up') ? 'sign-up' : 'continue';
+    const path = pathname.endsWith('sign-in') ? 'continue' : pathname.replace('/ui/', '');
     const [, action, form] = text.match(new RegExp(`<form[^>]* action="(/ui/${path}[^"]*)"(.*?)</form>`, 's'));
-    const formToken = form.match(/name="formToken" value="([^"]*)"/)[1];
-    const body = new URLSearchParams({ formToken, ...(path === 'sign-up' && { email: this.email, password }) });
+    const hidden = [...form.matchAll(/type="hidden" name="(\w+)" value="([^"]*)"/g)].map((match) => match.slice(1));
+    const body = new URLSearchParams({
+      ...Object.fromEntries(hidden),
+      ...(path === 'sign-up' && { email: this.email, password }),
+    });
     const response = await this.request(baseUrl + action.replace(/&(amp|#38);/g, '&'), { method: 'POST', body });
     this.hasAccount = true;
     return new URL(response.location ?? response.headers.get('Refresh').replace(/^.*?url=/i, '')).search;

@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import * as esbuild from 'esbuild';
 import { chromium } from 'playwright-core';
 
-import { baseUrl } from './node.js';
+import { baseUrl, createApplication } from './node.js';
 
 export const FRAMEWORKS = resolve('../../target/peers/frameworks');
 const PYTHON = resolve('../../target/peers/python/venv/bin/python');
@@ -37,14 +37,14 @@ const EXAMPLES = {
   'webhooks.py': { start: (port) => [PYTHON, '-m', 'uvicorn', 'webhooks:app', '--port', port] },
 };
 
-/** Starts an example for a tenant. It ends with the test. */
+/** Starts an example for a tenant, as a new application unless `variables` has a key. It ends with the test. */
 export async function startExample(context, name, tenant, variables = {}) {
   const port = await freePort();
   const url = `http://localhost:${port}`;
   const env = {
     ...process.env,
     PORT: port,
-    JANUA_SECRET_KEY: tenant.secretKey,
+    JANUA_SECRET_KEY: variables.JANUA_SECRET_KEY ?? (await createApplication(tenant, url)).secretKey,
     JANUA_TENANT_ID: tenant.id,
     JANUA_APP_URL: url,
     JANUA_COOKIE_SECRET: newSecret(),

@@ -30,3 +30,8 @@ export async function signUp(options = {}) {
 export function createTenant(settings) {
   return operator.admin.tenants.create({ slug: `tenant-${process.pid}-${Date.now()}-${count++}`, settings });
 }
+
+/** Creates an application with an SDK in a tenant. */
+export function createApplication({ secretKey }, origin, fields) {
+  return new JanuaClient({ baseUrl, apiKey: secretKey }).clients.create({ name: 'My app', sdk: { origin }, ...fields });
+}

@@ -65,13 +65,13 @@ app.listen(${new URL(url).port || 4000});`,
   {
     name: 'React',
     install: NPM,
-    files: ({ publicUrl, id }, url) => ({
+    files: ({ publicUrl, id }) => ({
       'src/App.tsx': `import { JanuaProvider, SignedIn, useUser } from '@janua/sdk/react';
 
 const Hello = () => <h1>Hello {useUser().user?.email}</h1>;
 
 export default () => (
-  <JanuaProvider baseUrl="${publicUrl}" tenantId="${id}" redirectUri="${url}">
+  <JanuaProvider baseUrl="${publicUrl}" tenantId="${id}">
     <janua-organization-switcher />
     <janua-user-button />
     <SignedIn><Hello /></SignedIn>

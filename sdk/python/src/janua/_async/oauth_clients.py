@@ -8,14 +8,14 @@ from .resource import AsyncList, AsyncResource
 
 
 class AsyncClients(AsyncResource):
-    """OAuth clients of the tenant."""
+    """Applications of the tenant: with an SDK, OpenID Connect or forward authentication."""
 
     def list(self, **query: Unpack[params.ClientsQuery]) -> AsyncList[models.Clients, models.OAuthClient]:
         """List the clients."""
         return self._list(models.Clients, "clients", "/clients", encode(params.ClientsQuery, query))
 
     async def create(self, **fields: Unpack[params.ClientRequest]) -> models.ClientWithSecret:
-        """Create a client; the response contains its secret only once."""
+        """Create a client; only this response contains its `secret`, or with `sdk` its `secret_key`."""
         return await self._call(models.ClientWithSecret, "POST", "/clients", encode(params.ClientRequest, fields))
 
     async def get(self, client_id: str) -> models.OAuthClient:

@@ -86,9 +86,17 @@ class AsyncUsers(AsyncResource):
         """Revoke one session of a user."""
         await self._run("DELETE", f"/users/{segment(user_id)}/sessions/{segment(session_id)}")
 
-    async def check_login(self, user_id: str) -> models.LoginCheck:
-        """List the rules that refuse a login of the user."""
-        return await self._call(models.LoginCheck, "GET", f"/users/{segment(user_id)}/login-check")
+    async def check_login(self, user_id: str, **query: Unpack[params.LoginCheckQuery]) -> models.LoginCheck:
+        """List the rules that refuse a login of the user; `client_id` adds those of an application."""
+        path = f"/users/{segment(user_id)}/login-check"
+        return await self._call(models.LoginCheck, "GET", path, query=encode(params.LoginCheckQuery, query))
+
+    def applications(
+        self, user_id: str, **query: Unpack[params.ApplicationsQuery]
+    ) -> AsyncList[models.UserApplications, models.UserApplication]:
+        """List the applications, each with the rules by which it refuses the user."""
+        path = f"/users/{segment(user_id)}/applications"
+        return self._list(models.UserApplications, "applications", path, encode(params.ApplicationsQuery, query))
 
     async def overview(self, user_id: str) -> models.UserOverview:
         """Get a user with login methods, sessions, organizations and the last failed login."""

@@ -8,14 +8,14 @@ from .resource import List, Resource
 
 
 class Clients(Resource):
-    """OAuth clients of the tenant."""
+    """Applications of the tenant: with an SDK, OpenID Connect or forward authentication."""
 
     def list(self, **query: Unpack[params.ClientsQuery]) -> List[models.Clients, models.OAuthClient]:
         """List the clients."""
         return self._list(models.Clients, "clients", "/clients", encode(params.ClientsQuery, query))
 
     def create(self, **fields: Unpack[params.ClientRequest]) -> models.ClientWithSecret:
-        """Create a client; the response contains its secret only once."""
+        """Create a client; only this response contains its `secret`, or with `sdk` its `secret_key`."""
         return self._call(models.ClientWithSecret, "POST", "/clients", encode(params.ClientRequest, fields))
 
     def get(self, client_id: str) -> models.OAuthClient:

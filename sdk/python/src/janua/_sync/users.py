@@ -82,9 +82,17 @@ class Users(Resource):
         """Revoke one session of a user."""
         self._run("DELETE", f"/users/{segment(user_id)}/sessions/{segment(session_id)}")
 
-    def check_login(self, user_id: str) -> models.LoginCheck:
-        """List the rules that refuse a login of the user."""
-        return self._call(models.LoginCheck, "GET", f"/users/{segment(user_id)}/login-check")
+    def check_login(self, user_id: str, **query: Unpack[params.LoginCheckQuery]) -> models.LoginCheck:
+        """List the rules that refuse a login of the user; `client_id` adds those of an application."""
+        path = f"/users/{segment(user_id)}/login-check"
+        return self._call(models.LoginCheck, "GET", path, query=encode(params.LoginCheckQuery, query))
+
+    def applications(
+        self, user_id: str, **query: Unpack[params.ApplicationsQuery]
+    ) -> List[models.UserApplications, models.UserApplication]:
+        """List the applications, each with the rules by which it refuses the user."""
+        path = f"/users/{segment(user_id)}/applications"
+        return self._list(models.UserApplications, "applications", path, encode(params.ApplicationsQuery, query))
 
     def overview(self, user_id: str) -> models.UserOverview:
         """Get a user with login methods, sessions, organizations and the last failed login."""
