@@ -75,6 +75,8 @@ declare global {
     /** A tag below a checkbox's label. */
     mark?: Markup;
     icon?: IconName;
+    /** A `select` shows the choice, but does not offer it. */
+    isDisabled?: boolean;
     /** Heading of the choice in a filter. */
     group?: string;
   }
@@ -154,8 +156,6 @@ declare global {
     body?: (values: Values) => BodyOf<O>;
     /** Replaces the single request, for an action that needs several. "Copy as curl" shows only `operation`. */
     run?: (values: Values, idempotencyKey: string) => Promise<unknown>;
-    /** A second request. Its response becomes the result. */
-    followUp?: (values: Values) => ApiRequest;
     /** The action that the dialog offers instead after a rejection, such as a forced one. */
     alternative?: (error: ApiError) => Action | undefined;
     /** Groups of actions. The dialog first offers them, and then shows the form of the chosen one. */

@@ -66,6 +66,12 @@ fn an_administrator_sets_the_policy_by_clicking() {
 
 #[test]
 #[ignore = "needs Chromium and Node.js"]
+fn an_application_is_connected_restricted_and_impersonated_by_clicking() {
+    pass("applications.test.mjs");
+}
+
+#[test]
+#[ignore = "needs Chromium and Node.js"]
 fn managed_resources_and_settings_name_their_source() {
     pass("managed.test.mjs");
 }

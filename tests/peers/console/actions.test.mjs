@@ -14,7 +14,7 @@ const browser = await launch();
 after(() => browser.close());
 const visitor = await Visitor.signIn(browser, node);
 const { page, dialog } = visitor;
-const { tenant, user, organization, connection, client, webhook } = await seed(node, 'acme');
+const { tenant, user, organization, connection, client, shop, webhook } = await seed(node, 'acme');
 const { api } = tenant;
 /** A user whom no test deletes. */
 const OWNER = 'noah@globex.example';
@@ -93,6 +93,10 @@ test('user', async () => {
   await visitor.see('The lock ends');
   await visitor.see('Last failed login');
   await act('Unlock');
+  assert.equal(await page.locator('.blocker').count(), 0);
+  await visitor.card('Applications that would refuse this user').getByText('mfa_required').waitFor();
+  await api(`PATCH /clients/${shop.id}`, { access: { mfa: 'optional' } });
+  await visitor.reload();
   await visitor.see('Nothing keeps this user from signing in.');
   await save('Profile', { 'Last name': 'Murray' });
   await save('Metadata', { 'User metadata': '{"plan": "pro"}' });
@@ -308,9 +312,10 @@ test('application', async () => {
     assert.equal(/jcs_/.test(await act(preset, { Name: 'New', ...addresses })), hasSecret);
     await page.locator('.heading', { hasText: preset }).waitFor();
   }
-  await open('applications');
-  await act('Remove', {}, visitor.row('app.acme.example'));
+  await open('applications?view=settings');
+  await save('URLs without an application', { 'Allowed origins': '' });
   assert.deepEqual((await api('GET /tenant')).settings.allowedOrigins, []);
+  await open('applications');
   await visitor.button('Connect application').click();
   assert.match(await act('Grafana', { 'Application URL': 'https://acme.example/grafana/' }), /client_secret = jcs_/);
   const [grafana] = (await api('GET /clients?search=grafana')).clients;
@@ -323,6 +328,22 @@ test('application', async () => {
   });
   await act('Edit', { Scopes: 'files:write' }, visitor.row('Files'));
   await act('Delete', {}, visitor.row('files:write'));
+});
+
+test('application with an SDK', async () => {
+  await open('applications');
+  await visitor.row('https://shop.acme.example/auth/callback').getByRole('link').click();
+  await page.getByLabel('Framework').selectOption('Django');
+  await visitor.see('janua.django');
+  assert.match(await act('Rotate secret key'), /jsk_/);
+  await open(`applications/${shop.id}/claims`);
+  await act('Add claim', { Name: 'plan', 'CEL expression': "'pro'" });
+  await open(`applications/${shop.id}/settings`);
+  await save('General', { Name: 'Store', 'Require a verified email address': true });
+  await save('Callback URL', { 'Callback path': '/login/done' });
+  const { name, sdk, claims } = await api(`GET /clients/${shop.id}`);
+  assert.deepEqual([name, sdk, claims[0].name], ['Store', { ...shop.sdk, callbackPath: '/login/done' }, 'plan']);
+  await act('Delete application', { 'to confirm': 'Store' });
 });
 
 test('sign-in and branding', async () => {

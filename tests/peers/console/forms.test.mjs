@@ -47,17 +47,17 @@ test('a retry after a lost response creates one user', async () => {
   await visitor.check('retry', /ERR_FAILED/);
 });
 
-test('a retry of two requests connects an application with one key', async () => {
+test('a retry connects one application, and shows its key', async () => {
   const shop = await node.createTenant('shop', 'Shop');
   await visitor.open(`${shop.id}/applications`);
   await visitor.button('Connect application').click();
   await visitor.button('Django').click();
   await visitor.fill(dialog, { 'Application URL': 'https://shop.example' });
-  await page.route('**/api-keys', (route) => route.fetch().then(() => route.abort()), { times: 1 });
+  await page.route('**/clients', (route) => route.fetch().then(() => route.abort()), { times: 1 });
   await visitor.button('Connect').click();
   await visitor.button('Try again').click();
   await visitor.see('JANUA_SECRET_KEY=jsk_');
-  assert.equal((await shop.api('GET /api-keys')).apiKeys.filter(({ name }) => name.startsWith('Django')).length, 1);
+  assert.equal((await shop.api('GET /clients')).totalCount, 1);
   await visitor.check('connected', /ERR_FAILED/);
   await visitor.button('Done').click();
 });

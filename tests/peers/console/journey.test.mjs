@@ -50,7 +50,7 @@ test('a newcomer reaches a working login in at most 12 forms or clicks', async (
   await user.getByText('Signed in as ada@example.com').waitFor();
 
   // The same user signs in to an application with OpenID Connect.
-  await click(page.getByRole('link', { name: 'Applications', exact: true }));
+  await click(page.getByRole('link', { name: 'Applications', exact: true }).first());
   await visitor.see(application);
   await click(visitor.button('Connect application'));
   await click(visitor.button('Web application'));

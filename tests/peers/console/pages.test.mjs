@@ -82,7 +82,9 @@ test('each page needs at most five requests, and shows hostile text as text', as
     await visitor.open(route);
     assert.ok(visitor.requests.length <= MAX_REQUESTS, `${route}: ${visitor.requests.map((request) => request.url())}`);
     assert.equal(await page.locator('#app :is(script, [onerror], .failure)').count(), 0, route);
-    assert.doesNotMatch(await page.locator('main').innerText(), /undefined|NaN|\[object |{\w+}/, route);
+    // The editor of emails names a placeholder on purpose.
+    const text = (await page.locator('main').innerText()).replace('Placeholders: {brand}', '');
+    assert.doesNotMatch(text, /undefined|NaN|\[object |{\w+}/, route);
     hostile += await page.locator('main').getByText(HOSTILE).count();
     await visitor.check(route);
   });

@@ -132,7 +132,9 @@ test('connect the Express example', async (context) => {
   context.after(() => example.kill());
   await until('the example runs', () => fetch(`http://localhost:${port}`));
 
+  await follow('Overview');
   const [user] = await Promise.all([visitor.context.waitForEvent('page'), follow('Try it')]);
+  await user.getByRole('button', { name: 'Sign in' }).click();
   await user.locator('a[href*="/ui/sign-up"]').click();
   await user.locator('[name=email]').fill('ada@example.com');
   await user.locator('[name=password]').fill(PASSWORD);

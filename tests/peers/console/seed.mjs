@@ -55,6 +55,11 @@ export async function seed(node, slug, mark = (text) => text) {
     redirectUris: ['https://wiki.acme.example/callback'],
   });
   await api('POST /clients', { name: mark('Nightly export'), grantTypes: ['client_credentials'] });
+  const shop = await api('POST /clients', {
+    name: mark('Shop'),
+    sdk: { origin: 'https://shop.acme.example' },
+    access: { mfa: 'required' },
+  });
 
   const users = await seedUsers(tenant, mark);
   const group = await seedGroup(tenant, users, mark);
@@ -70,7 +75,7 @@ export async function seed(node, slug, mark = (text) => text) {
   );
   const [event] = (await api('POST /audit/events', {})).events;
   const mail = await until('a mail', async () => (await node.api('GET /admin/outbox')).mails[0]);
-  return { tenant, user, group, organization, connection, client, webhook, delivery, event, mail };
+  return { tenant, user, group, organization, connection, client, shop, webhook, delivery, event, mail };
 }
 
 async function seedUsers({ api, send }, mark) {
@@ -165,7 +170,7 @@ export const LISTS = [
 export const OPERATOR_PAGES = ['tenants', 'cluster', 'backups', 'email/outbox', 'audit/console'];
 
 /** Returns the addresses of the pages of a tenant, with every tab. */
-export function tenantPages({ user, group, organization, connection, client, webhook, delivery, event }) {
+export function tenantPages({ user, group, organization, connection, client, shop, webhook, delivery, event }) {
   const tabs = (page, ...names) => names.map((name) => `${page}/${name}`);
   return [
     ...LISTS.map((page) => (page === 'audit' ? `audit?row=${event.id}` : page)),
@@ -184,8 +189,9 @@ export function tenantPages({ user, group, organization, connection, client, web
       'settings',
     ),
     ...tabs(`applications/${client.id}`, 'proxy', 'credentials', 'access', 'claims', 'delegation', 'settings', 'grants'),
+    ...tabs(`applications/${shop.id}`, 'setup', 'settings'),
     ...tabs(`webhooks/${webhook.id}`, `deliveries?row=${delivery.id}`, 'settings'),
-    ...tabs('sign-in', 'methods', 'providers', 'registration', 'security', 'addresses', 'tokens'),
+    ...tabs('sign-in', 'methods', 'providers', 'registration', 'security', 'tokens'),
     ...tabs('administrators', 'team', 'account'),
     'applications?view=settings',
     'branding',

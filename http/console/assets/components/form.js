@@ -146,7 +146,6 @@ export function Form({ action, onDone, onFailure, onCancel, onChange, children }
       ? [html`<div key="before ${field.name}" class="field">${field.before(values)}</div>`, control]
       : control;
   });
-  const requests = [requestOf(action, submitted), action.followUp?.(submitted) ?? []].flat();
   const kind = action.isDestructive ? 'danger' : isUnchanged ? 'plain' : '';
   const isEdited = shown.some(({ input, original }) => !isSame(input, original));
   const question = isEdited ? t('Discard your unsaved changes?') : null;
@@ -157,7 +156,7 @@ export function Form({ action, onDone, onFailure, onCancel, onChange, children }
       ${action.confirmation && html`<${Confirmation} name=${action.confirmation} typed=${typed} onInput=${setTyped} />`}
       ${error && html`<${Failure} error=${error} details=${unplaced} onRetry=${onSubmit} />`}
       <footer>
-        <${CopyButton} text=${requests.map(toCurl).join('\n')} label=${t('Copy as curl')} icon="terminal" hasText />
+        <${CopyButton} text=${toCurl(requestOf(action, submitted))} label=${t('Copy as curl')} icon="terminal" hasText />
         <span class="grow hint">${obstacle}</span>
         ${onCancel && html`<button type="button" class="plain cancel" onClick=${onCancel}>${t('Cancel')}</button>`}
         <button class="${kind} ${isBusy ? 'busy' : ''}" aria-disabled=${isBlocked}>${action.submitLabel ?? action.label}</button>
@@ -261,7 +260,7 @@ function Control({
   switch (type) {
     case 'select':
       return html`
-        <select ...${shared}>${choices.map(({ value, label }) => html`<option value=${value}>${label}</option>`)}</select>`;
+        <select ...${shared}>${choices.map(({ value, label, isDisabled }) => html`<option value=${value} disabled=${isDisabled}>${label}</option>`)}</select>`;
     case 'textarea':
     case 'lines':
     case 'json': {

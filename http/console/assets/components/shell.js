@@ -132,15 +132,9 @@ function showSearch(groups, tenant) {
       href: link(place.tab ? `${name}/${place.tab}` : name, place.params),
     })),
   );
-  const withSdk = tenant?.settings.redirectUrls.map((url) => ({
-    id: url,
-    name: url,
-    href: link('applications', { search: url }),
-  }));
   showFinder({
     title: t('Search users, organizations, applications and settings'),
     useGroups(text) {
-      const clients = useApplicationMatches(text || undefined);
       return [
         { label: t('Pages'), icon: 'chevronRight', matches: filterMatches(pages, text) },
         {
@@ -151,7 +145,7 @@ function showSearch(groups, tenant) {
         useUserMatches(text || undefined),
         useGroupMatches(text || undefined),
         useOrganizationMatches(text || undefined),
-        { ...clients, matches: clients.matches && filterMatches(withSdk ?? [], text)?.concat(clients.matches) },
+        useApplicationMatches(text || undefined),
         useTenantMatches(text || undefined),
       ];
     },

@@ -79,9 +79,6 @@ export function requestOf({ operation, path, pathOf, query, queryOf, organizatio
   });
 }
 
-/** The key of the last action whose first request has succeeded. A repetition would fail its `If-Match`. */
-let halfDone = '';
-
 /**
  * Sends the request of an action, and saves the response if it is a download.
  * @param {Action} action
@@ -89,11 +86,6 @@ let halfDone = '';
  * @param {string} idempotencyKey
  */
 export async function perform(action, values, idempotencyKey) {
-  if (action.followUp) {
-    if (halfDone !== idempotencyKey) await send(requestOf(action, values), { idempotencyKey });
-    halfDone = idempotencyKey;
-    return send(action.followUp(values), { idempotencyKey: `${idempotencyKey}-2` });
-  }
   const result = await (action.run?.(values, idempotencyKey) ?? send(requestOf(action, values), { idempotencyKey }));
   if (action.download && result instanceof Blob) {
     const href = URL.createObjectURL(result);

@@ -14,6 +14,8 @@ const REASONS = {
   not_allowed: t('Refused: not selected'),
   not_member: t('Refused: no member of its organization'),
   user_inactive: t('Refused: account not active'),
+  email_not_verified: t('Refused: email address not verified'),
+  mfa_required: t('Refused: second factor missing'),
   client_disabled: t('Refused: application disabled'),
 };
 
@@ -89,7 +91,7 @@ function Check({ clientId }) {
   const type = (/** @type {{ currentTarget: HTMLInputElement }} */ event) => setText(event.currentTarget.value);
   const title = t('Check a user');
   return html`
-    <${Card} title=${title} description=${t('Factor and IP address are checked at each login.')}>
+    <${Card} title=${title} description=${t('The IP address is checked at each login.')}>
       <div class="stack">
         <input type="search" aria-label=${title} placeholder=${t('Search by email, name or ID')} value=${text} onInput=${type} />
         ${(error || data?.users.length === 0) && html`<p class="hint">${error?.message ?? t('Nothing found')}</p>`}

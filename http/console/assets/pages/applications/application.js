@@ -1,10 +1,11 @@
-/** One OpenID client: credentials, settings and the users who have authorized it. */
+/** One application: credentials, settings and the users who have authorized it. */
 
 import {
   actionButton,
   actionCard,
   Card,
   CopyField,
+  ExternalLink,
   FormCard,
   Icon,
   loaded,
@@ -25,6 +26,7 @@ import { issuerOf, presetOf } from './connect.js';
 import { Delegation } from './delegation.js';
 import { ForwardAuth } from './forward-auth.js';
 import { clientStatus } from './list.js';
+import { SdkSetup } from './sdk.js';
 
 /** @typedef {{ client: import('./list.js').Client, tenant: Tenant, params: PageProps['params'] }} TabProps */
 
@@ -39,6 +41,11 @@ const TABS = [
 
 const PROXY_TABS = [...TABS, { name: 'proxy', label: 'Proxy', component: ForwardAuth }];
 
+const SDK_TABS = [
+  { name: 'setup', label: t('Setup'), component: SdkSetup },
+  ...TABS.filter(({ name }) => ['access', 'claims', 'settings'].includes(name)),
+];
+
 /** @param {PageProps} props */
 export function Application({ tenant, id, tab, params }) {
   const query = useQuery(request('GET /clients/{clientId}', { path: { clientId: id } }));
@@ -51,8 +58,9 @@ export function Application({ tenant, id, tab, params }) {
       lead=${shown && html`<div class="actions">${presetOf(shown).label}${clientStatus(shown)}</div>`}
       picture=${shown && html`<span class="tile large"><${Icon} name=${presetOf(shown).icon} /></span>`}
       parent=${{ href: link('applications'), label: t('Applications') }}
+      actions=${shown?.homeUrl && html`<${ExternalLink} href=${shown.homeUrl}>${t('Open application')}<//>`}
     >
-      ${loaded(query, (client) => tabs(client.forwardAuth ? PROXY_TABS : TABS, { selected: tab, href, props: { client, tenant, params } }))}
+      ${loaded(query, (client) => tabs(client.sdk ? SDK_TABS : client.forwardAuth ? PROXY_TABS : TABS, { selected: tab, href, props: { client, tenant, params } }))}
     <//>`;
 }
 
@@ -91,9 +99,9 @@ function Credentials({ client, tenant }) {
 }
 
 /** @param {TabProps} props */
-function ClientClaims({ client: { id: clientId, claims } }) {
+function ClientClaims({ client: { id: clientId, claims, sdk } }) {
   const owner = { operation: 'PATCH /clients/{clientId}', path: { clientId } };
-  return html`<${Claims} claims=${claims} owner=${owner} clientId=${clientId} />`;
+  return html`<${Claims} claims=${claims} owner=${owner} clientId=${clientId} isOfSession=${Boolean(sdk)} />`;
 }
 
 const SCOPES = new Map([
@@ -155,10 +163,22 @@ function Grants({ client, params: { cursor } }) {
 const choices = (/** @type {string[]} */ ...values) => values.map((value) => ({ value, label: value }));
 
 /** @type {Fields} */
-const GENERAL = [
+const PROFILE = [
   { name: 'name', label: t('Name'), isRequired: true, isHalf: true },
   { name: 'logoUrl', label: t('Logo URL'), type: 'url', isHalf: true },
   { name: 'homeUrl', label: t('Home URL'), type: 'url', hint: t('Admitted users see this link in their account.') },
+  { name: 'requireVerifiedEmail', label: t('Require a verified email address'), type: 'checkbox' },
+];
+
+/** @type {Fields} */
+const CALLBACK = [
+  { name: 'sdk.origin', label: t('Application URL'), type: 'url', isRequired: true, isHalf: true },
+  { name: 'sdk.callbackPath', label: t('Callback path'), isRequired: true, isHalf: true },
+];
+
+/** @type {Fields} */
+const GENERAL = [
+  ...PROFILE,
   { name: 'redirectUris', label: t('Redirect URIs'), type: 'lines', hint: t('One per line.'), isHalf: true },
   {
     name: 'postLogoutRedirectUris',
@@ -175,7 +195,6 @@ const GENERAL = [
     type: 'checkbox',
     isHalf: true,
   },
-  { name: 'requireVerifiedEmail', label: t('Require a verified email address'), type: 'checkbox', isHalf: true },
 ];
 
 /** @type {Fields} */
@@ -272,7 +291,8 @@ const PROTOCOL = [
 function Settings({ client }) {
   const { name, enabled } = client;
   const path = { clientId: client.id };
-  const servers = useQuery(request('GET /resource-servers', { query: { limit: 100 } })).data?.resourceServers;
+  const apis = client.sdk ? undefined : request('GET /resource-servers', { query: { limit: 100 } });
+  const servers = useQuery(apis).data?.resourceServers;
 
   /** @param {Pick<Action<'PATCH /clients/{clientId}'>, 'title' | 'description' | 'fields' | 'current' | 'body'>} form */
   const section = (form) =>
@@ -309,9 +329,12 @@ function Settings({ client }) {
     success: t('Deleted {name}.', { name }),
     next: () => link('applications'),
   });
+  const protocol = client.sdk
+    ? { title: t('Callback URL'), description: t('Logins return to it. Change it in your code too.'), fields: CALLBACK }
+    : { title: t('Protocol'), fields: PROTOCOL };
   return html`
-    <${FormCard} action=${section({ title: t('General'), fields: GENERAL })} />
-    <${FormCard} action=${section({ title: t('Protocol'), fields: PROTOCOL })} />
+    <${FormCard} action=${section({ title: t('General'), fields: client.sdk ? PROFILE : GENERAL })} />
+    <${FormCard} action=${section(protocol)} />
     ${servers?.length ? html`<${FormCard} action=${section(apiAccess(client, servers))} />` : null}
     ${actionCard(t('Danger zone'), [toggle, remove])}`;
 }

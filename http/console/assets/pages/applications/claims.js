@@ -16,8 +16,9 @@ const TARGETS = [
  * @param {Api.CustomClaim[]} props.claims
  * @param {Pick<Action, 'operation' | 'path'>} props.owner the request that saves them
  * @param {string} [props.clientId]
+ * @param {boolean} [props.isOfSession] the claims are only for the access tokens of sessions
  */
-export function Claims({ claims, owner, clientId }) {
+export function Claims({ claims, owner, clientId, isOfSession = !owner.path }) {
   const isSetting = !owner.path;
   /** @type {(index: number, ...replacement: Values[]) => Values} */
   function replace(index, ...replacement) {
@@ -35,7 +36,7 @@ export function Claims({ claims, owner, clientId }) {
 
   /** @type {(label: string, index: number) => Action} */
   function edit(label, index) {
-    const isShown = () => !isSetting;
+    const isShown = () => !isOfSession;
     return save(label, {
       title: claims[index]?.name,
       submitLabel: t('Save'),

@@ -1,8 +1,8 @@
-/** The one dialog that connects an application: with an SDK, or as an OpenID client. */
+/** The one dialog that connects an application: with an SDK, with OpenID Connect, or behind a proxy. */
 
 import { CodeBlock, CopyField, logoOf, Secret, ShownOnce } from '../../components/index.js';
-import { action, html, link, request, t } from '../../lib/index.js';
-import { FRAMEWORKS, PRODUCTS } from './frameworks.js';
+import { action, html, link, t } from '../../lib/index.js';
+import { FRAMEWORKS, PRODUCTS, SDK_CALLBACK } from './frameworks.js';
 
 /** @typedef {{ label: string, hint: string, icon: IconName, settings: Partial<BodyOf<'POST /clients'>> }} Preset */
 
@@ -51,17 +51,25 @@ const PROXY = {
   settings: {},
 };
 
+const SDK = { icon: /** @type {IconName} */ ('code'), label: 'SDK' };
+
 const PRESETS = [WEB, SINGLE_PAGE, NATIVE, SERVICE];
 
 /**
  * Returns the preset that is closest to a client. The server stores none.
  * @param {import('./list.js').Client} client
  */
-export function presetOf({ authMethod, grantTypes, redirectUris, forwardAuth }) {
+export function presetOf({ authMethod, grantTypes, redirectUris, forwardAuth, sdk }) {
+  if (sdk) return SDK;
   if (forwardAuth) return PROXY;
   if (authMethod !== 'none') return grantTypes.includes('authorization_code') ? WEB : SERVICE;
   const usesDevice = grantTypes.some((type) => type.endsWith('device_code'));
   return usesDevice || redirectUris.some((uri) => !uri.startsWith('http')) ? NATIVE : SINGLE_PAGE;
+}
+
+/** @param {Pick<import('./list.js').Client, 'sdk'>} client */
+export function callbackOf({ sdk }) {
+  return sdk ? `${sdk.origin}${sdk.callbackPath}` : undefined;
 }
 
 /** @param {Tenant} tenant */
@@ -94,7 +102,7 @@ const ADDRESS = {
   label: t('Application URL'),
   type: 'url',
   pattern: 'https?://.+',
-  placeholder: 'http://localhost:4000',
+  placeholder: 'http://localhost:4100',
   hint: t('As browsers see it. Janua registers the callback for you.'),
   isRequired: true,
 };
@@ -134,47 +142,54 @@ const shownOnce = (/** @type {string} */ secret) => html`<${ShownOnce} secrets=$
  * @param {Tenant} tenant
  * @param {import('./frameworks.js').Framework} framework
  */
-function connectFramework(tenant, { name, callback, install, files }) {
-  const { redirectUrls, allowedOrigins } = tenant.settings;
-  // The SDK for browsers returns to the root of its origin, and a plain page to itself.
-  const callbackOf = (/** @type {Values} */ values) => new URL(callback ?? (install ? '/' : ''), urlOf(values)).href;
+function connectFramework(tenant, framework) {
+  const { name, callback, install } = framework;
   /** @param {Values} values */
-  const createKey = (values) =>
-    request('POST /api-keys', { body: { name: `${name} (${urlOf(values).host})`, type: 'secret', scopes: [] } });
+  function sdkOf(values) {
+    const { origin, pathname } = urlOf(values);
+    // A plain page without an SDK is its own callback.
+    return { origin, callbackPath: install ? (callback ?? SDK_CALLBACK) : pathname.replace(/\/$/, '/index.html') };
+  }
   return action({
-    operation: 'PATCH /tenant',
+    operation: 'POST /clients',
     role: 'admin',
     label: name,
     title: t('Connect {name}', { name }),
     submitLabel: t('Connect'),
     icon: logoOf(name, 'code'),
-    description: callback && t('Also creates a secret key without scopes.'),
-    fields: [ADDRESS],
-    body: (values) => ({
-      settings: {
-        redirectUrls: [...new Set([...redirectUrls, callbackOf(values)])],
-        allowedOrigins: [...new Set([...allowedOrigins, urlOf(values).origin])],
-      },
-    }),
-    followUp: callback ? createKey : undefined,
-    result: (/** @type {Values} */ { key }, values) => [
-      key && shownOnce(key),
-      instructions({
-        [t('Install')]: install && `# ${t('CHECKOUT is your clone of Janua.')}\n${install}`,
-        [t('Environment variables')]: key && variables(tenant, key, urlOf(values).origin),
-        ...files(tenant, callbackOf(values)),
-      }),
+    description: t('Every user can sign in to it until you restrict its access.'),
+    fields: [
+      ADDRESS,
+      { name: 'name', label: t('Name'), placeholder: name, hint: t('Users see it when they sign in.') },
     ],
+    body: (values) => ({ name: values.name ?? name, sdk: sdkOf(values) }),
+    result: ({ secretKey = '' }, values) => [
+      callback && shownOnce(secretKey),
+      frameworkInstructions(tenant, framework, sdkOf(values), { secretKey, cookieSecret: newCookieSecret() }),
+    ],
+    next: ({ id }) => link(`applications/${id}`),
   });
 }
 
-/** @type {(tenant: Tenant, key: string, origin: string) => string} */
-function variables({ publicUrl, id }, key, origin) {
-  return `export JANUA_URL=${publicUrl}
-export JANUA_TENANT_ID=${id}
-export JANUA_SECRET_KEY=${key}
-export JANUA_APP_URL=${origin}
-export JANUA_COOKIE_SECRET=${btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(33))))}`;
+const newCookieSecret = () => btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(33))));
+
+/**
+ * @param {Tenant} tenant
+ * @param {import('./frameworks.js').Framework} framework
+ * @param {NonNullable<import('./list.js').Client['sdk']>} sdk
+ * @param {{ secretKey: string, cookieSecret: string }} secrets
+ */
+export function frameworkInstructions(tenant, { callback, install, files }, sdk, { secretKey, cookieSecret }) {
+  const variables = `export JANUA_URL=${tenant.publicUrl}
+export JANUA_TENANT_ID=${tenant.id}
+export JANUA_SECRET_KEY=${secretKey}
+export JANUA_APP_URL=${sdk.origin}
+export JANUA_COOKIE_SECRET=${cookieSecret}`;
+  return instructions({
+    [t('Install')]: install && `# ${t('CHECKOUT is your clone of Janua.')}\n${install}`,
+    [t('Environment variables')]: callback && variables,
+    ...files(tenant, String(callbackOf({ sdk }))),
+  });
 }
 
 /**

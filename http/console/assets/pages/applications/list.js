@@ -1,4 +1,4 @@
-/** Applications: those with an SDK, the OpenID clients, and the APIs (resource servers) for which they request tokens. */
+/** Applications, and the APIs (resource servers) for which they request tokens. */
 
 import {
   actionButton,
@@ -6,12 +6,10 @@ import {
   FormCard,
   Id,
   listFilter,
-  none,
   Page,
   PAGE_SIZE,
   rowActions,
   SearchFilter,
-  SelectFilter,
   status,
   subject,
   table,
@@ -20,74 +18,37 @@ import {
   time,
   useList,
 } from '../../components/index.js';
-import { action, containsWords, html, link, request, setPreference, t, useQuery } from '../../lib/index.js';
+import { action, html, link, request, setPreference, t, useQuery } from '../../lib/index.js';
 import { placesOf, saveSection } from '../settings/section.js';
 import { Claims } from './claims.js';
-import { connectApplication, presetOf } from './connect.js';
+import { callbackOf, connectApplication, presetOf } from './connect.js';
 import { TrustedIssuers, trustIssuer } from './issuers.js';
 
 /** @typedef {Output<'GET /clients/{clientId}'>} Client */
 
-/** @type {Column<Record<string, Markup>>[]} */
+/** @type {Column<Client>[]} */
 const COLUMNS = [
-  { label: t('Application'), cell: (row) => row.subject },
-  { label: t('Client ID or callback'), cell: (row) => html`<${Id} value=${row.id} />` },
-  { label: t('Status'), cell: (row) => row.status },
-  { label: t('Created'), cell: (row) => row.created ?? none() },
-  { label: t('Actions'), isActions: true, cell: (row) => row.actions },
+  {
+    label: t('Application'),
+    cell(client) {
+      const { icon, label } = presetOf(client);
+      const detail = client.source === 'api' ? label : t('Self-registered');
+      return subject({ icon, name: client.name, detail, href: link(`applications/${client.id}`) });
+    },
+  },
+  {
+    label: t('Client ID or callback'),
+    cell: (client) => html`<${Id} value=${callbackOf(client) ?? client.clientId} />`,
+  },
+  { label: t('Status'), cell: clientStatus },
+  { label: t('Created'), cell: (client) => time(client.createdAt) },
 ];
-
-const KINDS = [
-  { value: '', label: t('All types') },
-  { value: 'sdk', label: 'SDK' },
-  { value: 'openid', label: 'OpenID Connect' },
-];
-
-/** @param {Client} client */
-function clientRow(client) {
-  const { icon, label } = presetOf(client);
-  const detail = `OpenID Connect · ${client.source === 'api' ? label : t('Self-registered')}`;
-  return {
-    subject: subject({ icon, name: client.name, detail, href: link(`applications/${client.id}`) }),
-    id: client.clientId,
-    status: clientStatus(client),
-    created: time(client.createdAt),
-    managedBy: client.managedBy,
-  };
-}
-
-/**
- * An application with an SDK is an entry of `redirectUrls`.
- * @type {(tenant: Tenant, url: string) => Record<string, Markup>}
- */
-function sdkRow({ settings }, url) {
-  const { host, origin } = new URL(url);
-  const redirectUrls = settings.redirectUrls.filter((other) => other !== url);
-  const isShared = redirectUrls.some((other) => new URL(other).origin === origin);
-  const allowedOrigins = settings.allowedOrigins.filter((other) => isShared || other !== origin);
-  const remove = action({
-    operation: 'PATCH /tenant',
-    role: 'admin',
-    label: t('Remove'),
-    title: t('Remove {name}', { name: url }),
-    isDestructive: true,
-    description: t('Removes its callback and its allowed origin. Its sessions and its API key remain.'),
-    body: () => ({ settings: { redirectUrls, allowedOrigins } }),
-    success: t('Removed {name}.', { name: url }),
-  });
-  return {
-    subject: subject({ icon: 'code', name: host || url, detail: 'SDK' }),
-    id: url,
-    status: status('good', t('Enabled')),
-    actions: rowActions(remove),
-  };
-}
 
 const TABS = [
   { name: '', label: t('Applications'), component: Clients },
   { name: 'apis', label: t('APIs'), component: ResourceServers },
   { name: 'issuers', label: t('Trusted issuers'), component: TrustedIssuers },
-  { name: 'settings', label: t('Settings'), component: ProviderSettings },
+  { name: 'settings', label: t('Settings'), component: Settings },
 ];
 
 /** @param {PageProps} props */
@@ -102,22 +63,17 @@ export function Applications(props) {
 }
 
 /** @param {PageProps} props */
-function Clients({ tenant, params: { search, kind, cursor } }) {
+function Clients({ tenant, params: { search, cursor } }) {
   const query = useQuery(request('GET /clients', { query: { search, cursor, limit: PAGE_SIZE } }));
   if (query.data && !search) setPreference(`clients.${tenant.id}`, String(query.data.totalCount));
-  const urls = tenant.settings.redirectUrls.filter((url) => kind !== 'openid' && containsWords(url, search));
-  const page = kind === 'sdk' ? { clients: [], totalCount: 0 } : query.data;
   const example = { name: 'Wiki', redirectUris: ['https://wiki.example.com/callback'] };
   return html`
-    <div class="filters">
-      <${SearchFilter} label=${t('Search applications')} />
-      <${SelectFilter} name="kind" label=${t('Type')} choices=${KINDS} />
-    </div>
+    <div class="filters"><${SearchFilter} label=${t('Search applications')} /></div>
     <${Card}>
       ${table({
-        query: { ...query, data: page && { ...page, totalCount: page.totalCount + urls.length } },
-        rows: page && [...(cursor ? [] : urls.map((url) => sdkRow(tenant, url))), ...page.clients.map(clientRow)],
-        filters: ['search', 'kind'],
+        query,
+        rows: query.data?.clients,
+        filters: ['search'],
         columns: COLUMNS,
         empty: {
           icon: 'apps',
@@ -148,15 +104,44 @@ const PROVIDER = {
   ],
 };
 
+/** @type {import('../settings/section.js').Section} */
+const OTHER_URLS = {
+  title: t('URLs without an application'),
+  keywords: { allowedOrigins: 'CORS', redirectUrls: 'callback' },
+  description: t('For your own login forms, which call the REST API. No access rule applies to these logins.'),
+  fields: [
+    {
+      name: 'settings.redirectUrls',
+      label: t('Redirect URLs'),
+      type: 'lines',
+      hint: t('Logins may return to these addresses. One per line.'),
+    },
+    {
+      name: 'settings.allowedOrigins',
+      label: t('Allowed origins'),
+      type: 'lines',
+      hint: t('Pages at these origins may call the API. One per line.'),
+    },
+    {
+      name: 'settings.applicationUrl',
+      label: t('Application URL'),
+      type: 'url',
+      hint: t('The account pages lead back to it.'),
+    },
+  ],
+};
+
+const SECTIONS = [OTHER_URLS, PROVIDER];
+
 export const applicationPlaces = () => [
   { label: t('APIs'), params: { view: 'apis' } },
   { label: t('Trusted issuers'), params: { view: 'issuers' } },
-  ...placesOf(PROVIDER, { params: { view: 'settings' } }),
+  ...SECTIONS.flatMap((section) => placesOf(section, { params: { view: 'settings' } })),
 ];
 
 /** @param {PageProps} props */
-function ProviderSettings({ tenant }) {
-  return html`<${FormCard} action=${saveSection(tenant, PROVIDER)} />`;
+function Settings({ tenant }) {
+  return SECTIONS.map((section) => html`<${FormCard} action=${saveSection(tenant, section)} />`);
 }
 
 /** @param {Client} client */

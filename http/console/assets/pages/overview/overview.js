@@ -17,7 +17,6 @@ import {
   useQuery,
 } from '../../lib/index.js';
 import { connectApplication } from '../applications/connect.js';
-import { SDK_CALLBACK } from '../applications/frameworks.js';
 import { eventTable } from '../audit/events.js';
 
 /** @typedef {Output<'GET /tenant/stats'>} Stats */
@@ -115,7 +114,7 @@ function Checklist({ tenant, stats, onHide }) {
   const hasClient = Number(clients.data?.totalCount ?? preference(`clients.${tenant.id}`)) > 0;
   const steps = [
     applicationStep(tenant, hasClient),
-    loginStep(tenant, hasLogin),
+    loginStep(clients.data?.clients[0]?.homeUrl ?? signInUrl(tenant), hasLogin),
     mailStep(tenant),
     brandingStep(tenant),
   ];
@@ -140,25 +139,21 @@ function Checklist({ tenant, stats, onHide }) {
 
 /** @type {(tenant: Tenant, hasClient: boolean) => Step} */
 function applicationStep(tenant, hasClient) {
-  const [callback] = tenant.settings.redirectUrls;
   return {
     title: t('Connect your application'),
-    text: callback ?? t('Choose your framework or product.'),
-    isDone: hasClient || Boolean(callback),
+    text: t('Choose your framework or product.'),
+    isDone: hasClient || tenant.settings.redirectUrls.length > 0,
     button: actionButton(connectApplication(tenant), 'primary'),
   };
 }
 
-/** @type {(tenant: Tenant, isDone: boolean) => Step} */
-function loginStep(tenant, isDone) {
-  const application = tenant.settings.redirectUrls
-    .find((url) => /^https?:/.test(url))
-    ?.replace(SDK_CALLBACK, '/auth/login');
+/** @type {(url: string, isDone: boolean) => Step} */
+function loginStep(url, isDone) {
   return {
     title: t('Sign in for the first time'),
     text: t('Start your application, and create an account. It then appears under Users.'),
     isDone,
-    button: html`<${ExternalLink} href=${application ?? signInUrl(tenant)} kind="plain small">${t('Try it')}<//>`,
+    button: html`<${ExternalLink} href=${url} kind="plain small">${t('Try it')}<//>`,
   };
 }
 

@@ -96,33 +96,6 @@ const PASSKEYS = {
 };
 
 /** @type {Section} */
-const ADDRESSES = {
-  title: t('Addresses of your application'),
-  keywords: { allowedOrigins: 'CORS', redirectUrls: 'callback' },
-  description: t('OpenID Connect clients have their own addresses under Applications.'),
-  fields: [
-    {
-      name: 'settings.redirectUrls',
-      label: t('Redirect URLs'),
-      type: 'lines',
-      hint: t('Logins may return to these addresses. One per line.'),
-    },
-    {
-      name: 'settings.allowedOrigins',
-      label: t('Allowed origins'),
-      type: 'lines',
-      hint: t('Pages at these origins may call the API. One per line.'),
-    },
-    {
-      name: 'settings.applicationUrl',
-      label: t('Application URL'),
-      type: 'url',
-      hint: t('The account pages lead back to it.'),
-    },
-  ],
-};
-
-/** @type {Section} */
 const TOKENS = {
   title: t('Tokens and sessions'),
   keywords: { accessTtl: 'JWT', signingAlgorithm: 'JWT' },
@@ -185,7 +158,6 @@ const TABS = [
     sections: [REGISTRATION, USERNAMES, DOMAINS, TERMS, SMS, SELF_SERVICE],
   },
   { name: 'security', label: t('MFA and protection'), sections: [MFA, DEVICES, LOCKOUT, BOTS, IMPERSONATION] },
-  { name: 'addresses', label: t('Addresses'), sections: [ADDRESSES] },
   { name: 'tokens', label: t('Tokens'), sections: [TOKENS, ACCESS_KEYS], Rest: ClaimsAndKey },
 ].map(({ Rest, ...tab }) => ({
   ...tab,

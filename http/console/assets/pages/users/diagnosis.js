@@ -1,7 +1,9 @@
 /** The answer to "why can this person not sign in?". The server finds the blockers; the console adds their remedies. */
 
-import { actionButton, Notice, time } from '../../components/index.js';
-import { fill, html, link, t } from '../../lib/index.js';
+import { useState } from 'preact/hooks';
+
+import { actionButton, Card, Notice, Pending, time } from '../../components/index.js';
+import { fill, html, link, request, t, useQuery } from '../../lib/index.js';
 import { methodName } from '../audit/events.js';
 import { approveUser } from './list.js';
 
@@ -51,7 +53,51 @@ export function diagnosis(blockers, { user, organizations, codesLockedUntil, las
     });
   return html`
     <div class="ways">
-      ${findings.length > 0 ? findings : html`<${Notice} tone="good">${t('Nothing keeps this user from signing in.')}<//>`}
+      ${findings}
+      ${user.status === 'active' && html`<${Refusals} user=${user} canSignIn=${findings.length === 0} actions=${actions} />`}
       ${failure && html`<${Notice} tone="neutral">${failure}<//>`}
     </div>`;
+}
+
+/**
+ * The applications that would refuse a user, each with its reasons.
+ * @param {{ user: Api.ManagedUser, canSignIn: boolean, actions: import('./user.js').UserActions }} props
+ */
+function Refusals({ user: { id: userId, email }, canSignIn, actions }) {
+  const [checksAll, setChecksAll] = useState(false);
+  const query = useQuery(request('GET /users/{userId}/applications', { path: { userId }, query: { limit: 100 } }), {
+    allOf: checksAll ? 'applications' : undefined,
+  });
+  if (!query.data) return html`<${Pending} query=${query} />`;
+  const { applications, hasMore } = query.data;
+  const refusing = applications.filter(({ blockers }) => blockers.length > 0);
+  if (refusing.length === 0 && !hasMore)
+    return canSignIn && html`<${Notice} tone="good">${t('Nothing keeps this user from signing in.')}<//>`;
+
+  /** @type {(id: string, code: string | undefined) => Markup} */
+  function remedy(id, code) {
+    if (code === 'email_not_verified' && email) return actionButton(actions.sendMail, 'plain small');
+    const tab = code === 'access_denied' || code === 'mfa_required' ? 'access' : 'settings';
+    return html`<a class="button plain small" href=${link(`applications/${id}/${tab}`)}>${t('View rule')}</a>`;
+  }
+  const checkAll = html`<button class="plain small" onClick=${() => setChecksAll(true)}>${t('Check all')}</button>`;
+  return html`
+    <${Card}
+      title=${t('Applications that would refuse this user')}
+      description=${hasMore && t('Only the first {count} applications were checked.', { count: applications.length })}
+      actions=${hasMore && checkAll}
+    >
+      <ul class="list refusals" tabindex=${refusing.length > 3 ? 0 : null}>
+        ${refusing.map(
+          ({ id, name, blockers }) => html`
+            <li key=${id}>
+              <div class="grow">
+                <a class="name" href=${link(`applications/${id}`)}>${name}</a>
+                ${blockers.map(({ code, message }) => html`<p class="hint">${message} · <code>${code}</code></p>`)}
+              </div>
+              ${remedy(id, blockers[0]?.code)}
+            </li>`,
+        )}
+      </ul>
+    <//>`;
 }

@@ -1,7 +1,30 @@
 /** The action that starts a session as a user. */
 
 import { CopyField } from '../../components/index.js';
-import { action, html, t } from '../../lib/index.js';
+import { action, html, request, t, useQuery } from '../../lib/index.js';
+import { callbackOf } from '../applications/connect.js';
+
+/**
+ * Returns the places at which an impersonation can begin.
+ * @param {Tenant['settings']} settings
+ * @returns {Choice[]}
+ */
+function useTargets({ redirectUrls }) {
+  const clients = useQuery(request('GET /clients', { query: { limit: 100 } }), { allOf: 'clients' }).data?.clients;
+  const applications = (clients ?? [])
+    .filter(({ sdk, enabled }) => sdk && enabled)
+    .map(({ name, sdk, access }) => ({
+      value: String(callbackOf({ sdk })),
+      label: access.impersonation ? name : t('{name} (not allowed)', { name }),
+      isDisabled: !access.impersonation,
+    }));
+  const others = redirectUrls.filter((url) => !applications.some(({ value }) => value === url));
+  return [
+    { value: '', label: t('Account page') },
+    ...applications,
+    ...others.map((url) => ({ value: url, label: url })),
+  ];
+}
 
 /**
  * @param {Tenant} tenant
@@ -24,10 +47,8 @@ export function impersonate({ settings }, { id: userId }) {
         name: 'redirectUrl',
         label: t('Continue at'),
         type: 'select',
-        choices: [
-          { value: '', label: t('Account page') },
-          ...settings.redirectUrls.map((url) => ({ value: url, label: url })),
-        ],
+        useChoices: () => useTargets(settings),
+        hint: t('An application must allow impersonation under “Access”.'),
       },
     ],
     body: ({ reason, ttl, redirectUrl }) => ({ reason, ttl, redirectUrl: redirectUrl || undefined }),

@@ -1,5 +1,7 @@
 /** One user, and the actions on the account. The top of the page answers "why can this person not sign in?". */
 
+import { useEffect, useRef, useState } from 'preact/hooks';
+
 import {
   actionButton,
   actionCard,
@@ -63,7 +65,6 @@ export function User(props) {
 function Overview({ id, tenant }) {
   const query = useQuery(request('GET /users/{userId}/overview', { path: { userId: id } }));
   const check = useQuery(request('GET /users/{userId}/login-check', { path: { userId: id } }));
-  const events = useQuery(request('POST /audit/events', { body: { userId: id, limit: 8 } }));
   const parent = { href: link('users'), label: t('Users') };
   if (!query.data) return html`<${Page} title=${t('User')} parent=${parent}><${Pending} query=${query} /><//>`;
 
@@ -76,7 +77,6 @@ function Overview({ id, tenant }) {
   const lead = html`<div class="actions">${name !== loginName(user) && loginName(user)}${userStatus(user)}</div>`;
   const endSessions = sessions.length > 0 && actionButton(actions.endSessions, 'plain small');
   const hasLink = !user.ldapConnectionId || (Boolean(user.email) && !user.emailVerified);
-  const allEvents = html`<a class="button plain small" href=${link('audit', { user: id })}>${t('View all')}</a>`;
   return html`
     <${Page} title=${name} lead=${lead} picture=${picture} parent=${parent} actions=${hasLink && actionButton(user.email ? actions.sendMail : actions.createPasswordLink)}>
       <${Pending} query=${query} />
@@ -110,10 +110,32 @@ function Overview({ id, tenant }) {
           empty: { icon: 'building', text: t('The user belongs to no organization.') },
         })}
       <//>
-      <${Card} title=${t('Latest events')} actions=${allEvents}>${eventTable(events, { cursor: false })}<//>
+      <${LatestEvents} userId=${id} />
       ${user.status === 'active' && actionCard(t('Impersonation'), [impersonate(tenant, user)])}
       ${actionCard(t('Danger zone'), [user.status !== 'suspended' && actions.suspend, actions.reset, actions.remove])}
     <//>`;
+}
+
+/**
+ * Loads the events once they are near the window. The top of the page needs the requests that a page may begin with.
+ * @param {{ userId: string }} props
+ */
+function LatestEvents({ userId }) {
+  const element = useRef(/** @type {HTMLElement | null} */ (null));
+  const [isNear, setNear] = useState(false);
+  useEffect(() => {
+    const observer = new IntersectionObserver((entries) => entries.some((one) => one.isIntersecting) && setNear(true), {
+      rootMargin: '300px',
+    });
+    if (element.current) observer.observe(element.current);
+    return () => observer.disconnect();
+  }, []);
+  const events = useQuery(isNear ? request('POST /audit/events', { body: { userId, limit: 8 } }) : undefined);
+  const all = html`<a class="button plain small" href=${link('audit', { user: userId })}>${t('View all')}</a>`;
+  return html`
+    <div ref=${element}>
+      <${Card} title=${t('Latest events')} actions=${all}>${isNear && eventTable(events, { cursor: false })}<//>
+    </div>`;
 }
 
 /** @param {string} id */
