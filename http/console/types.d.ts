@@ -5,6 +5,7 @@ import type { ComponentChildren } from 'preact';
 import type * as sdk from '../../sdk/typescript/src/api.js';
 import type { ApiError } from './assets/lib/api.js';
 import type { ICONS } from './assets/components/icon.js';
+import type { LOGOS } from './assets/components/logos.js';
 
 export * from '../../sdk/typescript/src/generated/types.gen.js';
 export as namespace Api;
@@ -18,7 +19,7 @@ type Paths<T> = T extends readonly unknown[]
 
 declare global {
   type Markup = ComponentChildren;
-  type IconName = keyof typeof ICONS;
+  type IconName = keyof typeof ICONS | keyof typeof LOGOS;
   type Tone = 'good' | 'warn' | 'bad' | 'neutral';
   type AdminRole = 'operator' | 'admin' | 'support' | 'viewer';
 
@@ -28,8 +29,8 @@ declare global {
   type Tenant = Output<'GET /tenant'>;
   type Administrator = Output<'GET /admin/me'>;
 
-  /** Parameters of an operation. `organization` is the header `X-Organization-ID`. */
-  type Input<O extends Operation> = sdk.Input<O> & { organization?: string };
+  /** Parameters of an operation. `organization` is the header `X-Organization-ID`, and `etag` is `If-Match`. */
+  type Input<O extends Operation> = sdk.Input<O> & { organization?: string; etag?: string };
 
   /** A request that is ready to be sent, or to be shown as a `curl` command. */
   interface ApiRequest<Result = unknown> {
@@ -60,6 +61,8 @@ declare global {
 
   interface Column<Row> {
     label: string;
+    /** Replaces the label above the column. */
+    heading?: Markup;
     cell: (row: Row) => Markup;
     /** The column has buttons, and no visible heading. */
     isActions?: boolean;
@@ -72,6 +75,10 @@ declare global {
     /** A tag below a checkbox's label. */
     mark?: Markup;
     icon?: IconName;
+    /** A `select` shows the choice, but does not offer it. */
+    isDisabled?: boolean;
+    /** Heading of the choice in a filter. */
+    group?: string;
   }
 
   /** Values of a form, nested by the names of its fields. */
@@ -83,13 +90,19 @@ declare global {
     /** A key of `FIELD_TYPES`. The default is `text`. */
     type?: keyof typeof import('./assets/lib/values.js').FIELD_TYPES;
     hint?: Markup;
+    /** Content above the field. */
+    before?: (values: Values) => Markup;
     placeholder?: string;
     /** Regular expression that the whole input must match. */
     pattern?: string;
     /** Text behind a number. */
     unit?: string;
     choices?: Choice[];
-    /** A list of ids has at most one. */
+    /** Loads the `choices` once the field is shown. It is a hook. */
+    useChoices?: () => Choice[];
+    /** Label of a key in a `mapping`. */
+    keyLabel?: string;
+    /** The value is one id, not a list of them. */
     isSingle?: boolean;
     isRequired?: boolean;
     /** The field takes half of the form's width. */
@@ -109,7 +122,10 @@ declare global {
     /** Parameters of the path that the form asks for. */
     pathOf?: (values: Values) => sdk.Input<O>['path'];
     query?: sdk.Input<O>['query'];
+    /** Parameters of the query that the form asks for. */
+    queryOf?: (values: Values) => sdk.Input<O>['query'];
     organization?: string;
+    etag?: string;
     /** Lowest role that may perform the action. */
     role: AdminRole;
     /** Text of the button that opens the form, and of the one that submits it. */
@@ -124,6 +140,8 @@ declare global {
     isImmediate?: boolean;
     /** Text that the administrator must type first. */
     confirmation?: string;
+    /** Returns a question that the administrator must accept before these values are sent. */
+    question?: (values: Values) => string | undefined;
     /** Reason for which the action is disabled. */
     obstacle?: string;
     /** The action only disables or revokes, so it also works on a resource that a configuration file manages. */
@@ -136,8 +154,8 @@ declare global {
     /** Values of an existing resource. The form then submits only the changed ones. */
     current?: Values;
     body?: (values: Values) => BodyOf<O>;
-    /** A second request. Its response becomes the result. */
-    followUp?: (values: Values) => ApiRequest;
+    /** Replaces the single request, for an action that needs several. "Copy as curl" shows only `operation`. */
+    run?: (values: Values, idempotencyKey: string) => Promise<unknown>;
     /** The action that the dialog offers instead after a rejection, such as a forced one. */
     alternative?: (error: ApiError) => Action | undefined;
     /** Groups of actions. The dialog first offers them, and then shows the form of the chosen one. */

@@ -54,8 +54,20 @@ fn every_page_performs_its_actions() {
 
 #[test]
 #[ignore = "needs Chromium and Node.js"]
+fn each_writable_field_has_a_form_or_a_reason() {
+    pass("fields.test.mjs");
+}
+
+#[test]
+#[ignore = "needs Chromium and Node.js"]
 fn an_administrator_sets_the_policy_by_clicking() {
     pass("policy.test.mjs");
+}
+
+#[test]
+#[ignore = "needs Chromium and Node.js"]
+fn an_application_is_connected_restricted_and_impersonated_by_clicking() {
+    pass("applications.test.mjs");
 }
 
 #[test]

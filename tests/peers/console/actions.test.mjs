@@ -1,19 +1,20 @@
 /** The actions of each page, against a node. */
 
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import test, { after, afterEach } from 'node:test';
 
 import { launch, Visitor } from './browser.mjs';
-import { createBackup, IDP_METADATA, seed } from './seed.mjs';
-import { Node, PASSWORD, serve } from './server.mjs';
+import { IDP_METADATA, seed } from './seed.mjs';
+import { Node, PASSWORD, PROGRAM, serve } from './server.mjs';
 
 const node = await Node.start();
 const browser = await launch();
 after(() => browser.close());
 const visitor = await Visitor.signIn(browser, node);
 const { page, dialog } = visitor;
-const { tenant, user, organization, connection, client, webhook } = await seed(node, 'acme');
+const { tenant, user, organization, connection, client, shop, webhook } = await seed(node, 'acme');
 const { api } = tenant;
 /** A user whom no test deletes. */
 const OWNER = 'noah@globex.example';
@@ -52,8 +53,8 @@ async function save(title, values) {
   await card.locator('form[aria-busy=false] button.plain[aria-disabled=true]').waitFor();
 }
 
-async function download(label) {
-  const [file] = await Promise.all([page.waitForEvent('download'), act(label)]);
+async function download(label, scope) {
+  const [file] = await Promise.all([page.waitForEvent('download'), act(label, {}, scope)]);
   return readFileSync(await file.path());
 }
 
@@ -92,6 +93,10 @@ test('user', async () => {
   await visitor.see('The lock ends');
   await visitor.see('Last failed login');
   await act('Unlock');
+  assert.equal(await page.locator('.blocker').count(), 0);
+  await visitor.card('Applications that would refuse this user').getByText('mfa_required').waitFor();
+  await api(`PATCH /clients/${shop.id}`, { access: { mfa: 'optional' } });
+  await visitor.reload();
   await visitor.see('Nothing keeps this user from signing in.');
   await save('Profile', { 'Last name': 'Murray' });
   await save('Metadata', { 'User metadata': '{"plan": "pro"}' });
@@ -113,6 +118,33 @@ test('user', async () => {
   await page.keyboard.press('Escape');
   await act('Delete user', { 'to confirm': 'Grace Murray' });
   assert.equal((await api(`GET /users?email=${user.email}`)).totalCount, 0);
+});
+
+test('sort users, and act on a selection', async () => {
+  const team = await node.createTenant('team', 'Team');
+  const users = [];
+  for (const name of ['ann', 'bob', 'cy']) users.push(await team.api('POST /users', { email: `${name}@example.com` }));
+  const group = await team.api('POST /groups', { name: 'Pilots' });
+  const statuses = async () => (await team.api('GET /users?order=oldest')).users.map(({ status }) => status);
+  await visitor.open(`${team.id}/users`);
+  await page.locator('tbody tr').first().getByText('cy@example.com').waitFor();
+  await page.getByLabel('Order').selectOption('Oldest first');
+  await page.locator('tbody tr').first().getByText('ann@example.com').waitFor();
+
+  await visitor.fill(page, { 'Select ann@': true, 'Select cy@': true });
+  await visitor.check('selection');
+  await act('Suspend');
+  assert.deepEqual(await statuses(), ['suspended', 'active', 'suspended']);
+  await visitor.fill(page, { 'Select all': true });
+  await act('Reactivate');
+  await visitor.see('Done for 2 users.');
+  await act('Add to group', { Pilots: true });
+  assert.equal((await team.api(`GET /groups/${group.id}`)).memberCount, 3);
+
+  await team.api(`DELETE /users/${users[0].id}`);
+  assert.match(await act('Delete', { 'to confirm': '3 users' }), /were not changed.*ann@example.com/s);
+  assert.match(visitor.errors.shift(), /status of 404/);
+  assert.deepEqual(await statuses(), []);
 });
 
 test('SAML connection', async () => {
@@ -162,12 +194,41 @@ test('OIDC connection', async () => {
   await act('Delete', {}, row);
 });
 
+test('a connection gives roles to the groups of a directory', async () => {
+  const path = `organizations/${organization.id}`;
+  await open(`${path}/directory`);
+  await visitor.card('Groups').getByText('sales-7', { exact: true }).waitFor();
+  await open(`${path}/single-sign-on`);
+  await visitor.button('Roles', visitor.row('OIDC')).click();
+  for (const _ of [1, 2, 3]) await visitor.button('Add rule').click();
+  await visitor.fill(dialog, {
+    'Add new members': false,
+    'Default role': { option: 'Billing' },
+    'Group at the provider 1': 'Sales',
+    'Role by group 1': { option: 'Viewer' },
+    'Group at the provider 2': 'Mistake',
+    'Group at the provider 3': 'IT',
+    'Role by group 3': { option: 'Administrator' },
+  });
+  await visitor.check('roles');
+  await visitor.button('Remove Mistake').click();
+  await visitor.button('Save', dialog).click();
+  await outcome();
+  await visitor.row('OIDC').getByText('Billing').waitFor();
+  const saved = (await api(`GET /${path}/connections`)).connections.find(({ type }) => type === 'oidc');
+  assert.equal(saved.jitProvisioning, false);
+  assert.equal(JSON.stringify(saved.roleMapping), '{"Sales":"viewer","IT":"admin"}');
+  await act('Roles', { 'Default role': { option: 'Member' } }, visitor.row('OIDC'));
+});
+
 test('organization', async () => {
   const path = `organizations/${organization.id}`;
   await open(path);
   await act('Change role', { Role: { option: 'Billing' } }, visitor.row('Amara'));
   await visitor.row('Amara').getByText('Billing').waitFor();
   await act('Remove', {}, visitor.row('Amara'));
+  await act('Add member', { User: 'priya', 'priya@example.com': true });
+  await visitor.row('Priya').waitFor();
   await act('Invite member', { 'Email address': 'new@globex.example', Role: { option: 'Administrator' } });
   await open(`${path}/invitations`);
   await act('Resend', {}, visitor.row('new@globex.example'));
@@ -196,9 +257,14 @@ test('organization', async () => {
   await open(`${path}/settings`);
   await save('Rules', { 'Require a second factor': true });
   assert.equal((await api(`GET /${path}`)).settings.mfaRequired, true);
+  await visitor.see('of 32 MiB');
+  await page.getByLabel('Unit').first().selectOption('GiB');
+  await save('Profile', { 'Storage quota': '1.5' });
+  assert.equal((await api(`GET /${path}`)).storageQuota, 1.5 * 1024 ** 3);
   await act('Delete organization', { 'to confirm': 'Globex' });
-  await act('Create organization', { Name: 'Hooli' });
+  await act('Create organization', { Name: 'Hooli', Owner: OWNER, [OWNER]: true });
   await page.getByRole('heading', { name: 'Hooli' }).waitFor();
+  await visitor.row(OWNER).getByText('Owner').waitFor();
 });
 
 test('access to an application', async () => {
@@ -246,9 +312,10 @@ test('application', async () => {
     assert.equal(/jcs_/.test(await act(preset, { Name: 'New', ...addresses })), hasSecret);
     await page.locator('.heading', { hasText: preset }).waitFor();
   }
-  await open('applications');
-  await act('Remove', {}, visitor.row('app.acme.example'));
+  await open('applications?view=settings');
+  await save('URLs without an application', { 'Allowed origins': '' });
   assert.deepEqual((await api('GET /tenant')).settings.allowedOrigins, []);
+  await open('applications');
   await visitor.button('Connect application').click();
   assert.match(await act('Grafana', { 'Application URL': 'https://acme.example/grafana/' }), /client_secret = jcs_/);
   const [grafana] = (await api('GET /clients?search=grafana')).clients;
@@ -263,20 +330,47 @@ test('application', async () => {
   await act('Delete', {}, visitor.row('files:write'));
 });
 
+test('application with an SDK', async () => {
+  await open('applications');
+  await visitor.row('https://shop.acme.example/auth/callback').getByRole('link').click();
+  await page.getByLabel('Framework').selectOption('Django');
+  await visitor.see('janua.django');
+  assert.match(await act('Rotate secret key'), /jsk_/);
+  await open(`applications/${shop.id}/claims`);
+  await act('Add claim', { Name: 'plan', 'CEL expression': "'pro'" });
+  await open(`applications/${shop.id}/settings`);
+  await save('General', { Name: 'Store', 'Require a verified email address': true });
+  await save('Callback URL', { 'Callback path': '/login/done' });
+  const { name, sdk, claims } = await api(`GET /clients/${shop.id}`);
+  assert.deepEqual([name, sdk, claims[0].name], ['Store', { ...shop.sdk, callbackPath: '/login/done' }, 'plan']);
+  await act('Delete application', { 'to confirm': 'Store' });
+});
+
 test('sign-in and branding', async () => {
   await open('sign-in/providers');
   await act('Enable', { 'Client ID': 'id', 'Client secret': 'secret-of-the-test' }, visitor.row('Google'));
   await visitor.row('Google').getByText('Enabled').waitFor();
   await act('Remove', {}, visitor.row('Google'));
-  await act('Add provider', {
+  await visitor.button('Add provider').click();
+  await act('OpenID Connect', {
     Name: 'okta',
     Issuer: 'https://okta.example',
     'Client ID': 'id',
     'Client secret': 'secret',
   });
   await visitor.see('/auth/oauth/okta/callback');
-  await act('Add provider', { Provider: { option: 'X' }, 'Client ID': 'id', 'Client secret': 'secret' });
-  await visitor.see('/auth/oauth/x/callback');
+  await act('Edit', { 'Trust email addresses': true, 'Further audiences': 'portal' }, visitor.row('okta'));
+  const { trustEmail, requireNonce, trustedAudiences } = (await api('GET /tenant')).settings.oauth.okta;
+  assert.deepEqual([trustEmail, requireNonce, trustedAudiences], [true, true, ['portal']]);
+  await visitor.button('Add provider').click();
+  await visitor.button('X').click();
+  const callback = await dialog.locator('.copy code').innerText();
+  await visitor.button('Cancel').click();
+  await act('X', { 'Client ID': 'id', 'Client secret': 'secret' });
+  assert.equal((await api('GET /tenant')).providers.find(({ id }) => id === 'x').callbackUrl, callback);
+  await open('sign-in/registration');
+  await save('Text messages', { 'SMS webhook': 'https://acme.example/sms', 'Signing secret': 'secret-of-the-test' });
+  assert.equal((await api('GET /tenant')).settings.sms.webhookUrl, 'https://acme.example/sms');
   await open('sign-in/tokens');
   assert.match(await act('Rotate signing key'), /ID of the new key/);
 
@@ -303,6 +397,7 @@ test('hook', async () => {
 test('API key and webhook', async () => {
   await open('api-keys');
   await visitor.button('Create API key').click();
+  await dialog.getByText('members:read').waitFor();
   const marked = await dialog.locator('.choices label:has(.tag) .hint').allInnerTexts();
   await page.keyboard.press('Escape');
   await api('POST /api-keys', { name: 'Backend', type: 'secret', scopes: ['users:write'] });
@@ -316,6 +411,9 @@ test('API key and webhook', async () => {
   assert.doesNotMatch(await visitor.row('Reports').innerText(), /Privileged/);
   await act('Edit', { 'Rate limit': '600', Period: { option: 'per minute' } }, visitor.row('Reports'));
   assert.equal((await api('GET /api-keys')).apiKeys.find(({ name }) => name === 'Reports').rateLimit, '600/min');
+  await act('Edit', { 'groups:read': true }, visitor.row('Reports'));
+  const { scopes, rateLimit } = (await api('GET /api-keys')).apiKeys.find(({ name }) => name === 'Reports');
+  assert.deepEqual([scopes.sort(), rateLimit], [['groups:read', 'tenant:read'], '600/min']);
   assert.match(await act('Rotate', {}, visitor.row('Reports')), /jsk_/);
   await act('Revoke', {}, visitor.row('Reports'));
   assert.equal((await tenant.send('GET /tenant', undefined, { 'X-API-Key': key })).status, 401);
@@ -347,6 +445,8 @@ test('audit log and administrators', async () => {
   await visitor.button('Verify chain').click();
   assert.match(await outcome(), /The chain is intact/);
   assert.match(String(await download('Export')), /"hashChain"/);
+  await act('Retention', { 'Keep events for': '365' });
+  await visitor.see('Events are kept for 365 days.');
 
   await open('administrators');
   assert.match(
@@ -360,7 +460,39 @@ test('audit log and administrators', async () => {
   assert.equal((await node.api('GET /admin/administrators')).totalCount, 1);
 });
 
-test('tenants, cluster, backup and mail', async () => {
+test('the export of users has all its pages, and their credentials', async () => {
+  const large = await node.createTenant('large', 'Large');
+  const lines = Array.from({ length: 1000 }, (_, index) => JSON.stringify({ email: `user-${index}@example.com` }));
+  await large.api('POST /users/import', lines.join('\n'));
+  await large.api('POST /users', { email: 'last@example.com', password: PASSWORD });
+  assert.ok((await node.api(`POST /admin/tenants/${large.id}/users/export`, {})).nextCursor);
+  await open('tenants');
+  const file = String(await download('Export users', visitor.row('Large')));
+  const users = file.trimEnd().split('\n').map((line) => JSON.parse(line));
+  assert.equal(new Set(users.map(({ email }) => email)).size, 1001);
+  assert.match(users.find(({ email }) => email === 'last@example.com').passwordHash, /^\$argon2/);
+});
+
+test('the first backup creates the recovery key that decrypts it', async () => {
+  await open('backups');
+  await visitor.button('Create first backup').click();
+  const key = await dialog.locator('.copy code').innerText();
+  await visitor.button('Download backup', dialog).click();
+  await dialog.locator('input:invalid:focus').waitFor();
+  assert.equal((await node.api('GET /admin/backup/recovery-key')).fingerprint, null);
+  await visitor.check('recovery key');
+
+  await visitor.fill(dialog, { 'I have stored the key': true });
+  visitor.requests = [];
+  const [file] = await Promise.all([page.waitForEvent('download'), visitor.button('Download backup', dialog).click()]);
+  assert.ok(visitor.requests.every((request) => !request.postData()?.includes(key.replace('jrk_', ''))));
+  const options = { cwd: node.directory, env: { JANUA_RECOVERY_KEY: key }, stdio: 'pipe' };
+  execFileSync(PROGRAM, ['restore', '--check', await file.path()], options);
+  await outcome();
+  assert.ok((await download('Download backup')).length > 1000);
+});
+
+test('tenants, cluster and mail', async () => {
   await open('tenants');
   assert.match(await act('Create tenant', { Name: 'Staging', Slug: 'staging' }), /jsk_/);
   await page.getByRole('button', { name: /Tenant: Staging/ }).waitFor();
@@ -386,10 +518,7 @@ test('tenants, cluster, backup and mail', async () => {
   await visitor.see(`cluster.join=${node.settings['cluster.listen']}`);
   await page.keyboard.press('Escape');
 
-  await createBackup(node);
-  await open('backups');
-  assert.ok((await download('Download backup')).length > 1000);
-  await open('mail');
+  await open('email/outbox');
   await visitor.button('Details').click();
   await page.frameLocator('iframe').getByRole('link').first().waitFor();
   assert.match(await act('Send test email'), /not delivered/);

@@ -50,7 +50,7 @@ test('a newcomer reaches a working login in at most 12 forms or clicks', async (
   await user.getByText('Signed in as ada@example.com').waitFor();
 
   // The same user signs in to an application with OpenID Connect.
-  await click(page.getByRole('link', { name: 'Applications', exact: true }));
+  await click(page.getByRole('link', { name: 'Applications', exact: true }).first());
   await visitor.see(application);
   await click(visitor.button('Connect application'));
   await click(visitor.button('Web application'));
@@ -63,7 +63,7 @@ test('a newcomer reaches a working login in at most 12 forms or clicks', async (
   await page.getByRole('heading', { name: 'Wiki' }).waitFor();
 
   // The application asks for a verified address, and the outbox stands in for the user's mailbox.
-  await click(page.getByRole('link', { name: 'Mail', exact: true }));
+  await click(page.getByRole('link', { name: 'Email', exact: true }));
   const verification = await page
     .getByRole('row', { name: /ada@example.com/ })
     .getByRole('link')

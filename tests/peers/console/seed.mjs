@@ -55,6 +55,11 @@ export async function seed(node, slug, mark = (text) => text) {
     redirectUris: ['https://wiki.acme.example/callback'],
   });
   await api('POST /clients', { name: mark('Nightly export'), grantTypes: ['client_credentials'] });
+  const shop = await api('POST /clients', {
+    name: mark('Shop'),
+    sdk: { origin: 'https://shop.acme.example' },
+    access: { mfa: 'required' },
+  });
 
   const users = await seedUsers(tenant, mark);
   const group = await seedGroup(tenant, users, mark);
@@ -70,7 +75,7 @@ export async function seed(node, slug, mark = (text) => text) {
   );
   const [event] = (await api('POST /audit/events', {})).events;
   const mail = await until('a mail', async () => (await node.api('GET /admin/outbox')).mails[0]);
-  return { tenant, user, group, organization, connection, client, webhook, delivery, event, mail };
+  return { tenant, user, group, organization, connection, client, shop, webhook, delivery, event, mail };
 }
 
 async function seedUsers({ api, send }, mark) {
@@ -124,6 +129,8 @@ async function seedOrganization({ api }, users, mark) {
   await api(`POST ${path}/domains`, { domain: 'eu.globex.example' });
   await api(`POST ${path}/connections`, { type: 'oidc', enabled: false });
   await api(`POST ${path}/scim/token`, {});
+  const sales = { displayName: mark('Sales'), externalId: mark('sales-7') };
+  await api('POST /scim/v2/Groups', sales, { 'X-Organization-ID': organization.id });
   return organization;
 }
 
@@ -160,10 +167,10 @@ export const LISTS = [
   'api-keys',
   'webhooks',
 ];
-export const OPERATOR_PAGES = ['tenants', 'cluster', 'backups', 'mail', 'audit/console'];
+export const OPERATOR_PAGES = ['tenants', 'cluster', 'backups', 'email/outbox', 'audit/console'];
 
 /** Returns the addresses of the pages of a tenant, with every tab. */
-export function tenantPages({ user, group, organization, connection, client, webhook, delivery, event }) {
+export function tenantPages({ user, group, organization, connection, client, shop, webhook, delivery, event }) {
   const tabs = (page, ...names) => names.map((name) => `${page}/${name}`);
   return [
     ...LISTS.map((page) => (page === 'audit' ? `audit?row=${event.id}` : page)),
@@ -182,16 +189,18 @@ export function tenantPages({ user, group, organization, connection, client, web
       'settings',
     ),
     ...tabs(`applications/${client.id}`, 'proxy', 'credentials', 'access', 'claims', 'delegation', 'settings', 'grants'),
+    ...tabs(`applications/${shop.id}`, 'setup', 'settings'),
     ...tabs(`webhooks/${webhook.id}`, `deliveries?row=${delivery.id}`, 'settings'),
-    ...tabs('sign-in', 'methods', 'providers', 'registration', 'security', 'addresses', 'tokens'),
+    ...tabs('sign-in', 'methods', 'providers', 'registration', 'security', 'tokens'),
     ...tabs('administrators', 'team', 'account'),
     'applications?view=settings',
     'branding',
+    'configuration',
     'texts?search=sign_in_t&row=sign_in_title',
-    'delivery',
+    ...tabs('email', 'delivery', 'templates?row=verification'),
   ];
 }
 
 export function allPages(data) {
-  return [...tenantPages(data), 'hooks', ...OPERATOR_PAGES.map((page) => (page === 'mail' ? `mail?row=${data.mail.id}` : page))];
+  return [...tenantPages(data), 'hooks', ...OPERATOR_PAGES.map((page) => (page === 'email/outbox' ? `${page}?row=${data.mail.id}` : page))];
 }

@@ -8,6 +8,7 @@ import {
   capitalize,
   fill,
   findDraft,
+  formatBytes,
   formatDuration,
   html,
   isSame,
@@ -27,10 +28,11 @@ import {
   toInput,
   useStore,
 } from '../lib/index.js';
+import { Amount } from './amount.js';
 import { CopyButton } from './display.js';
-import { Duration } from './duration.js';
 import { Icon } from './icon.js';
 import { Card } from './layout.js';
+import { Mapping } from './mapping.js';
 import { showToast } from './overlays.js';
 import { Picker } from './picker.js';
 import { Failure } from './states.js';
@@ -59,6 +61,8 @@ function useForm(action, onDone, onFailure) {
 
   async function submit() {
     if (form.error) return setError(form.error);
+    const question = action.question?.(form.values);
+    if (question && !confirm(question)) return;
     // Invariant: a retry of the same input sends the same key, so the action takes effect once.
     const input = JSON.stringify(form.submitted);
     if (attempt.current?.input !== input) attempt.current = { key: newIdempotencyKey(), input };
@@ -134,21 +138,25 @@ export function Form({ action, onDone, onFailure, onCancel, onChange, children }
 
   const details = error?.details.map((one) => ({ ...one, field: one.field?.replace(action.item ?? '', '') })) ?? [];
   const unplaced = details.filter((detail) => !shown.some(({ field }) => isAbout(detail, field)));
-  const fields = shown.map(({ field, input, original }) => {
+  const fields = shown.flatMap(({ field, input, original }) => {
     const fault = details.find((detail) => isAbout(detail, field))?.message;
     const onInput = (/** @type {unknown} */ input) => edit(field.name, input);
-    return html`<${FormField} key=${field.name} field=${field} input=${input} fault=${fault} original=${original} onInput=${onInput} />`;
+    const control = html`<${FormField} key=${field.name} field=${field} input=${input} fault=${fault} original=${original} onInput=${onInput} />`;
+    return field.before
+      ? [html`<div key="before ${field.name}" class="field">${field.before(values)}</div>`, control]
+      : control;
   });
-  const requests = [requestOf(action, submitted), action.followUp?.(submitted) ?? []].flat();
   const kind = action.isDestructive ? 'danger' : isUnchanged ? 'plain' : '';
+  const isEdited = shown.some(({ input, original }) => !isSame(input, original));
+  const question = isEdited ? t('Discard your unsaved changes?') : null;
   return html`
-    <form ref=${element} onSubmit=${onSubmit} aria-busy=${isBusy}>
+    <form ref=${element} onSubmit=${onSubmit} aria-busy=${isBusy} data-question=${question}>
       ${children}
       ${fields.length > 0 && html`<fieldset class="fields" disabled=${Boolean(obstacle)}>${fields}</fieldset>`}
       ${action.confirmation && html`<${Confirmation} name=${action.confirmation} typed=${typed} onInput=${setTyped} />`}
       ${error && html`<${Failure} error=${error} details=${unplaced} onRetry=${onSubmit} />`}
       <footer>
-        <${CopyButton} text=${requests.map(toCurl).join('\n')} label=${t('Copy as curl')} icon="terminal" hasText />
+        <${CopyButton} text=${toCurl(requestOf(action, submitted))} label=${t('Copy as curl')} icon="terminal" hasText />
         <span class="grow hint">${obstacle}</span>
         ${onCancel && html`<button type="button" class="plain cancel" onClick=${onCancel}>${t('Cancel')}</button>`}
         <button class="${kind} ${isBusy ? 'busy' : ''}" aria-disabled=${isBlocked}>${action.submitLabel ?? action.label}</button>
@@ -178,9 +186,14 @@ export function FormCard(props) {
  * @typedef {{ currentTarget: HTMLInputElement }} FieldEvent
  */
 
-/** @param {FieldProps} props */
-function FormField(props) {
-  const { field, fault } = props;
+/** @type {Record<string, (props: FieldProps) => Markup>} The types of fields that have several controls. */
+const FIELDSETS = { radios: Radios, checks: Checks, mapping: Mapping };
+
+/** @param {FieldProps} given */
+function FormField(given) {
+  const field = { choices: given.field.useChoices?.(), ...given.field };
+  const props = { ...given, field };
+  const { fault } = props;
   const id = useId();
   const reason = settingObstacle(field.name);
   // Rotating a secret and disabling a feature always work.
@@ -216,11 +229,12 @@ function FormField(props) {
         <div><label for=${id}>${field.label}</label>${notes}</div>
       <//>`;
   }
-  if (field.type === 'radios' || field.type === 'checks') {
+  const Controls = FIELDSETS[field.type ?? 'text'];
+  if (Controls) {
     return html`
       <fieldset class=${kind} ...${lock} aria-describedby="${id}-notes">
         <legend>${field.label}</legend>
-        <${field.type === 'radios' ? Radios : Checks} ...${props} />${notes}
+        <${Controls} ...${props} />${notes}
       </fieldset>`;
   }
   return html`
@@ -246,7 +260,7 @@ function Control({
   switch (type) {
     case 'select':
       return html`
-        <select ...${shared}>${choices.map(({ value, label }) => html`<option value=${value}>${label}</option>`)}</select>`;
+        <select ...${shared}>${choices.map(({ value, label, isDisabled }) => html`<option value=${value} disabled=${isDisabled}>${label}</option>`)}</select>`;
     case 'textarea':
     case 'lines':
     case 'json': {
@@ -254,7 +268,8 @@ function Control({
       return html`<textarea ...${typed} class=${type === 'textarea' ? '' : 'mono'} rows=${rows} />`;
     }
     case 'seconds':
-      return html`<${Duration} input=${input} onInput=${onInput} attributes=${typed} />`;
+    case 'bytes':
+      return html`<${Amount} type=${type} input=${input} onInput=${onInput} attributes=${typed} />`;
     case 'groups':
     case 'users':
     case 'organizations':
@@ -286,13 +301,13 @@ function Radios({ field, input, onInput }) {
  * Choices as cards with their explanations.
  * @type {(field: Field, type: string, selected: string[], onPick: (value: string) => void) => Markup}
  */
-function options({ name, choices }, type, selected, onPick) {
+function options({ name, choices, isRequired }, type, selected, onPick) {
   return html`
     <div class="options">
       ${choices?.map(
         ({ value, label, hint, icon }) => html`
           <label class="check option">
-            <input type=${type} name=${name} checked=${selected.includes(value)} onChange=${() => onPick(value)} />
+            <input type=${type} name=${name} required=${isRequired && type === 'radio'} checked=${selected.includes(value)} onChange=${() => onPick(value)} />
             <span class="grow"><span class="name">${label}</span><span class="hint">${hint}</span></span>
             ${icon && html`<${Icon} name=${icon} />`}
           </label>`,
@@ -348,6 +363,7 @@ function Source({ field, input, onInput }) {
 function describe({ type, choices }, input) {
   if (type === 'checkbox') return input ? t('on') : t('off');
   if (type === 'seconds') return formatDuration(Number(input));
+  if (type === 'bytes') return formatBytes(Number(input));
   if (type === 'checks' || type === 'groups') {
     const chosen = choices?.filter(({ value }) => input.includes(value)) ?? [];
     return chosen.map(({ label }) => label).join(', ') || t('none');

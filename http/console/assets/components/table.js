@@ -62,7 +62,8 @@ export function table({ query, rows, columns, empty, filters = [], details, curs
  */
 export function plainTable(rows, columns, details) {
   const headings = columns.map(
-    ({ label, isActions }) => html`<th scope="col"><span class=${isActions ? 'unseen' : ''}>${label}</span></th>`,
+    ({ label, heading, isActions }) =>
+      html`<th scope="col">${heading ?? html`<span class=${isActions ? 'unseen' : ''}>${label}</span>`}</th>`,
   );
   const body = rows.map((row) => {
     const id = details?.id(row);
@@ -93,7 +94,7 @@ export function plainTable(rows, columns, details) {
  * @param {{ target: Element, currentTarget: Element }} event
  */
 function followRow({ target, currentTarget }) {
-  if (target.closest('a, button, td [tabindex]') || !getSelection()?.isCollapsed) return;
+  if (target.closest('a, button, input, td [tabindex]') || !getSelection()?.isCollapsed) return;
   const control = currentTarget.querySelector('.expander button') ?? currentTarget.querySelector('.person a');
   if (control instanceof HTMLElement) control.click();
 }
@@ -198,9 +199,15 @@ export function SearchFilter({ label }) {
 export function SelectFilter({ name, label, choices }) {
   const value = useStore(route).params[name] ?? '';
   const select = (/** @type {InputEvent} */ event) => setFilters({ [name]: event.currentTarget.value });
+  /** @param {string | undefined} group */
+  const options = (group) =>
+    choices
+      .filter((choice) => choice.group === group)
+      .map(({ value, label }) => html`<option value=${value}>${label}</option>`);
+  const groups = [...new Set(choices.map(({ group }) => group))];
   return html`
     <select aria-label=${label} value=${value} onChange=${select}>
-      ${choices.map(({ value, label }) => html`<option value=${value}>${label}</option>`)}
+      ${groups.map((group) => (group ? html`<optgroup label=${group}>${options(group)}</optgroup>` : options(group)))}
     </select>`;
 }
 

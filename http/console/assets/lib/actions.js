@@ -69,17 +69,15 @@ const pathsIn = (patch, prefix = '') =>
  * @param {Action} action
  * @param {Values} values
  */
-export function requestOf({ operation, path, pathOf, query, organization, fields, body }, values) {
+export function requestOf({ operation, path, pathOf, query, queryOf, organization, etag, fields, body }, values) {
   return request(operation, {
     path: pathOf?.(values) ?? path,
-    query,
+    query: queryOf?.(values) ?? query,
     organization,
+    etag,
     body: body ? body(values) : fields && values,
   });
 }
-
-/** The key of the last action whose first request has succeeded. A repetition would fail its `If-Match`. */
-let halfDone = '';
 
 /**
  * Sends the request of an action, and saves the response if it is a download.
@@ -88,12 +86,7 @@ let halfDone = '';
  * @param {string} idempotencyKey
  */
 export async function perform(action, values, idempotencyKey) {
-  if (action.followUp) {
-    if (halfDone !== idempotencyKey) await send(requestOf(action, values), { idempotencyKey });
-    halfDone = idempotencyKey;
-    return send(action.followUp(values), { idempotencyKey: `${idempotencyKey}-2` });
-  }
-  const result = await send(requestOf(action, values), { idempotencyKey });
+  const result = await (action.run?.(values, idempotencyKey) ?? send(requestOf(action, values), { idempotencyKey }));
   if (action.download && result instanceof Blob) {
     const href = URL.createObjectURL(result);
     Object.assign(document.createElement('a'), { href, download: action.download }).click();

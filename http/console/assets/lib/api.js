@@ -37,7 +37,7 @@ export class ApiError extends Error {
  * @param {Input<O>} input
  * @returns {ApiRequest<Output<O>>}
  */
-export function request(operation, { path, query, body, organization }) {
+export function request(operation, { path, query, body, organization, etag }) {
   const [method = '', template = ''] = operation.split(' ');
   const segments = new Map(Object.entries(path ?? {}));
   const filled = template.replace(/{(\w+)}/g, (_, name) => encodeURIComponent(String(segments.get(name))));
@@ -48,6 +48,7 @@ export function request(operation, { path, query, body, organization }) {
   const headers = {};
   if (!CLUSTER_PATH.test(template)) headers['X-Tenant-ID'] = route.value.tenant;
   if (organization) headers['X-Organization-ID'] = organization;
+  if (etag) headers['If-Match'] = etag;
   const isText = typeof body === 'string';
   if (body !== undefined) headers['Content-Type'] = isText ? 'application/x-ndjson' : 'application/json';
   return {
@@ -109,7 +110,7 @@ async function sendOnce({ method, path, headers: given, body }, { isPoll, idempo
   if (method === 'PATCH' && etags.has(resource)) headers.set('If-Match', String(etags.get(resource)));
 
   const response = await fetch(BASE + path, { method, headers, body, signal, cache: 'no-store' }).catch(noResponse);
-  const isJson = response.headers.get('Content-Type')?.startsWith('application/json');
+  const isJson = /^application\/(scim\+)?json/.test(response.headers.get('Content-Type') ?? '');
   const content = await (isJson ? response.json() : response.blob()).catch(noResponse);
   if (!response.ok) {
     const foreign = {

@@ -8,15 +8,15 @@ import { applicationPlaces, Applications } from './applications/list.js';
 import { AuditLog } from './audit/log.js';
 import { Backups } from './backups.js';
 import { Cluster } from './cluster.js';
+import { Configuration } from './configuration.js';
+import { Email, emailPlaces } from './email/email.js';
 import { Group, Groups } from './groups.js';
 import { Hooks } from './hooks.js';
 import { LdapConnection, LdapConnections } from './ldap/connections.js';
-import { Mail } from './mail.js';
 import { Organization, Organizations } from './organizations/organizations.js';
 import { Overview } from './overview/overview.js';
 import { Permissions } from './permissions.js';
 import { Branding, brandingPlaces } from './settings/branding.js';
-import { Delivery } from './settings/delivery.js';
 import { SignIn, signInPlaces } from './settings/sign-in.js';
 import { Texts } from './settings/texts.js';
 import { Tenants } from './tenants.js';
@@ -72,6 +72,10 @@ export const NAVIGATION = [
         role: 'viewer',
         component: Organizations,
         detail: Organization,
+        places: () => [
+          { label: t('Single sign-on'), keywords: 'SSO SAML OIDC Okta Entra' },
+          { label: t('Directory sync'), keywords: 'SCIM provisioning' },
+        ],
       },
       {
         name: 'audit',
@@ -134,13 +138,13 @@ export const NAVIGATION = [
         places: () => [{ label: t('Default language') }],
       },
       {
-        name: 'delivery',
+        name: 'email',
         help: 'guides/smtp',
-        label: t('Email delivery'),
+        label: t('Email'),
         icon: 'mail',
         role: 'viewer',
-        component: Delivery,
-        places: () => [{ label: t('Set up SMTP'), keywords: 'webhook mail.smtpUrl' }],
+        component: Email,
+        places: emailPlaces,
       },
       {
         name: 'permissions',
@@ -176,6 +180,15 @@ export const NAVIGATION = [
         role: 'admin',
         component: Hooks,
         places: () => [{ label: t('Hook'), keywords: 'registration login password migration' }],
+      },
+      {
+        name: 'configuration',
+        help: 'guides/configuration-file',
+        label: t('Configuration'),
+        icon: 'terminal',
+        role: 'viewer',
+        component: Configuration,
+        places: () => [{ label: t('Apply a document'), keywords: 'export import YAML JSON git' }],
       },
       {
         name: 'administrators',
@@ -214,7 +227,6 @@ export const NAVIGATION = [
         role: 'operator',
         component: Backups,
       },
-      { name: 'mail', help: 'guides/smtp', label: t('Mail'), icon: 'mail', role: 'operator', component: Mail },
     ],
   },
 ];

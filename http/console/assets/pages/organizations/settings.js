@@ -19,6 +19,8 @@ const PROFILE = [
   { name: 'logo', label: t('Logo URL'), type: 'url', isHalf: true },
   { name: 'externalId', label: t('External ID'), isHalf: true },
   { name: 'plan', label: t('Plan'), isHalf: true },
+  { name: 'subscriptionStatus', label: t('Subscription status'), isHalf: true },
+  { name: 'domain', label: t('Main domain'), placeholder: 'example.com', isHalf: true },
   {
     name: 'maxMembers',
     label: t('Maximum number of members'),
@@ -80,8 +82,8 @@ function featureFields(shared) {
 function quotaField({ storageUsed, storageQuota }) {
   return {
     name: 'storageQuota',
-    label: t('Storage quota in bytes'),
-    type: 'number',
+    label: t('Storage quota'),
+    type: 'bytes',
     hint: t('Uses {used} of {quota}. Empty restores the default.', {
       used: formatBytes(storageUsed),
       quota: formatBytes(storageQuota),

@@ -8,6 +8,7 @@ import {
   ExternalLink,
   FormCard,
   Id,
+  logoOf,
   Notice,
   Page,
   plainTable,
@@ -16,7 +17,7 @@ import {
   subject,
   tabs,
 } from '../../components/index.js';
-import { action, fill, html, link, providerName, t } from '../../lib/index.js';
+import { action, html, link, providerName, t } from '../../lib/index.js';
 import { Claims } from '../applications/claims.js';
 import { FEATURES } from '../organizations/settings.js';
 import { signInUrl } from '../overview/overview.js';
@@ -25,6 +26,7 @@ import {
   DEVICES,
   DOMAINS,
   IMPERSONATION,
+  lastMethodQuestion,
   METHODS,
   MFA,
   REGISTRATION,
@@ -50,7 +52,7 @@ const SELF_SERVICE = {
         { value: 'servers', label: t('Only your servers') },
       ],
     },
-    { name: 'settings.organizations.storageQuota', label: t('Bytes that an organization may store'), type: 'number' },
+    { name: 'settings.organizations.storageQuota', label: t('Storage quota of each organization'), type: 'bytes' },
     {
       name: 'settings.organizations.selfService',
       label: t('Owners of every organization can set up'),
@@ -94,34 +96,9 @@ const PASSKEYS = {
 };
 
 /** @type {Section} */
-const ADDRESSES = {
-  title: t('Addresses of your application'),
-  description: t('OpenID Connect clients have their own addresses under Applications.'),
-  fields: [
-    {
-      name: 'settings.redirectUrls',
-      label: t('Redirect URLs'),
-      type: 'lines',
-      hint: t('Logins may return to these addresses. One per line.'),
-    },
-    {
-      name: 'settings.allowedOrigins',
-      label: t('Allowed origins'),
-      type: 'lines',
-      hint: t('Pages at these origins may call the API. One per line.'),
-    },
-    {
-      name: 'settings.applicationUrl',
-      label: t('Application URL'),
-      type: 'url',
-      hint: t('The account pages lead back to it.'),
-    },
-  ],
-};
-
-/** @type {Section} */
 const TOKENS = {
   title: t('Tokens and sessions'),
+  keywords: { accessTtl: 'JWT', signingAlgorithm: 'JWT' },
   fields: [
     { name: 'settings.tokens.accessTtl', label: t('Lifetime of access tokens'), type: 'seconds' },
     { name: 'settings.tokens.sessionTtl', label: t('Lifetime of sessions'), type: 'seconds' },
@@ -146,6 +123,17 @@ const ACCESS_KEYS = {
   ],
 };
 
+/** @type {Section} */
+const SMS = {
+  title: t('Text messages'),
+  description: t('Your server receives each code that verifies a phone number as a signed request, and sends it.'),
+  showsDefaults: false,
+  fields: [
+    { name: 'settings.sms.webhookUrl', label: t('SMS webhook'), type: 'url', placeholder: 'https://' },
+    { name: 'settings.sms.secret', label: t('Signing secret'), type: 'password' },
+  ],
+};
+
 const rotateKey = action({
   operation: 'POST /tenant/signing-keys/rotate',
   role: 'admin',
@@ -164,9 +152,12 @@ function ClaimsAndKey({ tenant }) {
 const TABS = [
   { name: 'methods', label: t('Methods'), sections: [METHODS, PASSWORDS, PASSKEYS] },
   { name: 'providers', label: t('Providers'), sections: [], Rest: Providers },
-  { name: 'registration', label: t('Registration'), sections: [REGISTRATION, USERNAMES, DOMAINS, TERMS, SELF_SERVICE] },
+  {
+    name: 'registration',
+    label: t('Registration'),
+    sections: [REGISTRATION, USERNAMES, DOMAINS, TERMS, SMS, SELF_SERVICE],
+  },
   { name: 'security', label: t('MFA and protection'), sections: [MFA, DEVICES, LOCKOUT, BOTS, IMPERSONATION] },
-  { name: 'addresses', label: t('Addresses'), sections: [ADDRESSES] },
   { name: 'tokens', label: t('Tokens'), sections: [TOKENS, ACCESS_KEYS], Rest: ClaimsAndKey },
 ].map(({ Rest, ...tab }) => ({
   ...tab,
@@ -183,7 +174,7 @@ export function signInPlaces({ providers }) {
     ...TABS.flatMap(({ name, sections }) => sections.flatMap((section) => placesOf(section, { tab: name }))),
     ...providers.map(({ name }) => ({ label: name, section: t('Providers'), tab: 'providers' })),
     { label: TRUST_MFA.label, section: t('Providers'), tab: 'providers' },
-    { label: t('Custom claims'), tab: 'tokens' },
+    { label: t('Custom claims'), keywords: 'JWT template', tab: 'tokens' },
     { label: rotateKey.label, tab: 'tokens' },
   ];
 }
@@ -217,53 +208,78 @@ const SOURCES = { cluster: t('From the cluster configuration'), tenant: t('Set b
 /** Providers that need no issuer, and that the API lists only after their configuration. */
 const BUILT_IN = ['apple', 'discord', 'facebook', 'gitlab', 'linkedin', 'slack', 'spotify', 'twitch', 'x'];
 
-const isOther = (/** @type {Values} */ { local }) => !local.builtIn;
+/** @param {string} url */
+function callbackField(url) {
+  const hint = t('Register it with the provider, which then issues the client ID and the secret.');
+  return html`<${CopyField} label=${t('Callback URL')} value=${url} hint=${hint} />`;
+}
 
-const addProvider = action({
-  operation: 'PATCH /tenant',
-  role: 'admin',
-  label: t('Add provider'),
-  icon: 'plus',
-  description: t('Its callback URL then appears in the list.'),
-  fields: [
-    {
-      name: 'local.builtIn',
-      label: t('Provider'),
-      type: 'select',
-      choices: [
-        { value: '', label: 'OpenID Connect' },
-        ...BUILT_IN.map((value) => ({ value, label: providerName(value) })),
-      ],
-    },
-    {
-      name: 'local.id',
-      label: t('Name'),
-      placeholder: 'keycloak',
-      hint: t('It becomes a part of the callback URL.'),
-      isRequired: true,
-      isShown: isOther,
-    },
-    { name: 'local.issuer', label: t('Issuer'), type: 'url', isRequired: true, isShown: isOther },
-    { name: 'local.clientId', label: t('Client ID'), isRequired: true },
-    { name: 'local.clientSecret', label: t('Client secret'), type: 'password', isRequired: true },
-    { name: 'local.trustMfa', ...TRUST_MFA },
-  ],
-  body: ({ local: { builtIn = '', id = builtIn, ...provider } = {} }) => ({
-    settings: { oauth: { [id]: { ...provider, enabled: true } } },
-  }),
-  success: t('Provider saved.'),
-});
+/** @type {FieldOf<'PATCH /tenant'>[]} */
+const OTHER_PROVIDER = [
+  {
+    name: 'local.id',
+    label: t('Name'),
+    placeholder: 'keycloak',
+    hint: t('It becomes a part of the callback URL.'),
+    isRequired: true,
+  },
+  { name: 'local.issuer', label: t('Issuer'), type: 'url', isRequired: true },
+];
+
+/**
+ * @param {Tenant} tenant
+ * @param {string} [builtIn] without one, the form asks for a name and an issuer
+ */
+function createProvider({ publicUrl }, builtIn) {
+  const idOf = (/** @type {Values} */ { local }) => builtIn ?? local?.id ?? 'NAME';
+  return action({
+    operation: 'PATCH /tenant',
+    role: 'admin',
+    label: builtIn ? providerName(builtIn) : 'OpenID Connect',
+    submitLabel: t('Add provider'),
+    icon: logoOf(builtIn ?? 'openid', 'globe'),
+    fields: [
+      ...(builtIn ? [] : OTHER_PROVIDER),
+      {
+        name: 'local.clientId',
+        label: t('Client ID'),
+        isRequired: true,
+        before: (values) => callbackField(`${publicUrl}/auth/oauth/${idOf(values)}/callback`),
+      },
+      { name: 'local.clientSecret', label: t('Client secret'), type: 'password', isRequired: true },
+      { name: 'local.trustMfa', ...TRUST_MFA },
+    ],
+    body: (values) => ({ settings: { oauth: { [idOf(values)]: { ...values.local, id: undefined, enabled: true } } } }),
+    success: t('Provider saved.'),
+  });
+}
+
+/**
+ * @param {Tenant} tenant
+ * @returns {Action}
+ */
+function addProvider(tenant) {
+  const absent = BUILT_IN.filter((id) => !tenant.providers.some((provider) => provider.id === id));
+  const actions = [...absent, undefined].map((id) => createProvider(tenant, id));
+  return {
+    ...createProvider(tenant),
+    label: t('Add provider'),
+    icon: 'plus',
+    variants: [{ label: t('Provider'), actions }],
+  };
+}
 
 /** @param {{ tenant: Tenant }} props */
 function Providers({ tenant }) {
   const providers = tenant.providers.toSorted((first, second) => Number(second.enabled) - Number(first.enabled));
   const description = t('Register the callback URL with the provider, and enter the credentials that it issues.');
   return html`
-    <${Card} title=${t('Providers')} description=${description} actions=${actionButton(addProvider)}>
+    <${Card} title=${t('Providers')} description=${description} actions=${actionButton(addProvider(tenant))}>
       ${plainTable(providers, [
         {
           label: t('Provider'),
-          cell: ({ name, source }) => subject({ icon: 'globe', name, detail: source && SOURCES[source] }),
+          cell: ({ id, name, source }) =>
+            subject({ icon: logoOf(id, 'globe'), name, detail: source && SOURCES[source] }),
         },
         {
           label: t('Status'),
@@ -279,19 +295,30 @@ function Providers({ tenant }) {
  * @param {Tenant} tenant
  * @param {Provider} provider
  */
-function providerActions({ settings, overrides }, { id, name, enabled, source, callbackUrl }) {
+function providerActions(tenant, { id, name, enabled, source, callbackUrl }) {
+  const { settings, overrides } = tenant;
+  const question = () => lastMethodQuestion(tenant, { withoutProvider: id });
   const hasSecret = source === 'cluster' || overrides.includes(`settings.oauth.${id}.clientSecret`);
   const own = settings.oauth[id];
+  // Another issuer does not inherit the trust.
+  const isSameIssuer = (/** @type {Values} */ values) =>
+    !own?.issuer || values.settings.oauth[id].issuer === own.issuer;
+  const isCustom = (/** @type {Values} */ values) => Boolean(own?.issuer) && isSameIssuer(values);
   const configure = action({
     operation: 'PATCH /tenant',
     role: 'admin',
     label: enabled ? t('Edit') : t('Enable'),
     submitLabel: t('Save'),
     title: name,
-    description: fill(t('Callback URL: {url}'), { url: html`<${Id} value=${callbackUrl} />` }),
+    question: (values) => (values.settings.oauth[id].enabled ? undefined : question()),
     initial: { settings: { oauth: { [id]: { ...own, enabled: true } } } },
     fields: [
-      { name: `settings.oauth.${id}.clientId`, label: t('Client ID'), isRequired: source !== 'cluster' },
+      {
+        name: `settings.oauth.${id}.clientId`,
+        label: t('Client ID'),
+        isRequired: source !== 'cluster',
+        before: () => callbackField(callbackUrl),
+      },
       {
         name: `settings.oauth.${id}.clientSecret`,
         label: t('Client secret'),
@@ -301,11 +328,26 @@ function providerActions({ settings, overrides }, { id, name, enabled, source, c
       },
       { name: `settings.oauth.${id}.issuer`, label: t('Issuer'), type: 'url', isShown: () => Boolean(own?.issuer) },
       { name: `settings.oauth.${id}.enabled`, label: t('Offer it on the sign-in page'), type: 'checkbox' },
-      // Another issuer does not inherit the trust.
+      { name: `settings.oauth.${id}.trustMfa`, ...TRUST_MFA, isShown: isSameIssuer },
       {
-        name: `settings.oauth.${id}.trustMfa`,
-        ...TRUST_MFA,
-        isShown: (values) => !own?.issuer || values.settings.oauth[id].issuer === own.issuer,
+        name: `settings.oauth.${id}.trustEmail`,
+        label: t('Trust email addresses without a status'),
+        type: 'checkbox',
+        hint: t('They count as verified. Turn this on only if its users cannot choose their address.'),
+        isShown: isCustom,
+      },
+      {
+        name: `settings.oauth.${id}.requireNonce`,
+        label: t('Require a nonce in ID tokens'),
+        type: 'checkbox',
+        isShown: isCustom,
+      },
+      {
+        name: `settings.oauth.${id}.trustedAudiences`,
+        label: t('Further audiences of ID tokens'),
+        type: 'lines',
+        hint: t('One per line.'),
+        isShown: isCustom,
       },
     ],
     success: t('Saved {name}.', { name }),
@@ -317,6 +359,7 @@ function providerActions({ settings, overrides }, { id, name, enabled, source, c
     title: t('Remove {name}', { name }),
     isDestructive: true,
     description: t('Deletes the credentials of this tenant. Users can no longer sign in with them.'),
+    question,
     body: () => ({ settings: { oauth: { [id]: null } } }),
     success: t('Removed {name}.', { name }),
   });
