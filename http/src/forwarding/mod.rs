@@ -208,7 +208,10 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
         if next_try >= self.deadline {
             return Err(leaderless().into());
         }
-        sleep_until(next_try).await;
+        // A timer waits for its next tick even without a pause, which would delay each forwarded request.
+        if !pause.is_zero() {
+            sleep_until(next_try).await;
+        }
         let runtime = self.app.runtime()?;
         self.search.set_shard(shard);
         let leader = runtime.find_leader(shard, &self.search.contacted, retry.hint);
