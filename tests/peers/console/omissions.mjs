@@ -69,6 +69,10 @@ export const OMISSIONS = {
   'Replacing the recovery key follows a break-in, when the console may not be trustworthy. Use `janua backup`.': [
     'PUT /admin/backup/recovery-key replace',
   ],
+  'The file and its recovery key stay on the machine of the operator. The page of a tenant shows both commands.': [
+    'POST /admin/tenants/{tenantId}/backup',
+    'POST /admin/tenant-restores…',
+  ],
   'The values are secrets that the API never returns, so a form could only replace all of them unseen.': [
     'POST /webhooks headers',
     'PATCH /webhooks/{webhookId} headers',
