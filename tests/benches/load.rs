@@ -263,6 +263,11 @@ pub fn by_server(request: Request<Full<Bytes>>, key: &str) -> Request<Full<Bytes
     with_header(request, HeaderName::from_static("x-api-key"), key)
 }
 
+/// Adds the id of a tenant to a request.
+pub fn for_tenant(request: Request<Full<Bytes>>, tenant: &str) -> Request<Full<Bytes>> {
+    with_header(request, HeaderName::from_static("x-tenant-id"), tenant)
+}
+
 /// Adds an `Idempotency-Key` that no other request has.
 pub fn with_new_key(request: Request<Full<Bytes>>) -> Request<Full<Bytes>> {
     static KEYS: AtomicU64 = AtomicU64::new(0);

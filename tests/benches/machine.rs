@@ -44,6 +44,13 @@ pub fn cpu_of_threads(process: u32) -> HashMap<PathBuf, Duration> {
     threads.filter_map(read).collect()
 }
 
+/// Returns the CPU time that the threads of a process have used since a result of `cpu_of_threads`.
+pub fn cpu_since(process: u32, before: &HashMap<PathBuf, Duration>) -> Duration {
+    let earlier = |thread| before.get(&thread).copied().unwrap_or_default();
+    let threads = cpu_of_threads(process).into_iter();
+    threads.map(|(thread, time)| time.saturating_sub(earlier(thread))).sum()
+}
+
 /// Returns the current and the maximum resident memory of a process in MiB.
 pub fn memory_of(process: u32) -> (f64, f64) {
     (mebibytes(process, "status", "VmRSS"), mebibytes(process, "status", "VmHWM"))

@@ -5,7 +5,7 @@ use http_body_util::Full;
 use hyper::Request;
 use serde_json::{Value, json};
 
-use crate::load::{Answer, Client, get, post, with_new_key};
+use crate::load::{Answer, Client, for_tenant, get, post, with_new_key};
 
 /// A client that sends the requests of an iterator.
 pub struct Requests<I>(pub I);
@@ -17,6 +17,45 @@ impl<I: Iterator<Item = Request<Full<Bytes>>> + Send + 'static> Client for Reque
 
     fn answered(&mut self, answer: Answer) -> bool {
         answer.status.is_success()
+    }
+}
+
+/// A client that ends when a function returns false.
+pub struct While<C, F>(pub C, pub F);
+
+impl<C: Client, F: FnMut() -> bool + Send + 'static> Client for While<C, F> {
+    fn next(&mut self) -> Option<Request<Full<Bytes>>> {
+        if self.1() { self.0.next() } else { None }
+    }
+
+    fn answered(&mut self, answer: Answer) -> bool {
+        self.0.answered(answer)
+    }
+}
+
+/// A client whose requests name tenants in turn. Each success leads to the next tenant.
+pub struct ForTenants<C> {
+    pub client: C,
+    pub tenants: Vec<String>,
+    turn: usize,
+}
+
+impl<C> ForTenants<C> {
+    /// Creates a client that starts with the first of these tenants.
+    pub fn new(client: C, tenants: Vec<String>) -> Self {
+        Self { client, tenants, turn: 0 }
+    }
+}
+
+impl<C: Client> Client for ForTenants<C> {
+    fn next(&mut self) -> Option<Request<Full<Bytes>>> {
+        Some(for_tenant(self.client.next()?, &self.tenants[self.turn % self.tenants.len()]))
+    }
+
+    fn answered(&mut self, answer: Answer) -> bool {
+        let is_success = self.client.answered(answer);
+        self.turn += usize::from(is_success);
+        is_success
     }
 }
 

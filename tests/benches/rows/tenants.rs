@@ -10,7 +10,7 @@ use serde_json::json;
 use super::memory::QUIET;
 use super::shipped;
 use crate::Effort;
-use crate::machine::{cpu_of_threads, memory_of};
+use crate::machine::{cpu_of_threads, cpu_since, memory_of};
 use crate::table::{Table, median, spread};
 
 /// Number of tenants.
@@ -46,14 +46,11 @@ pub async fn measure(effort: Effort, table: &mut Table) {
 
 /// Returns the share of a core that each of two nodes uses in the same period.
 async fn idle(many: &Node, one: &Node) -> (f64, f64) {
-    let spent = || [many, one].map(|node| cpu_of_threads(node.process_id()));
-    let (before, begun) = (spent(), Instant::now());
+    let processes = [many, one].map(Node::process_id);
+    let (before, begun) = (processes.map(cpu_of_threads), Instant::now());
     tokio::time::sleep(WATCHED).await;
-    let (after, elapsed) = (spent(), begun.elapsed().as_secs_f64());
     let share = |node: usize| {
-        let earlier = |thread| before[node].get(thread).copied().unwrap_or_default();
-        let spent = after[node].iter().map(|(thread, time)| time.saturating_sub(earlier(thread)));
-        spent.sum::<Duration>().as_secs_f64() / elapsed * 100.0
+        cpu_since(processes[node], &before[node]).div_duration_f64(begun.elapsed()) * 100.0
     };
     (share(0), share(1))
 }

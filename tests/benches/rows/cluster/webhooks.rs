@@ -106,11 +106,12 @@ async fn run(events: usize, has_faults: bool) -> Outcome {
         writing
     );
     cluster.wait_until_balanced().await;
-    let expected = read_events(&cluster.node(1).api).await;
+    let expected = read_events(&cluster.node(1).api, "user.created").await;
     outcome(&receivers, &expected, kills).await
 }
 
-fn by_operator(api: &Api, method: Method, path: &str) -> RequestBuilder {
+/// Creates a request of the operator for the default tenant.
+pub fn by_operator(api: &Api, method: Method, path: &str) -> RequestBuilder {
     api.request(method, path).bearer_auth(OPERATOR_TOKEN).header("X-Tenant-ID", "default")
 }
 
@@ -156,11 +157,11 @@ async fn kill_leaders(cluster: &Cluster, is_done: &AtomicBool) -> usize {
     kills
 }
 
-/// Reads the events that every endpoint must receive.
-async fn read_events(api: &Api) -> Vec<(u64, EventId)> {
+/// Reads the default tenant's events of these types, which commas separate.
+pub async fn read_events(api: &Api, types: &str) -> Vec<(u64, EventId)> {
     let (mut found, mut after) = (Vec::new(), 0);
     loop {
-        let path = format!("/events?types=user.created&limit=1000&after={after}");
+        let path = format!("/events?types={types}&limit=1000&after={after}");
         let page = answer(by_operator(api, Method::GET, &path)).await.expect_ok(200);
         for event in page.data()["events"].as_array().expect("events") {
             let id = event["id"].as_str().and_then(|id| id.parse().ok());
