@@ -11,7 +11,7 @@ use crate::cluster::restores::{
 use crate::cluster::tenant_registry::{AssignNumber, ClaimName, Publish, Reserve};
 use crate::frame::event::Event;
 use crate::frame::job::StoredJob;
-use crate::frame::record::Restoration;
+use crate::frame::record::{Record, Restoration};
 use crate::frame::residence::{Residence, ResidenceState};
 use crate::identity::audit::Head;
 use crate::identity::sessions::Session;
