@@ -585,7 +585,9 @@ class Event(Model):
             "tenant.restored",
             "tenant.suspended",
             "tenant.reactivated",
+            "tenant.resumed",
             "tenant.users_exported",
+            "tenant.backed_up",
             "user.created",
             "user.updated",
             "user.deleted",
@@ -1471,6 +1473,19 @@ class Resources(PageInfo):
     """Resources on this page, each with the member's permissions for it."""
 
 
+class RestoreResult(Model):
+    """A restored tenant."""
+
+    credentials_ended: bool = Field(..., alias="credentialsEnded")
+    """True if the API keys, access keys, SCIM tokens and invitations of the backup have ended."""
+    id: str
+    """Unique id of the tenant."""
+    publishable_key: str | None = Field(None, alias="publishableKey")
+    """New publishable API key, if the tenant has kept no API key."""
+    secret_key: str | None = Field(None, alias="secretKey")
+    """New secret API key, if the tenant has kept no API key."""
+
+
 class Revoked(Model):
     """Number of sessions that were revoked."""
 
@@ -1675,6 +1690,17 @@ class TenantProvider(Model):
     """Display name of the provider."""
     source: Literal["cluster", "tenant"] | str | None = Field(...)
     """Origin of its client id; `null` if it has none."""
+
+
+class TenantRestore(Model):
+    """State of the restore of a tenant."""
+
+    done: bool
+    """False if the request must be repeated."""
+    tenant: RestoreResult | None = None
+    """The result, once the restore is complete."""
+    ticket: str
+    """Value for the next request, which must follow within a minute."""
 
 
 class AccessKeys(Model):
@@ -3115,6 +3141,8 @@ class Tenant(Model):
     """The shard to which it is being moved."""
     name: str
     """Display name of the tenant."""
+    paused: bool | None = None
+    """True for a restored copy that calls no receiver or directory until it is resumed. Otherwise absent."""
     purge_at: AwareDatetime | None = Field(..., alias="purgeAt")
     """Time at which a deleted tenant is erased. Until then it can be reactivated."""
     requests_per_second: float | None = Field(None, alias="requestsPerSecond")

@@ -128,6 +128,29 @@ class BeginLogInRequest(TypedDict):
     """Token of a login that uses the passkey as second factor."""
 
 
+class BeginRestoreRequest(TypedDict):
+    """Request to start the restore of a tenant."""
+
+    cluster: str
+    """Id of the cluster that wrote the backup: 16 bytes in Base64."""
+    data_version: int
+    """Version of the records in the backup."""
+    id: str
+    """Id of the restored tenant."""
+    key: str
+    """The tenant's encryption key: 32 bytes in Base64."""
+    name: str
+    """Name of the restored tenant."""
+    record: str
+    """The tenant's own record in the backup, in Base64."""
+    replace: bool
+    """Replaces the target. It keeps its id, slug, API keys, status and quota."""
+    slug: str
+    """Slug of the restored tenant."""
+    target: str
+    """Id or slug of the tenant that the restore replaces, if one exists."""
+
+
 class CallbackRequest(TypedDict):
     """Authorization response that the provider sent to the page."""
 
@@ -329,6 +352,15 @@ class ConnectionRequest(TypedDict):
     """OIDC: audiences that an ID token may have beside the client id."""
     type: NotRequired[Literal["oidc", "saml"] | str | None]
     """Protocol, which cannot be changed; `oidc` by default."""
+
+
+class ContinueRestoreRequest(TypedDict):
+    """Request to continue the restore of a tenant."""
+
+    records: NotRequired[str | None]
+    """The next records of the backup, in Base64. Without them, the request completes the restore."""
+    ticket: str
+    """The `ticket` of the last response."""
 
 
 class CreateApiKeyRequest(TypedDict):
@@ -599,7 +631,9 @@ class CreateWebhookRequest(TypedDict):
             "tenant.restored",
             "tenant.suspended",
             "tenant.reactivated",
+            "tenant.resumed",
             "tenant.users_exported",
+            "tenant.backed_up",
             "user.created",
             "user.updated",
             "user.deleted",
@@ -1187,6 +1221,15 @@ class SyncLdapRequest(TypedDict):
     """A held run. Removes what it has listed and is still missing."""
 
 
+class TenantBackupRequest(TypedDict):
+    """The recovery key of a tenant's backup."""
+
+    authentication_key: str
+    """Key that authenticates the backup, in the same form. `janua backup` derives it from the recovery key."""
+    public_key: str
+    """Public key: 32 bytes (RFC 7748), base64url without padding."""
+
+
 class AccessKeys(TypedDict):
     """Access keys, with which your customers call your API."""
 
@@ -1444,7 +1487,7 @@ class TenantSettingsRequest(TypedDict):
 
 
 class TenantStatusRequest(TypedDict):
-    """Request to suspend or reactivate a tenant. It has no fields."""
+    """Request to suspend, reactivate or resume a tenant. It has no fields."""
 
 
 class TestMailRequest(TypedDict):
@@ -1818,7 +1861,9 @@ class UpdateWebhookRequest(TypedDict):
                 "tenant.restored",
                 "tenant.suspended",
                 "tenant.reactivated",
+                "tenant.resumed",
                 "tenant.users_exported",
+                "tenant.backed_up",
                 "user.created",
                 "user.updated",
                 "user.deleted",

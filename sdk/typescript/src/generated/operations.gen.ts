@@ -193,9 +193,13 @@ export interface Operations {
   'POST /admin/mail/test': { input: types.PostAdminMailTestData; output: types.PostAdminMailTestResponse };
   'POST /admin/me/confirmation': { input: types.PostAdminMeConfirmationData; output: types.PostAdminMeConfirmationResponse };
   'POST /admin/me/confirmation/challenge': { input: types.PostAdminMeConfirmationChallengeData; output: types.PostAdminMeConfirmationChallengeResponse };
+  'POST /admin/tenant-restores': { input: types.PostAdminTenantRestoresData; output: types.PostAdminTenantRestoresResponse };
+  'POST /admin/tenant-restores/continue': { input: types.PostAdminTenantRestoresContinueData; output: types.PostAdminTenantRestoresContinueResponse };
   'POST /admin/tenants': { input: types.PostAdminTenantsData; output: types.PostAdminTenantsResponse };
+  'POST /admin/tenants/{tenantId}/backup': { input: types.PostAdminTenantsTenantIdBackupData; output: types.PostAdminTenantsTenantIdBackupResponse };
   'POST /admin/tenants/{tenantId}/move': { input: types.PostAdminTenantsTenantIdMoveData; output: types.PostAdminTenantsTenantIdMoveResponse };
   'POST /admin/tenants/{tenantId}/reactivate': { input: types.PostAdminTenantsTenantIdReactivateData; output: types.PostAdminTenantsTenantIdReactivateResponse };
+  'POST /admin/tenants/{tenantId}/resume': { input: types.PostAdminTenantsTenantIdResumeData; output: types.PostAdminTenantsTenantIdResumeResponse };
   'POST /admin/tenants/{tenantId}/signing-keys/revoke': { input: types.PostAdminTenantsTenantIdSigningKeysRevokeData; output: types.PostAdminTenantsTenantIdSigningKeysRevokeResponse };
   'POST /admin/tenants/{tenantId}/signing-keys/rotate': { input: types.PostAdminTenantsTenantIdSigningKeysRotateData; output: types.PostAdminTenantsTenantIdSigningKeysRotateResponse };
   'POST /admin/tenants/{tenantId}/suspend': { input: types.PostAdminTenantsTenantIdSuspendData; output: types.PostAdminTenantsTenantIdSuspendResponse };

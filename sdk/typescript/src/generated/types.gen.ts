@@ -740,6 +740,48 @@ export type BeginRegistrationRequest = {
 };
 
 /**
+ * Request to start the restore of a tenant.
+ */
+export type BeginRestoreRequest = {
+    /**
+     * Id of the cluster that wrote the backup: 16 bytes in Base64.
+     */
+    cluster: string;
+    /**
+     * Version of the records in the backup.
+     */
+    dataVersion: number;
+    /**
+     * Id of the restored tenant.
+     */
+    id: string;
+    /**
+     * The tenant's encryption key: 32 bytes in Base64.
+     */
+    key: string;
+    /**
+     * Name of the restored tenant.
+     */
+    name: string;
+    /**
+     * The tenant's own record in the backup, in Base64.
+     */
+    record: string;
+    /**
+     * Replaces the target. It keeps its id, slug, API keys, status and quota.
+     */
+    replace: boolean;
+    /**
+     * Slug of the restored tenant.
+     */
+    slug: string;
+    /**
+     * Id or slug of the tenant that the restore replaces, if one exists.
+     */
+    target: string;
+};
+
+/**
  * Authorization response that the provider sent to the page.
  */
 export type CallbackRequest = {
@@ -2486,6 +2528,20 @@ export type ConsistencyProof = {
 };
 
 /**
+ * Request to continue the restore of a tenant.
+ */
+export type ContinueRestoreRequest = {
+    /**
+     * The next records of the backup, in Base64. Without them, the request completes the restore.
+     */
+    records?: string | null;
+    /**
+     * The `ticket` of the last response.
+     */
+    ticket: string;
+};
+
+/**
  * Request to create an API key.
  */
 export type CreateApiKeyRequest = {
@@ -3168,7 +3224,7 @@ export type CreateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.users_exported' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'>;
+    events: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'>;
     /**
      * Further headers of deliveries, for the receiver's own authentication. Their values are never returned.
      */
@@ -3952,7 +4008,7 @@ export type DescribedType = {
         /**
          * Type of the event, which determines the fields of `data.object`.
          */
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.users_exported' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
     };
     /**
      * Fields of `data.object` besides `id` and those of the resource.
@@ -4224,7 +4280,7 @@ export type Events = {
         /**
          * Type of the event, which determines the fields of `data.object`.
          */
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.users_exported' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
     }>;
     /**
      * True if there are more events now.
@@ -7189,6 +7245,28 @@ export type Resources = PageInfo & {
 };
 
 /**
+ * A restored tenant.
+ */
+export type RestoreResult = {
+    /**
+     * True if the API keys, access keys, SCIM tokens and invitations of the backup have ended.
+     */
+    credentialsEnded: boolean;
+    /**
+     * Unique id of the tenant.
+     */
+    id: string;
+    /**
+     * New publishable API key, if the tenant has kept no API key.
+     */
+    publishableKey?: string;
+    /**
+     * New secret API key, if the tenant has kept no API key.
+     */
+    secretKey?: string;
+};
+
+/**
  * Number of sessions that were revoked.
  */
 export type Revoked = {
@@ -7916,6 +7994,10 @@ export type Tenant = {
      */
     name: string;
     /**
+     * True for a restored copy that calls no receiver or directory until it is resumed. Otherwise absent.
+     */
+    paused?: boolean;
+    /**
      * Time at which a deleted tenant is erased. Until then it can be reactivated.
      */
     purgeAt: string | null;
@@ -8306,6 +8388,20 @@ export type Tenant = {
 };
 
 /**
+ * The recovery key of a tenant's backup.
+ */
+export type TenantBackupRequest = {
+    /**
+     * Key that authenticates the backup, in the same form. `janua backup` derives it from the recovery key.
+     */
+    authenticationKey: string;
+    /**
+     * Public key: 32 bytes (RFC 7748), base64url without padding.
+     */
+    publicKey: string;
+};
+
+/**
  * An identity provider that the tenant can use.
  */
 export type TenantProvider = {
@@ -8332,6 +8428,24 @@ export type TenantProvider = {
 };
 
 /**
+ * State of the restore of a tenant.
+ */
+export type TenantRestore = {
+    /**
+     * False if the request must be repeated.
+     */
+    done: boolean;
+    /**
+     * The result, once the restore is complete.
+     */
+    tenant?: RestoreResult;
+    /**
+     * Value for the next request, which must follow within a minute.
+     */
+    ticket: string;
+};
+
+/**
  * Statistics of a tenant.
  */
 export type TenantStats = {
@@ -8355,7 +8469,7 @@ export type TenantStats = {
 export type TenantStatus = 'active' | 'suspended' | 'lost';
 
 /**
- * Request to suspend or reactivate a tenant. It has no fields.
+ * Request to suspend, reactivate or resume a tenant. It has no fields.
  */
 export type TenantStatusRequest = {
     [key: string]: never;
@@ -9292,7 +9406,7 @@ export type UpdateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events?: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.users_exported' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'> | null;
+    events?: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'> | null;
     /**
      * Headers that replace all others; `null` or `{}` removes them.
      */
@@ -11295,6 +11409,50 @@ export type GetAdminOutboxResponses = {
 
 export type GetAdminOutboxResponse = GetAdminOutboxResponses[keyof GetAdminOutboxResponses];
 
+export type PostAdminTenantRestoresData = {
+    body: BeginRestoreRequest;
+    path?: never;
+    query?: never;
+    url: '/admin/tenant-restores';
+};
+
+export type PostAdminTenantRestoresResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: TenantRestore;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostAdminTenantRestoresResponse = PostAdminTenantRestoresResponses[keyof PostAdminTenantRestoresResponses];
+
+export type PostAdminTenantRestoresContinueData = {
+    body: ContinueRestoreRequest;
+    path?: never;
+    query?: never;
+    url: '/admin/tenant-restores/continue';
+};
+
+export type PostAdminTenantRestoresContinueResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: TenantRestore;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostAdminTenantRestoresContinueResponse = PostAdminTenantRestoresContinueResponses[keyof PostAdminTenantRestoresContinueResponses];
+
 export type GetAdminTenantsData = {
     body?: never;
     path?: never;
@@ -11441,6 +11599,24 @@ export type PatchAdminTenantsTenantIdResponses = {
 
 export type PatchAdminTenantsTenantIdResponse = PatchAdminTenantsTenantIdResponses[keyof PatchAdminTenantsTenantIdResponses];
 
+export type PostAdminTenantsTenantIdBackupData = {
+    body: TenantBackupRequest;
+    path: {
+        tenantId: string;
+    };
+    query?: never;
+    url: '/admin/tenants/{tenantId}/backup';
+};
+
+export type PostAdminTenantsTenantIdBackupResponses = {
+    /**
+     * Success
+     */
+    200: Blob | File;
+};
+
+export type PostAdminTenantsTenantIdBackupResponse = PostAdminTenantsTenantIdBackupResponses[keyof PostAdminTenantsTenantIdBackupResponses];
+
 export type PostAdminTenantsTenantIdMoveData = {
     body: MoveTenantRequest;
     path: {
@@ -11488,6 +11664,30 @@ export type PostAdminTenantsTenantIdReactivateResponses = {
 };
 
 export type PostAdminTenantsTenantIdReactivateResponse = PostAdminTenantsTenantIdReactivateResponses[keyof PostAdminTenantsTenantIdReactivateResponses];
+
+export type PostAdminTenantsTenantIdResumeData = {
+    body?: TenantStatusRequest;
+    path: {
+        tenantId: string;
+    };
+    query?: never;
+    url: '/admin/tenants/{tenantId}/resume';
+};
+
+export type PostAdminTenantsTenantIdResumeResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Tenant;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostAdminTenantsTenantIdResumeResponse = PostAdminTenantsTenantIdResumeResponses[keyof PostAdminTenantsTenantIdResumeResponses];
 
 export type PostAdminTenantsTenantIdSigningKeysRevokeData = {
     body?: never;

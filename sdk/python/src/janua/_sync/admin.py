@@ -85,6 +85,25 @@ class Tenants(Resource):
         """End the suspension of a tenant, or cancel its deletion."""
         return self._call(models.Tenant, "POST", f"/admin/tenants/{segment(tenant_id)}/reactivate", {})
 
+    def resume(self, tenant_id: str) -> models.Tenant:
+        """Let a restored copy call its webhooks, hooks, mail server and directories."""
+        return self._call(models.Tenant, "POST", f"/admin/tenants/{segment(tenant_id)}/resume", {})
+
+    def backup(self, tenant_id: str, **fields: Unpack[params.TenantBackupRequest]) -> Iterator[bytes]:
+        """Create a backup of one tenant, encrypted to a recovery key of its own."""
+        path, body = f"/admin/tenants/{segment(tenant_id)}/backup", encode(params.TenantBackupRequest, fields)
+        return self._transport.stream(Request("POST", path, json=body, is_stream=True))
+
+    def begin_restore(self, **fields: Unpack[params.BeginRestoreRequest]) -> models.TenantRestore:
+        """Start the restore of a tenant, as `janua tenant restore` does."""
+        body = encode(params.BeginRestoreRequest, fields)
+        return self._call(models.TenantRestore, "POST", "/admin/tenant-restores", body)
+
+    def continue_restore(self, **fields: Unpack[params.ContinueRestoreRequest]) -> models.TenantRestore:
+        """Send the next records of a restore, or complete it."""
+        body = encode(params.ContinueRestoreRequest, fields)
+        return self._call(models.TenantRestore, "POST", "/admin/tenant-restores/continue", body)
+
     def move(self, tenant_id: str, *, shard: int) -> models.Tenant:
         """Start to move a tenant to another shard. Its present shard cancels a move."""
         return self._call(models.Tenant, "POST", f"/admin/tenants/{segment(tenant_id)}/move", {"shard": shard})
