@@ -169,7 +169,14 @@ impl RestoreTenant {
         spool.write_request().map_err(temporary)?;
         let tenant = spool.tenant.take().ok_or_else(|| about(&"it has no tenant"))?;
         if ![tenant.id.as_str(), &tenant.slug].contains(&name) {
-            return Err(about(&format!("it has no tenant {name}, but {}", tenant.slug)));
+            return Err(about(&format!("it has no tenant {name}, but {:?}", tenant.slug)));
+        }
+        // The server takes a tenant with the id of the file for its original, and would not pause it.
+        if self.copy.as_ref().is_some_and(|copy| *copy == tenant.id && *copy != self.tenant) {
+            return Err(about(&format!(
+                "{} is the id of its tenant; choose another --as",
+                tenant.id
+            )));
         }
         Ok((head, tenant, spool))
     }
@@ -272,6 +279,9 @@ fn report(mut tenant: Value, result: &Value, credentials: &BTreeMap<&str, u64>) 
             "Store its new keys; they are shown only once:\n\n  publishable key  {publishable}\n  secret key       {secret}\n"
         ));
         (tenant["publishableKey"], tenant["secretKey"]) = (publishable.into(), secret.into());
+    }
+    if let Some(quota) = tenant["storageQuota"].as_u64() {
+        lines.push(format!("Its storage quota is {quota} bytes."));
     }
     if tenant["paused"] == true {
         lines.push(format!("It calls no webhook, hook, mail server or directory until `janua tenant resume {slug}`. Their addresses are those of the backup."));

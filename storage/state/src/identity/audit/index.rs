@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::frame::context::ApplyContext;
 use crate::frame::effect::Topic;
 use crate::frame::event::{ACTOR, Detail, Event, Personal};
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::{self, Bound, Record, Restoration};
 use crate::frame::view::View;
 
 /// A property that events have in common.
@@ -86,6 +86,10 @@ impl Record for ListTail {
     const KIND: u16 = 83;
     const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = [u8; 17];
+
+    fn check(&self, _: &[u8]) -> Result<Restoration, StorageError> {
+        super::check_sequence(self.bounds.end, self.bounds.first <= self.bounds.end)
+    }
 }
 
 /// Index entry of an event that contains an address. The key contains the digest of the address and the sequence.
@@ -227,13 +231,32 @@ impl<'v> EventList<'v> {
         from: u64,
         mut visit: impl FnMut(u64) -> ControlFlow<()>,
     ) -> Result<(), StorageError> {
-        for number in from / CHUNK..=self.bounds.end / CHUNK {
-            let skipped = from.saturating_sub(number * CHUNK) as usize;
-            if self.chunk(number)?.into_iter().skip(skipped).try_for_each(&mut visit).is_break() {
+        let (mut number, last) = (from / CHUNK, self.bounds.end / CHUNK);
+        while number <= last {
+            let (chunk, skipped) = (self.chunk(number)?, from.saturating_sub(number * CHUNK));
+            // A restored file can have gaps of any length.
+            number = if chunk.is_empty() && number < last {
+                self.stored_after(number)?.unwrap_or(last).clamp(number + 1, last)
+            } else {
+                number + 1
+            };
+            if chunk.into_iter().skip(skipped as usize).try_for_each(&mut visit).is_break() {
                 break;
             }
         }
         Ok(())
+    }
+
+    /// Number of the next stored chunk.
+    fn stored_after(&self, number: u64) -> Result<Option<u64>, StorageError> {
+        let View { records, tenant } = self.view;
+        let (list, mut next) = (record::range::<ListChunk>(tenant, self.key), None);
+        let after = record::key::<ListChunk>(tenant, (self.key, number));
+        records.scan(&list, Some(&after), &mut |key, _| {
+            next = key[list.len()..].first_chunk().copied().map(u64::from_be_bytes);
+            ControlFlow::Break(())
+        })?;
+        Ok(next)
     }
 }
 

@@ -114,6 +114,10 @@ impl Record for Epoch {
     const KIND: u16 = 88;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
+
+    fn check(&self, _: &[u8]) -> Result<Restoration, StorageError> {
+        check_sequence(0, self.number < 1 << 31)
+    }
 }
 
 impl Default for Epoch {

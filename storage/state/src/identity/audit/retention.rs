@@ -111,8 +111,8 @@ impl Record for Retention {
 impl Retention {
     /// Stores the time of the next removal.
     fn schedule(context: &mut ApplyContext<'_, '_>, days: u32) -> Result<(), StorageError> {
-        let oldest = context.view().events_after(context.view().audit_checkpoint()?.sequence, 1)?;
-        let end = oldest.first().map_or(context.now, |event| event.time).after(DAY * days);
+        let oldest = context.get::<Event>(context.view().audit_checkpoint()?.sequence + 1)?;
+        let end = oldest.map_or(context.now, |event| event.time).after(DAY * days);
         // Events that end within an hour are removed together.
         let next = if end <= context.now { context.now } else { end.max(context.now.after(HOUR)) };
         context.put::<Self>((), &Self { days, next })
