@@ -105,6 +105,9 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     let all = || periods.iter().flatten().flatten();
     let failed = visitor.failed + all().map(|measured| measured.bad).sum::<u64>();
     let requests = visitor.requests + all().map(|one| one.good + one.bad).sum::<u64>();
+    if failed > 0 {
+        report_failures(&cluster, &periods);
+    }
     let (stale, logouts) = (visitor.stale, visitor.ended.len());
     let mut add = |work: &str, ours, target| table.add(work, ours, "–".into(), "–".into(), target);
     let work = format!("three nodes: a tenant with {} users and sessions moves", effort.users);
@@ -153,6 +156,16 @@ async fn compare_events(cluster: &Cluster, receiver: &Receiver) -> String {
         let repeated = received.requests - misplaced - received.events.len() as u64;
         format!("{lost} of {count} lost; {misplaced} misplaced; {repeated} repeated")
     })
+}
+
+/// Prints where requests have failed, and the logs of the nodes.
+fn report_failures(cluster: &Cluster, periods: &[Period; 3]) {
+    for (name, period) in ["before the move", "in the move", "in the erasure"].iter().zip(periods) {
+        let failed =
+            Vec::from_iter(period.iter().map(|[checks, refreshes]| (checks.bad, refreshes.bad)));
+        eprintln!("  failed checks and refreshes {name} (moving, source, target): {failed:?}");
+    }
+    cluster.nodes().iter().for_each(|node| eprintln!("{}", node.log.text()));
 }
 
 fn report_latencies([usual, moving, erasing]: &[Period; 3], table: &mut Table) {
