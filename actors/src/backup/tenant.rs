@@ -2,7 +2,7 @@
 
 use janua_base::ids::TenantNumber;
 use janua_engine::backup::Archive;
-use janua_engine::backup::archive::TenantHead;
+use janua_engine::backup::archive::RangeHead;
 use janua_engine::backup::recovery_key::Recipient;
 use janua_state::cluster::restores::restoration;
 use janua_state::cluster::{Cluster, agreed};
@@ -39,9 +39,9 @@ impl TenantRef {
         if is_erased || !answers_for(&records, number)? {
             return Err(Rejection::TenantMoving.into());
         }
-        let head = TenantHead { cluster, data_version, key, begun: node.clock.now() };
+        let head = RangeHead { cluster, data_version, key, begun: node.clock.now() };
         let is_included = |key: &[u8]| restoration(key) != Restoration::Omitted;
-        Ok(Archive::of_tenant(head, walk, is_included, to, &node.clock.random())?)
+        Ok(Archive::of_range(head, walk, is_included, to, &node.clock.random())?)
     }
 }
 

@@ -143,7 +143,7 @@ pub fn inspect(file: &Path, key: &RecoveryKey) -> Result<ArchiveSummary, Archive
                 shards.push(range(head, end));
             }
             Item::End => break,
-            Item::Cluster(_) | Item::Tenant(_) | Item::Records(_) => return Err(misplaced()),
+            Item::Cluster(_) | Item::Range(_) | Item::Records(_) => return Err(misplaced()),
         }
     }
     archive.end()?;
@@ -220,7 +220,7 @@ fn next_shard(
                 return Ok(Some(shard.ok_or_else(misplaced)?));
             }
             Item::End => return Ok(None),
-            Item::Cluster(_) | Item::Tenant(_) | Item::Records(_) => return Err(misplaced().into()),
+            Item::Cluster(_) | Item::Range(_) | Item::Records(_) => return Err(misplaced().into()),
         }
     }
 }
@@ -238,7 +238,9 @@ fn open(file: &Path, key: &RecoveryKey) -> Result<Reader<BufReader<File>>, Archi
 fn cluster(archive: &mut Reader<impl Read>) -> Result<ClusterHead, ArchiveError> {
     match archive.item()? {
         Item::Cluster(head) => Ok(head),
-        Item::Tenant(_) => Err(ArchiveError::OfTenant),
+        Item::Range(_) => {
+            Err(ArchiveError::OfRange("it is the backup of one tenant: use `janua tenant restore`"))
+        }
         _ => Err(misplaced()),
     }
 }

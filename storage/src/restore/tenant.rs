@@ -9,7 +9,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
 use janua_base::records::Records;
 use janua_engine::backup::ArchiveError;
-use janua_engine::backup::archive::{Item, Reader, TenantHead};
+use janua_engine::backup::archive::{Item, RangeHead, Reader};
 use janua_engine::backup::recovery_key::RecoveryKey;
 use janua_engine::recovery::RecoveryTarget;
 use janua_engine::{DATA_VERSION, Options};
@@ -40,9 +40,9 @@ pub fn read_tenant(
     key: &RecoveryKey,
     selection: &Selection<'_>,
     visit: Visit<'_>,
-) -> Result<TenantHead, RestoreError> {
+) -> Result<RangeHead, RestoreError> {
     let mut archive = open(file, key)?;
-    let Item::Tenant(head) = archive.item()? else {
+    let Item::Range(head) = archive.item()? else {
         return read_from_cluster(file, key, selection, visit);
     };
     if *selection.restore_point != RestorePoint::End {
@@ -78,7 +78,7 @@ fn read_from_cluster(
     key: &RecoveryKey,
     selection: &Selection<'_>,
     visit: Visit<'_>,
-) -> Result<TenantHead, RestoreError> {
+) -> Result<RangeHead, RestoreError> {
     let summary = inspect(file, key)?;
     summary.check(selection.restore_point)?;
     let options = Options { shards: summary.cluster.shards, ..Options::new(selection.scratch) };
@@ -102,12 +102,7 @@ fn read_from_cluster(
     })?;
     visited?;
     let key = *Tenant::decrypt_key(&Key::new(head.key), &tenant.key)?.expose();
-    Ok(TenantHead {
-        cluster: head.cluster,
-        data_version: head.data_version,
-        key,
-        begun: head.begun,
-    })
+    Ok(RangeHead { cluster: head.cluster, data_version: head.data_version, key, begun: head.begun })
 }
 
 /// The later tenant of a name wins, then the later copy of it.

@@ -94,6 +94,16 @@ impl WithWebhook for World {
     }
 }
 
+/// Registers users until the tenant has this number of events.
+fn fill(world: &mut World, events: u64) {
+    for number in 2.. {
+        if world.events().len() as u64 >= events {
+            break;
+        }
+        world.register(number).expect("a session");
+    }
+}
+
 fn at(position: u64) -> Cursor {
     Cursor { position, ..Cursor::default() }
 }
@@ -105,6 +115,9 @@ fn a_cursor_starts_behind_the_last_event_and_never_goes_back() {
     world.propose(create(HOOK)).expect("a webhook");
     let start = world.cursor().position;
     assert_eq!(start, world.events().len() as u64);
+    world.report(at(start + 5), Vec::new());
+    assert_eq!(world.cursor().position, start, "a restore has removed that event");
+    fill(&mut world, start + 5);
     world.report(at(start + 5), Vec::new());
     world.report(at(start + 2), Vec::new());
     assert_eq!(world.cursor().position, start + 5);
@@ -152,6 +165,7 @@ fn dead_deliveries_displace_none_that_is_retried() {
 #[test]
 fn a_webhook_is_switched_off_after_five_days_without_success() {
     let mut world = World::with_webhook();
+    fill(&mut world, 9);
     let failing = Cursor { failing_since: Some(world.now), ..at(9) };
     let retrying = delivery(1, START, DeliveryState::Retrying { next: START });
     world.pass(4 * DAY);
@@ -200,6 +214,7 @@ fn a_dead_delivery_can_be_sent_again_and_holds_nothing_up() {
 #[test]
 fn a_replay_ends_with_its_last_event() {
     let mut world = World::with_webhook();
+    fill(&mut world, 50);
     world.report(at(50), Vec::new());
     world.propose(ReplayEvents { webhook: HOOK, after: 10, last: 100 }).expect("a replay");
     let replay = world.cursor().replay.expect("a replay");

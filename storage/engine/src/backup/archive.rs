@@ -1,5 +1,5 @@
 //! Content of an archive: the cluster, then each shard as a snapshot and its log, then an end mark. The archive of
-//! a tenant has the tenant, its records and the end mark.
+//! a range of keys has its head, its records and the end mark.
 //!
 //! Decision: the archive contains the shard's existing snapshot file and the log after it. So a
 //! backup writes nothing on the node, and the archive can be restored to any position in that log.
@@ -34,28 +34,28 @@ pub enum Item {
     ShardEnd(ShardEnd),
     /// End of the archive.
     End,
-    /// Description of a tenant; the first item of its archive.
-    Tenant(TenantHead),
-    /// Records of the tenant; this number of bytes follows, each key and each value with its length before it.
+    /// Description of a range; the first item of its archive.
+    Range(RangeHead),
+    /// Records of the range; this number of bytes follows, each key and each value with its length before it.
     Records(u64),
 }
 
-/// Tenant at the time of its backup.
+/// Range of keys at the time of its backup.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TenantHead {
+pub struct RangeHead {
     /// Id of its cluster.
     pub cluster: [u8; 16],
     /// Version of its records.
     pub data_version: u32,
-    /// The tenant's key in clear; the archive itself is encrypted.
+    /// The key of its secrets in clear; the archive itself is encrypted.
     pub key: [u8; 32],
     /// Start time of the backup.
     pub begun: Timestamp,
 }
 
-impl std::fmt::Debug for TenantHead {
+impl std::fmt::Debug for RangeHead {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "TenantHead({:?})", self.begun)
+        write!(f, "RangeHead({:?})", self.begun)
     }
 }
 

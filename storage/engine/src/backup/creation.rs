@@ -15,7 +15,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 
 use super::archive::{
-    ClusterHead, Encryption, Item, Plaintext, Position, ShardEnd, ShardHead, TenantHead, Writer,
+    ClusterHead, Encryption, Item, Plaintext, Position, RangeHead, ShardEnd, ShardHead, Writer,
 };
 use super::recovery_key::Recipient;
 use super::stream::Encryptor;
@@ -78,9 +78,9 @@ impl Archive {
         }))
     }
 
-    /// Writes the archive of a tenant, with the records whose keys `is_included` selects.
-    pub fn of_tenant(
-        tenant: TenantHead,
+    /// Writes the archive of a range, with the records whose keys `is_included` selects.
+    pub fn of_range(
+        range: RangeHead,
         mut records: RangeWalk,
         is_included: fn(&[u8]) -> bool,
         to: &Recipient,
@@ -90,7 +90,7 @@ impl Archive {
         Ok(Self::writing(move |out| {
             out(head)?;
             let mut archive = Writer::new(encryptor, out);
-            archive.item(&Item::Tenant(tenant))?;
+            archive.item(&Item::Range(range))?;
             while let Some(chunk) = records.next_chunk()? {
                 let mut content = Vec::new();
                 let included = chunk.iter().filter(|(key, _)| is_included(key));

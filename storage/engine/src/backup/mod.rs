@@ -38,9 +38,9 @@ pub enum ArchiveError {
     /// The file is not a Janua archive.
     #[error("it is not a backup of Janua")]
     Foreign,
-    /// The archive contains a tenant instead of a cluster.
-    #[error("it is the backup of one tenant: use `janua tenant restore`")]
-    OfTenant,
+    /// The archive contains a range of keys instead of a cluster. The text says how to restore it.
+    #[error("{0}")]
+    OfRange(&'static str),
     /// A newer version of the program wrote the archive.
     #[error("it has version {found}, this program reads up to {known}: use a newer version of it")]
     Newer {

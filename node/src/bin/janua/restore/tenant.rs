@@ -16,7 +16,7 @@ use janua_base::codec;
 use janua_base::error::StorageError;
 use janua_base::ids::TenantId;
 use janua_base::timestamp::Timestamp;
-use janua_engine::backup::archive::TenantHead;
+use janua_engine::backup::archive::RangeHead;
 use janua_state::cluster::moves::CopiedRecord;
 use janua_state::cluster::restores::{check_record, credential_name};
 use janua_state::frame::record::{self, Record, Restoration};
@@ -155,7 +155,7 @@ impl RestoreTenant {
         Ok((restored, lines))
     }
 
-    fn read(&self, scratch: &Path) -> Result<(TenantHead, Tenant, Spool), Failure> {
+    fn read(&self, scratch: &Path) -> Result<(RangeHead, Tenant, Spool), Failure> {
         let key = self.key.require()?;
         let about =
             |error: &dyn std::fmt::Display| failed(format!("{}: {error}", self.file.display()));
@@ -185,7 +185,7 @@ impl RestoreTenant {
     async fn begin(
         &self,
         node: &OperatorClient,
-        head: &TenantHead,
+        head: &RangeHead,
         tenant: &Tenant,
     ) -> Result<Value, Failure> {
         let own = [tenant.id.as_str(), &tenant.slug];
