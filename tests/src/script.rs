@@ -15,8 +15,7 @@ pub fn pass_with(peer: &str, script: &str, arguments: &[&str]) {
     require(Requirement::Npm);
     let mut node = Command::new("node");
     node.arg(script).args(arguments).current_dir(workspace().join("target/peers").join(peer));
-    let output = node.env("JANUA_PROGRAM", janua()).output().expect("Node.js starts");
-    let text =
-        [output.stdout, output.stderr].map(|text| String::from_utf8_lossy(&text).into_owned());
-    assert!(output.status.success(), "{}", text.concat());
+    // The script inherits the output, so that the runner shows it also after a timeout.
+    let status = node.env("JANUA_PROGRAM", janua()).status().expect("Node.js starts");
+    assert!(status.success(), "{script} has failed");
 }

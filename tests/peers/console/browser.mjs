@@ -139,10 +139,12 @@ export class Visitor {
   /** Runs a step, answers its question with "Cancel", and returns that question. */
   async decline(step) {
     Object.assign(this, { questions: [], agrees: false });
-    await step();
-    const question = await until('the console asks', () => this.questions[0]);
-    this.agrees = true;
-    return question;
+    try {
+      await step();
+      return await until('the console asks', () => this.questions[0]);
+    } finally {
+      this.agrees = true;
+    }
   }
 
   /** Waits until the page shows a text. */

@@ -130,7 +130,11 @@ test('leaving a changed form asks first', async () => {
   await visitor.button('Create user').click();
   assert.deepEqual(visitor.questions, []);
   await visitor.fill(dialog, { 'First name': 'Ada' });
-  for (const _ of [1, 2, 3]) await visitor.decline(() => page.keyboard.press('Escape'));
+  for (const _ of [1, 2, 3]) {
+    await visitor.decline(() => page.keyboard.press('Escape'));
+    // The browser closes the dialog at a repeated Escape, and the console opens it again.
+    await dialog.waitFor();
+  }
   assert.equal(await dialog.getByLabel('First name').inputValue(), 'Ada');
   await visitor.button('Close').click();
   await dialog.waitFor({ state: 'detached' });
