@@ -20,6 +20,7 @@ use janua_state::frame::record;
 use janua_state::frame::residence::{Residence, ResidenceState};
 use janua_state::frame::view::View;
 use parking_lot::Mutex;
+use tokio::time::Instant;
 
 use crate::error::RequestError;
 use crate::recovery::require_not_lost;
@@ -192,12 +193,23 @@ impl Task {
                 self.advance(residence, residence.generation, ResidenceState::Gone).await?;
             }
             ResidenceState::Gone => {
-                while !self.node.propose_to_shard(&self.shard, &EraseCopy(self.tenant)).await? {}
+                self.erase().await?;
                 tracing::info!(tenant = %self.tenant, shard = %self.shard.id(), "a former copy of a tenant is erased");
             }
             ResidenceState::Active | ResidenceState::Incoming { .. } => {}
         }
         Ok(())
+    }
+
+    async fn erase(&self) -> Result<(), RequestError> {
+        loop {
+            let begun = Instant::now();
+            if self.node.propose_to_shard(&self.shard, &EraseCopy(self.tenant)).await? {
+                return Ok(());
+            }
+            // The other tenants get half of the shard's time, and a slower replica can keep up.
+            tokio::time::sleep(begun.elapsed()).await;
+        }
     }
 
     /// Activates the copy in the target and records its location. If the target has lost the copy, the source serves again.

@@ -60,6 +60,11 @@ impl<'a> Transaction<'a> {
         self.pending.writes.len()
     }
 
+    /// The number of keys that the earlier commands have changed.
+    pub fn accepted_changes(&self) -> usize {
+        self.accepted.writes.len()
+    }
+
     /// The keys that the current command has changed, with their new values.
     pub fn writes(&self) -> impl Iterator<Item = (&[u8], Option<&[u8]>)> {
         self.pending.writes.iter().map(|(key, value)| (key.as_slice(), value.as_deref()))

@@ -4,7 +4,9 @@
 //! Invariant: observers receive the effects after the batch is in the tree, and before any caller
 //! gets a reply.
 
+use std::collections::VecDeque;
 use std::io;
+use std::ops::ControlFlow;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -36,6 +38,11 @@ use crate::{AppliedEntry, Logic, Observer, blocking, space};
 
 /// Length of the runs that queue up behind missed entries. They get no thread, and keep the priority of Raft.
 const SHORT_RUN: usize = 8;
+/// Number of changed keys at which a run is committed.
+///
+/// Decision: a scan passes each key that its run has deleted. In a long run of deletions, the time would grow with the
+/// square of its length, so a follower that lags a little would never catch up.
+pub const MAX_RUN_CHANGES: usize = 400;
 /// Age of entries that a node has missed while it was offline.
 const MISSED: Duration = Duration::from_secs(10);
 
@@ -161,13 +168,16 @@ impl Core {
         }
     }
 
-    fn apply_run(&self, tree: &Tree, run: Vec<EntryResponder<Types>>) -> Result<(), StorageError> {
-        let mut replies = Vec::with_capacity(run.len());
+    /// Applies the first entries as one batch, and removes them from the queue.
+    fn apply_run(&self, tree: &Tree, queue: &mut Entries) -> Result<(), StorageError> {
+        let mut replies = Vec::with_capacity(queue.len());
         let mut transaction = Transaction::new(tree);
         let (mut last, mut membership) = (None, None);
         let (started, mut in_logic) = (Instant::now(), Duration::ZERO);
-        for ((entry, responder), index) in run.into_iter().zip(tree.next_index()..) {
-            if entry.log_id.index() != index {
+        while transaction.accepted_changes() < MAX_RUN_CHANGES
+            && let Some((entry, responder)) = queue.pop_front()
+        {
+            if entry.log_id.index() != tree.next_index() + replies.len() as u64 {
                 return Err(StorageError::Damaged("a log entry has an unexpected index".into()));
             }
             last = Some(entry.log_id);
@@ -227,6 +237,9 @@ impl Core {
     }
 }
 
+/// Committed entries, in the order of the log.
+type Entries = VecDeque<EntryResponder<Types>>;
+
 /// The waiting proposer of an entry, if there is one, and the reply to the entry.
 type PendingReply = (Option<ApplyResponder<Types>>, Option<AppliedEntry>);
 
@@ -272,17 +285,27 @@ impl Machine {
         self.tree.read().clone()
     }
 
-    /// Applies a run of entries. A node that was offline, or is new, may have missed so many
+    /// Applies entries in runs. A node that was offline, or is new, may have missed so many
     /// entries that they would delay its answers. Such runs are applied on a separate thread.
     ///
     /// Decision: that thread has the priority of requests. With a lower one, a node on a busy machine
     /// would never catch up and become ready.
     async fn apply_in_turn(&self, run: Vec<EntryResponder<Types>>) -> io::Result<()> {
-        if run.len() > SHORT_RUN && self.was_missed(&run) {
+        let was_missed = run.len() > SHORT_RUN && self.was_missed(&run);
+        let mut queue = Entries::from(run);
+        if was_missed {
             let own = self.clone();
-            return blocking::run_at_normal_priority(move || own.apply_guarded(run)).await?;
+            let apply_all = move || {
+                while own.apply_guarded(&mut queue)?.is_continue() {}
+                Ok(())
+            };
+            return blocking::run_at_normal_priority(apply_all).await?;
         }
-        self.apply_guarded(run)
+        while self.apply_guarded(&mut queue)?.is_continue() {
+            // The replica must also append entries, or the leader loses its quorum.
+            tokio::task::yield_now().await;
+        }
+        Ok(())
     }
 
     /// Checks whether all entries of a run are old and no caller waits for them. Runs of a lone
@@ -295,11 +318,13 @@ impl Machine {
             && !self.tree().is_of_one_voter(self.core.node)
     }
 
-    fn apply_guarded(&self, run: Vec<EntryResponder<Types>>) -> io::Result<()> {
+    /// Applies one run. Continues if entries remain.
+    fn apply_guarded(&self, queue: &mut Entries) -> io::Result<ControlFlow<()>> {
         let tree = self.tree();
-        let applied = catch_unwind(AssertUnwindSafe(|| self.core.apply_run(&tree, run)));
+        let applied = catch_unwind(AssertUnwindSafe(|| self.core.apply_run(&tree, queue)));
         let error = match applied {
-            Ok(Ok(())) => return Ok(()),
+            Ok(Ok(())) if queue.is_empty() => return Ok(ControlFlow::Break(())),
+            Ok(Ok(())) => return Ok(ControlFlow::Continue(())),
             Ok(Err(error)) => error,
             Err(panic) => StorageError::Damaged(format!("a panic: {}", panic_text(&*panic))),
         };

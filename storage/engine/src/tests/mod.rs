@@ -30,6 +30,7 @@ mod journal;
 mod peer_writes;
 mod power_cuts;
 mod rebuild;
+mod runs;
 pub(super) mod simulation;
 mod snapshots;
 mod tree;

@@ -69,11 +69,14 @@ impl Tree {
     }
 
     /// Continues with the complete copy. A tree whose copy has just failed is rebuilt.
-    pub(super) fn adopt_mirror(&self) -> Result<(), StorageError> {
+    ///
+    /// The former sled tree goes to `former`. Its drop flushes the old database until nothing is written to it, so it
+    /// must wait for the other trees, and hold no lock.
+    pub(super) fn adopt_mirror(&self, former: &mut Vec<sled::Tree>) -> Result<(), StorageError> {
         let mut progress = self.progress.lock();
         self.check_usable()?;
         let mirror = progress.mirror.take().ok_or_else(|| self.report_damage("its copy failed"))?;
-        *self.records.write() = mirror.records;
+        former.push(std::mem::replace(&mut self.records.write(), mirror.records));
         progress.journal.blocks.start = progress.journal.blocks.start.max(mirror.journal_start);
         progress.ahead = true;
         self.write_down(&mut progress)

@@ -286,7 +286,8 @@ fn for_each_file(dir: &Path, work: &mut dyn FnMut(&Path) -> io::Result<()>) -> i
     work(dir)
 }
 
-fn drop_guarded(db: Option<sled::Db>) {
+/// Drops a database, or trees of it.
+fn drop_guarded<T>(db: T) {
     if let Err(error) = guarded(move || {
         drop(db);
         Ok(())

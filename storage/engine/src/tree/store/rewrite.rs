@@ -98,13 +98,14 @@ impl Store {
         drop(self.cleaner.stop());
         self.cleaner.start(db);
         let old = self.db.lock().replace(db.clone());
+        let mut former = Vec::new();
         for tree in in_use {
             // The tree reports its damage, and its next batch reports a failing disk.
-            drop(tree.adopt_mirror());
+            drop(tree.adopt_mirror(&mut former));
         }
         drop(trees);
         drop(guarded(|| db.flush()));
-        drop_guarded(old);
+        drop_guarded((former, old));
         Ok(())
     }
 }
