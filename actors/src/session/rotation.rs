@@ -3,6 +3,8 @@
 use futures::future::BoxFuture;
 use janua_base::refresh_token::{PresentedToken, RefreshToken};
 use janua_base::secret::{Secret, SecretHash};
+use janua_state::frame::command::Rejection;
+use janua_state::identity::applications::ApplicationId;
 use janua_state::identity::sessions::{Claims, Refresh};
 
 use super::registry::Demand;
@@ -65,6 +67,18 @@ impl TenantRef {
             // If a stopped actor has rotated the token, this is a repetition.
             Box::pin(self.serve_refresh(request(), &mut None)).await
         })
+    }
+
+    /// Rejects the refresh token of a session that does not belong to an application.
+    pub async fn require_token_of(
+        &self,
+        application: ApplicationId,
+        token: &Secret,
+    ) -> Result<(), RequestError> {
+        let presented = self.refresh_token(token)?.presented();
+        let session = self.view(&self.read().await?).session_of_token(&presented)?;
+        let is_own = session.admitted_login().is_some_and(|it| it.application.id == application);
+        if is_own { Ok(()) } else { Err(Rejection::InvalidToken.into()) }
     }
 
     pub(super) async fn serve_refresh(

@@ -111,6 +111,9 @@ async fn refresh(
 ) -> Result<Data<SessionTokens>, Error> {
     let token = body.refresh_token.value()?;
     let tenant = call.tenant_of(&token, Purpose::RefreshToken).await?;
+    if let Some(application) = call.caller.api_key.as_ref().and_then(|it| it.key.application) {
+        tenant.require_token_of(application, &token).await?;
+    }
     let tokens = tenant.refresh(&call.context(), &token).await?;
     Ok(Data(tokens.into()))
 }

@@ -1,5 +1,7 @@
 //! The page of a step between a login and its application. The OpenID provider shows it too.
 
+use std::time::Duration;
+
 use askama::Template;
 use janua_actors::runtime::SessionCaller;
 use janua_http::call::Call;
@@ -194,8 +196,9 @@ impl Page {
         {
             return Ok(None);
         }
-        // The registration that has started this session has sent a link.
+        // The registration that has started this session has just sent a link.
         if user.is_self_registered
+            && call.app.services.clock.now().since(user.profile.created) < Duration::from_mins(1)
             && user.profile.created == session.authenticated
             && session.methods == [Method::Password]
         {

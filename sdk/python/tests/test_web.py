@@ -176,6 +176,8 @@ def test_a_guard_without_parentheses_admits_nobody() -> None:
 def test_an_invalid_option_is_named() -> None:
     with pytest.raises(ValueError, match="32 characters"):
         Settings({**OPTIONS, "cookie_secret": "short"})
+    with pytest.raises(ValueError, match="secret key"):
+        Settings({**OPTIONS, "api_key": "jpk_1_key"})
     with pytest.raises(ValueError, match="JANUA_APP_URL"):
         Settings({**OPTIONS, "app_url": ""})
 

@@ -37,6 +37,23 @@ test('a copy of the cookie ends with the logout', async () => {
   assert.equal((await copy.request(`${appUrl}/dashboard`)).status, 303);
 });
 
+test('a cookie is valid only under its own name', async () => {
+  const { agent } = await signedIn({ cookieName: 'shop' });
+  const value = agent.cookies.get('__Host-shop.session.0');
+  for (const [cookieName, status] of Object.entries({ shop: 200, admin: 401 })) {
+    const auth = createAuth({ ...settings, cookieName });
+    const handler = auth.middleware(async (_, visitor) => (await visitor.guard()) ?? new Response());
+    const headers = { Cookie: `__Host-${cookieName}.session.0=${value}` };
+    assert.equal((await handler(new Request(appUrl, { headers }))).status, status);
+  }
+});
+
+test('a browser whose login has ended starts a new one', async () => {
+  const { agent } = await signedIn();
+  const { status, headers } = await agent.request(`${appUrl}/auth/callback?state=used&code=code`);
+  assert.deepEqual([status, headers.get('Refresh')], [400, '0; url=login']);
+});
+
 test('a check passes during an outage, but not at a rate limit', async (context) => {
   context.mock.method(console, 'error', () => {});
   let status;
@@ -136,6 +153,7 @@ test('a guard refreshes at most every ten seconds, also if that fails, and updat
 test('an invalid option is named', () => {
   assert.throws(() => createAuth({ ...settings, cookieSecret: undefined }), /JANUA_COOKIE_SECRET/);
   assert.throws(() => createAuth({ ...settings, cookieSecret: 'short' }), /32 characters/);
+  assert.throws(() => createAuth({ ...settings, apiKey: 'jpk_1_key' }), /secret key/);
   assert.throws(() => createAuth({ ...settings, appUrl: `${appUrl}/shop` }), /basePath/);
 });
 

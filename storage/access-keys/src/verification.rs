@@ -42,8 +42,11 @@ impl AccessKey {
             Authority::User { user, .. } => KeyHolder::User(user),
             Authority::Role { organization, .. } => KeyHolder::Organization(organization),
         };
+        let methods = self.author.as_ref().map(|author| author.methods.as_slice());
         let rules = application_rules();
-        rules.map_or(Ok(false), |rules| rules.admits_key(view, application, holder, address))
+        rules.map_or(Ok(false), |rules| {
+            rules.admits_key(view, application, holder, methods, address)
+        })
     }
 
     /// Returns the permissions, or the rule that rejects the key. `is_within` judges `allowedIpRanges`.

@@ -204,6 +204,9 @@ impl Command for RotateSecret {
         let mut client = context.get::<Client>(self.id)?.ok_or(Rejection::NotFound)?;
         context.record_author::<Client>(client.id, Ending::listed("client", client.id))?;
         let previous = client.secret.replace(self.secret).ok_or(Rejection::InvalidInput)?;
+        if client.settings.sdk.is_some() {
+            ApplicationId::from(client.id).retire_key(context, previous)?;
+        }
         client.previous_secret =
             self.has_grace.then_some((previous, context.now.after(SECRET_GRACE)));
         client.save(context, CLIENT_UPDATED)

@@ -22,7 +22,7 @@ pub(crate) enum Right {
     Enabled,
     GrantType(GrantType),
     Organization(Option<OrganizationId>),
-    /// The origin of forward authentication.
+    /// The origin of forward authentication, or of an application with an SDK.
     Origin(String),
     Resource(ResourceServerId),
     Scope(ResourceServerId, String),
@@ -117,7 +117,14 @@ impl Client {
     }
 
     fn origin_right(&self) -> Option<Right> {
-        self.settings.forward_auth.as_ref().map(|site| Right::Origin(site.origin.clone()))
+        let origin = self.settings.forward_auth.as_ref().map(|site| &site.origin);
+        origin.or(self.settings.sdk.as_ref().map(|sdk| &sdk.origin)).cloned().map(Right::Origin)
+    }
+
+    /// True if the client has had its origin since one of its epochs.
+    pub(crate) fn has_kept_origin(&self, since: u32) -> bool {
+        since == self.epoch()
+            || self.origin_right().is_some_and(|it| self.history.has_kept(&it, since))
     }
 
     /// The current epoch of the client.
@@ -176,8 +183,7 @@ impl Client {
             || self.has_kept_grant_type(GrantType::RefreshToken, *epochs);
         let has_resource = access.resource.is_none()
             || server.is_some_and(|server| self.kept_scopes(server, *epochs).is_some());
-        let has_origin = !authorization.is_for_cookie
-            || self.origin_right().is_some_and(|it| self.history.has_kept(&it, epochs.client));
+        let has_origin = !authorization.is_for_cookie || self.has_kept_origin(epochs.client);
         self.has_stayed_enabled(epochs.client)
             && has_origin
             && has_organization

@@ -12,7 +12,7 @@ use janua_state::identity::applications::{
     ApplicationRules, ApplicationSecret, DenialCause, KeyHolder,
 };
 use janua_state::identity::organizations::access;
-use janua_state::identity::sessions::Session;
+use janua_state::identity::sessions::{Method, Session};
 use janua_state::identity::tenants::claims::ClaimDefinition;
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
@@ -165,6 +165,7 @@ impl ApplicationRules for ClientRules {
         let Some(client) = read(view, login.application.id)? else { return Ok(false) };
         let applicant = Applicant::of(session, login.address).with_account(user);
         Ok(client.has_stayed_enabled(login.epoch)
+            && client.has_kept_origin(login.epoch)
             && client.settings.access.refusal(view, applicant)?.is_none()
             && client.accepts_restriction(view, session)?)
     }
@@ -174,6 +175,7 @@ impl ApplicationRules for ClientRules {
         view: &View<'_>,
         id: ApplicationId,
         holder: KeyHolder,
+        methods: Option<&[Method]>,
         address: Option<IpAddr>,
     ) -> Result<bool, StorageError> {
         let Some(client) = read(view, id)? else { return Ok(false) };
@@ -182,7 +184,8 @@ impl ApplicationRules for ClientRules {
             KeyHolder::User(user) => rule.find_user(view, user, None, false)?.is_granted(),
             KeyHolder::Organization(organization) => rule.admits_organization(organization),
         };
-        Ok(is_allowed && access::allows_address(&rule.ip_ranges, address))
+        let has_factor = methods.is_none_or(|methods| rule.mfa.is_met(methods));
+        Ok(is_allowed && has_factor && access::allows_address(&rule.ip_ranges, address))
     }
 
     fn claims(

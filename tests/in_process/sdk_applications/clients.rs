@@ -167,8 +167,10 @@ async fn a_document_describes_an_application_and_may_give_its_key() {
 
     // The document does not undo a rotation.
     let rotated = manage(&server, "POST /clients/shop/rotate-secret", Value::Null).await;
-    data(&apply(&server, client).await);
+    data(&apply(&server, client.clone()).await);
     assert!(accepts_key(&server, &text(&rotated["secretKey"])).await);
+    manage(&server, "DELETE /clients/shop", Value::Null).await;
+    expect_invalid(&apply(&server, client).await, "clients.shop.secretKey");
 }
 
 #[tokio::test]

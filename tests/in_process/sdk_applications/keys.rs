@@ -69,7 +69,8 @@ async fn with_the_key_of_an_application_an_access_key_must_pass_its_rule() {
     let shop = Shop::create(&server, json!({})).await;
     let ranges = json!({ "allow": null, "allowedIpRanges": ["10.0.0.0/8"] });
     for (access, address, expected) in [
-        (json!({ "mfa": "required" }), None, [true, true]),
+        (json!({ "mfa": "required" }), None, [false, false]),
+        (json!({ "mfa": "optional" }), None, [true, true]),
         (json!({ "allow": {} }), None, [false, false]),
         (json!({ "allow": { "userIds": [alice] } }), None, [true, false]),
         (json!({ "allow": { "organizationIds": [acme] } }), None, [true, true]),
@@ -85,4 +86,40 @@ async fn with_the_key_of_an_application_an_access_key_must_pass_its_rule() {
             assert_eq!(data(&verify(&server, &server.secret, body).await)["valid"], true);
         }
     }
+    // A key of the backend has no login that could lack a factor.
+    shop.change(json!({ "access": { "mfa": "required", "allowedIpRanges": [] } })).await;
+    let line = format!("POST /organizations/{acme}/access-keys");
+    let issued = manage(&server, &line, json!({ "name": "Cron", "role": "member" })).await;
+    let body = json!({ "key": issued["key"] });
+    assert_eq!(data(&verify(&server, &shop.key, body).await)["valid"], true);
+}
+
+#[tokio::test]
+async fn the_key_refreshes_only_the_sessions_of_its_application() {
+    let (server, _) = start().await;
+    let shop = Shop::create(&server, json!({})).await;
+    let blog = Shop::create(&server, json!({ "sdk": { "origin": "https://blog.example" } })).await;
+    let mut browser = signed_in(&server, ALICE).await;
+    let refresh_at_shop = async |login: &Value| {
+        with_key(&server, &shop.key, "POST /auth/refresh", refresh_token(login)).await
+    };
+    for foreign in [server.log_in(ALICE).await, blog.open(&mut browser).await] {
+        refresh_at_shop(&foreign).await.expect_error(401, "invalid_token");
+        data(&refresh(&server, &foreign).await);
+    }
+    data(&refresh_at_shop(&shop.open(&mut browser).await).await);
+}
+
+#[tokio::test]
+async fn another_origin_ends_the_sessions_and_codes_of_the_former_one() {
+    let (server, _) = start().await;
+    let shop = Shop::create(&server, json!({})).await;
+    let mut browser = signed_in(&server, ALICE).await;
+    let login = shop.open(&mut browser).await;
+    let code = code_of(&go_on(&mut browser, CALLBACK).await);
+    shop.change(json!({ "name": "Store" })).await;
+    data(&check(&server, &login).await);
+    shop.change(json!({ "sdk": { "origin": "https://store.example" } })).await;
+    check(&server, &login).await.expect_error(401, "session_revoked");
+    shop.exchange(&code).await.expect_error(403, "access_denied");
 }

@@ -52,7 +52,7 @@ function useForm(action, onDone, onFailure) {
   const attempt = useRef(draft?.attempt);
   const form = readForm(action, edits);
 
-  const secrets = form.shown.filter(({ field }) => field.type === 'password').map(({ field }) => field.name);
+  const secrets = form.shown.filter(({ field }) => field.type === 'password' || field.isSecret).map(({ field }) => field.name);
   const storable = Object.fromEntries(Object.entries(edits).filter(([name]) => !secrets.includes(name)));
   const hasSecret = secrets.some((name) => edits[name]);
   useLayoutEffect(() =>
@@ -282,6 +282,10 @@ function Control({
           <input ...${typed} />
         </div>`;
     }
+    case 'image': {
+      const read = async (/** @type {FieldEvent} */ event) => onInput(await toBase64(event.currentTarget.files?.[0]));
+      return html`<input ...${attributes} type="file" accept="image/png,image/jpeg,image/webp" onChange=${read} />`;
+    }
     case 'password':
       return html`<input ...${typed} type="password" autocomplete="new-password" />`;
     // The server also accepts international addresses, which `type="email"` rejects.
@@ -290,6 +294,12 @@ function Control({
     default:
       return html`<input ...${typed} type=${type === 'time' ? 'datetime-local' : type} />`;
   }
+}
+
+/** @param {File} [file] */
+async function toBase64(file) {
+  const bytes = new Uint8Array((await file?.arrayBuffer()) ?? new ArrayBuffer(0));
+  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
 }
 
 /** @param {FieldProps} props */

@@ -108,6 +108,7 @@ function showPlan(draft) {
         name: 'local.document',
         label: t('Document'),
         type: 'json',
+        isSecret: true,
         placeholder: '{"source": "git", "groups": {"admins": {}}}',
         hint: t('JSON, as in the export. For YAML, or for secrets from variables, use “janua apply”.'),
         isRequired: true,

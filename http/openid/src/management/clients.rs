@@ -217,6 +217,10 @@ impl Section for ClientSection {
             let has_sdk = client.settings.sdk.is_some();
             if let Some(fields) = resource.fields.as_object_mut().filter(|_| has_sdk) {
                 fields.retain(|name, _| client_sdk::FIELDS.contains(&name.as_str()));
+                // The default follows the origin, also after an edit of the export.
+                if fields.get("homeUrl") == fields.get("sdk").map(|sdk| &sdk["origin"]) {
+                    fields.insert("homeUrl".into(), serde_json::Value::Null);
+                }
             }
             found.push(
                 resource.with_secret(if has_sdk { SECRET_KEY } else { "secret" }, client.secret),

@@ -19,7 +19,10 @@ export function failure(request: RequestHead, error: unknown): Response {
   if (!(error instanceof JanuaError)) throw error;
   const isFromProxy = error.code.startsWith('http_');
   if (error.status >= 400 && error.status < 500 && error.status !== 429 && !isFromProxy) {
-    return reject(request, error.status, error.code, error.message);
+    const response = reject(request, error.status, error.code, error.message);
+    // A link in an email can outlive its login. The browser then starts a new one.
+    if (error.code === 'invalid_state') response.headers.set('Refresh', '0; url=login');
+    return response;
   }
   // The message of Janua may describe the deployment, so only the log contains it.
   console.error(`Janua is unavailable: ${error.message} (${error.code})`);

@@ -60,7 +60,12 @@ export class Sessions {
 
   /** Exchanges the code of a login. */
   async start(code: string, codeVerifier: string, options: CallOptions): Promise<CookieSession> {
-    const { session } = await this.server.auth.oauth.exchange({ code, codeVerifier }, options);
+    const { session } = await this.server.auth.oauth.exchange({ code, codeVerifier }, options).catch((error) => {
+      if (error?.code === 'invalid_token') {
+        console.warn("Janua has rejected a login. If that repeats, check that JANUA_SECRET_KEY is this application's key.");
+      }
+      throw error;
+    });
     // The owner of another tenant chooses its addresses and permissions.
     if (!session || claimsOf(session).tid !== this.#settings.client.tenantId) {
       throw new JanuaError('The code is not from a login of this tenant', { code: 'invalid_token', status: 401 });

@@ -54,12 +54,16 @@ export function settingsOf({ fetch, maxRetries = 2, timeout = 5_000, ...options 
   if (!/^(\/[\w.~-]+)+$/.test(basePath)) throw new TypeError('basePath must be a path such as /auth');
   if (!/^[\w-]+$/.test(cookieName)) throw new TypeError('cookieName may contain letters, digits, - and _');
 
+  const apiKey = required('apiKey', 'JANUA_SECRET_KEY');
+  // With a publishable key, Janua would accept the login codes of other applications.
+  if (apiKey.startsWith('jpk_')) throw new TypeError('apiKey must be a secret key (jsk_…), not a publishable one');
+
   const tenantId = options.tenantId ?? (environment.JANUA_TENANT_ID || 'default');
   const baseUrl = list(required('baseUrl', 'JANUA_URL'));
   return {
     // A visitor can exhaust the own limit. Waiting requests would then occupy the application.
     client: { baseUrl, tenantId, fetch, maxRetries, timeout, retriesRateLimit: false },
-    apiKey: required('apiKey', 'JANUA_SECRET_KEY'),
+    apiKey,
     origin,
     secrets,
     cookieName,

@@ -47,6 +47,9 @@ class Settings:
             raise TypeError(f"unknown options: {', '.join(sorted(unknown))}")
         self.base_urls = _list(_required(options, "base_url", "JANUA_URL"))
         self.api_key: str = _required(options, "api_key", "JANUA_SECRET_KEY")
+        # With a publishable key, Janua would accept the login codes of other applications.
+        if self.api_key.startswith("jpk_"):
+            raise ValueError("api_key must be a secret key (jsk_...), not a publishable one")
         self.tenant_id = options.get("tenant_id") or os.environ.get("JANUA_TENANT_ID") or "default"
         self.secrets = _list(_required(options, "cookie_secret", "JANUA_COOKIE_SECRET"))
         if any(len(secret) < 32 for secret in self.secrets):

@@ -3,6 +3,7 @@
 //! Decision: such a key is an [`ApiKey`] without a `CurrentSecret`. It authenticates as any other key, but no list,
 //! document or command of API keys reaches it.
 
+use janua_base::error::StorageError;
 use janua_base::ids::ApiKeyId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
@@ -20,6 +21,15 @@ const SCOPE: Permission = Permission::new("access_keys:read");
 pub type ApplicationSecret = (SecretHash, Option<Timestamp>);
 
 impl ApplicationId {
+    /// Records that a rotation has replaced a secret, which can then never become a key again.
+    pub fn retire_key(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        hash: SecretHash,
+    ) -> Result<(), StorageError> {
+        context.put::<RevokedSecret>(hash, &RevokedSecret(ApiKeyId::from_bytes(*self.as_bytes())))
+    }
+
     /// Replaces the secrets that work as keys of the application.
     ///
     /// # Errors
@@ -38,7 +48,8 @@ impl ApplicationId {
             context.delete::<ApiKey>(hash);
         }
         for &(hash, expires) in present {
-            if context.contains::<ApiKey>(hash)? || context.contains::<RevokedSecret>(hash)? {
+            let is_revoked = expires.is_none() && context.contains::<RevokedSecret>(hash)?;
+            if is_revoked || context.contains::<ApiKey>(hash)? {
                 return Err(Rejection::KeyTaken.into());
             }
             let key = ApiKey {

@@ -20,7 +20,7 @@ use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
-use crate::identity::sessions::Session;
+use crate::identity::sessions::{Method, Session};
 use crate::identity::tenants::claims::ClaimDefinition;
 use crate::identity::users::User;
 
@@ -176,12 +176,14 @@ pub trait ApplicationRules: Sync {
         user: Option<&User>,
     ) -> Result<bool, StorageError>;
 
-    /// True if the application admits a request with an access key from this IP address.
+    /// True if the application admits a request with an access key from this IP address. `methods` are those of the
+    /// login that has created the key; `None` if the backend has.
     fn admits_key(
         &self,
         view: &View<'_>,
         application: ApplicationId,
         holder: KeyHolder,
+        methods: Option<&[Method]>,
         address: Option<IpAddr>,
     ) -> Result<bool, StorageError>;
 
