@@ -105,6 +105,8 @@ declare global {
     /** The value is one id, not a list of them. */
     isSingle?: boolean;
     isRequired?: boolean;
+    /** The input may contain a secret, so no draft keeps it. */
+    isSecret?: boolean;
     /** The field takes half of the form's width. */
     isHalf?: boolean;
     isShown?: (values: Values) => boolean;

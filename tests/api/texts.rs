@@ -1,5 +1,7 @@
 //! A tenant's own texts and brand, the language of users, and notices.
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use janua_tests::Node;
 use janua_tests::node::answer;
 use janua_tests::visitor::Visitor;
@@ -51,6 +53,48 @@ async fn a_tenant_overrides_texts_and_adds_a_language() {
     visitor.go_to("/ui/sign-in").await;
     visitor.expect_text("to continue to Acme");
     assert!(node.api.get("/ui/assets/google.svg").await.text.starts_with("<svg xmlns"));
+}
+
+#[tokio::test]
+async fn an_uploaded_logo_appears_on_the_pages_and_in_no_event() {
+    let node = Node::start().await;
+    let upload = async |scheme: &str, file: &[u8]| {
+        let request = node.server(Method::PUT, &format!("/tenant/logos/{scheme}"));
+        answer(request.json(&json!({ "image": STANDARD.encode(file) }))).await
+    };
+    let mut webp = b"RIFF0000WEBP".to_vec();
+    webp.resize(128 * 1024 + 1, b'x');
+    for file in [&webp[..], b"<svg xmlns='http://www.w3.org/2000/svg'/>", b""] {
+        upload("light", file).await.expect_error(400, "validation_error");
+    }
+    webp.pop();
+    upload("blue", &webp).await.expect_error(404, "resource_not_found");
+    let uploaded = upload("light", &webp).await.expect_ok(200);
+    let url = uploaded.data()["url"].as_str().unwrap();
+    node.configure(json!({ "branding": { "logoUrl": url } })).await;
+    assert!(node.api.get("/ui/sign-in").await.text.contains(&format!("<img src=\"{url}\"")));
+
+    let path = &url[url.find("/tenants/").unwrap()..];
+    let served = node.api.get(path).await;
+    assert_eq!(served.headers["content-type"], "image/webp");
+    assert_eq!(served.text.as_bytes(), webp);
+    let events = answer(node.server(Method::GET, "/audit/events")).await.expect_ok(200);
+    assert!(events.text.contains("logos.light") && events.text.len() < 20_000);
+    answer(node.server(Method::DELETE, "/tenant/logos/light")).await.expect_ok(200);
+    assert_eq!(node.api.get(path).await.status, 404);
+}
+
+#[tokio::test]
+async fn the_saved_mail_server_is_shown_without_its_password() {
+    let node = Node::with("outbound.allow_private_addresses", true).start().await;
+    for (url, shown) in [
+        ("smtp://ada:secret@localhost:2525?tls=required", "smtp://ada@localhost:2525?tls=required"),
+        ("smtps://secret:secret@localhost/secret?password=secret", "smtps://localhost"),
+    ] {
+        node.configure(json!({ "mail": { "smtpUrl": url } })).await;
+        let tenant = answer(node.server(Method::GET, "/tenant")).await.expect_ok(200);
+        assert_eq!(tenant.data()["smtpServer"], shown);
+    }
 }
 
 #[tokio::test]

@@ -1,5 +1,6 @@
 //! Appearance of a tenant's hosted pages and mails.
 
+use janua_services::outbound::is_loopback;
 use serde::{Deserialize, Serialize};
 use url::Url;
 
@@ -57,7 +58,9 @@ impl Branding {
 }
 
 fn check_image(field: &str, text: &str) -> Result<(), RequestError> {
-    check_url(field, text, &["https"])
+    // A node in development serves its uploaded logos without TLS.
+    let is_local = Url::parse(text).is_ok_and(|url| is_loopback(&url));
+    if is_local { check_link(field, text) } else { check_url(field, text, &["https"]) }
 }
 
 /// Rejects a target of links that is no web page.

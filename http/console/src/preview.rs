@@ -22,7 +22,8 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 /// Mails have inline styles. So does the page, because the admin listener serves no files of the hosted pages.
-const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; img-src data: https:; form-action 'none'; \
+const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; \
+                      img-src data: https: http://localhost:* http://127.0.0.1:*; form-action 'none'; \
                       base-uri 'none'; frame-ancestors 'self'; sandbox allow-same-origin";
 
 /// The condition of the dark styles of a mail.

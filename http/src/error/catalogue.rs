@@ -184,7 +184,7 @@ catalogue! {
         "Another organization has this externalId; find it with GET /organizations?externalId=");
     /// Another user, client or resource server has the identifier.
     IdentifierTaken(IdentifierTaken) = row(S::CONFLICT, "identifier_taken",
-        "This externalId, clientId or identifier is in use; choose another one");
+        "This externalId, clientId, identifier or callback URL is in use; choose another one");
     /// The organization would have no owner.
     LastOwner(LastOwner, OwnerNotDeletable, LastOperator) = row(S::CONFLICT, "last_owner",
         "The organization needs an owner; make another member the owner first")

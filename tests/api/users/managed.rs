@@ -177,6 +177,24 @@ async fn users_are_found_by_their_fields() {
 }
 
 #[tokio::test]
+async fn the_list_selects_locked_users() {
+    let node = Node::start().await;
+    node.configure(json!({ "lockout": { "attempts": 1 } })).await;
+    let (ada, bob) = (node.register("ada").await, node.register("bob").await);
+    node.api.login(&bob.email, "a wrong password").await;
+    let by_email = format!("locked=true&email={}", ada.email);
+    for (query, expected) in [
+        ("locked=true", vec![bob.email.as_str()]),
+        ("locked=false&order=newest", vec![ada.email.as_str()]),
+        ("locked=true&prefix=ada", vec![]),
+        (&by_email, vec![]),
+    ] {
+        let found = get(&node, &format!("/users?{query}")).await.expect_ok(200);
+        assert_eq!(emails(&found), expected, "{query}");
+    }
+}
+
+#[tokio::test]
 async fn a_server_changes_what_users_cannot() {
     let node = Node::start().await;
     let (alice, bob) = (node.register("alice").await, node.register("bob").await);

@@ -7,7 +7,7 @@ import test, { after, afterEach } from 'node:test';
 
 import { launch, Visitor } from './browser.mjs';
 import { IDP_METADATA, seed } from './seed.mjs';
-import { Node, PASSWORD, PROGRAM, serve } from './server.mjs';
+import { Node, PASSWORD, PROGRAM, serve, until } from './server.mjs';
 
 const node = await Node.start();
 const browser = await launch();
@@ -381,6 +381,13 @@ test('sign-in and branding', async () => {
   await save('Brand', {});
   await page.locator('.segments').getByText('Email').click();
   await page.frameLocator('iframe[src*="page=mail"]').getByText('Umbrella').first().waitFor();
+  await visitor.button('Upload logo').click();
+  const buffer = await page.locator('a.brand').screenshot();
+  await visitor.dialog.getByLabel('File').setInputFiles({ name: 'logo.png', mimeType: 'image/png', buffer });
+  await visitor.dialog.locator('form[data-question]').waitFor();
+  await visitor.button('Upload logo', visitor.dialog).click();
+  const logo = page.frameLocator('iframe[src*="logos%2Flight"]').locator('img').first();
+  await until('the preview shows the logo', () => logo.evaluate((image) => image.naturalWidth));
   await act('Restore defaults');
   assert.equal((await api('GET /tenant')).settings.mail.brand, '');
 });

@@ -48,6 +48,10 @@ test('set up SMTP and a webhook, and send a test', async (context) => {
   await sendTest();
   const { sender, to } = await until('the mail arrives', () => events.find(({ event }) => event === 'mail'));
   assert.deepEqual([sender, to], ['hi@acme.example', ['olivia@example.com']]);
+  await visitor.see(`smtp://127.0.0.1:${port}?tls=none`);
+  await visitor.button('Change SMTP').click();
+  assert.equal(await dialog.getByLabel('Port').inputValue(), String(port));
+  await page.keyboard.press('Escape');
 
   let signature;
   const url = await serve((request, response) => {

@@ -7,10 +7,11 @@ use janua_actors::context::Context;
 use janua_actors::entity_tag::is_same_version;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
-use janua_actors::settings::{Settings, encrypt_settings, merge};
+use janua_actors::settings::{Settings, decrypt_setting, encrypt_settings, merge};
 use janua_actors::tenant::{CachedTenant, TenantRef};
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::secret::Secret;
+use janua_services::smtp;
 use janua_services::texts::Catalogue;
 use janua_state::cluster::tenant_registry::{Rename, TenantRegistryEntry};
 use janua_state::frame::command::Rejection;
@@ -117,6 +118,13 @@ impl<'a> TenantConfiguration<'a> {
     /// The settings of the deployment, which apply where the tenant has none.
     pub fn default_settings(self) -> &'a Settings {
         &self.tenant.node().defaults
+    }
+
+    /// The URL of the tenant's own mail server, without its password.
+    pub async fn smtp_server(self) -> Result<Option<String>, RequestError> {
+        let cached = self.tenant.cached().await?;
+        let Some(url) = &cached.settings.mail.smtp_url else { return Ok(None) };
+        Ok(smtp::without_password(decrypt_setting(&cached, url)?.expose()))
     }
 
     /// Changes name and settings together.

@@ -3,6 +3,7 @@
 mod configuration;
 mod lifecycle;
 mod list;
+mod logos;
 mod mail;
 mod reset;
 mod tenant_registry;
@@ -17,6 +18,7 @@ use serde_json::Value;
 
 pub use self::configuration::{TenantChanges, TenantConfiguration, TenantInfo};
 pub use self::list::{ListedTenant, LostTenantInfo, TenantFilter};
+pub use self::logos::TenantLogos;
 pub use self::reset::ResetReport;
 pub use self::tenant_registry::{CreatedTenant, NewTenant};
 pub use self::texts::{LanguageTexts, TenantTexts};

@@ -44,6 +44,8 @@ pub struct Search {
     pub status: Option<Status>,
     /// Verification status of the address.
     pub email_verified: Option<bool>,
+    /// True for users whom failed logins have locked, false for all others.
+    pub locked: Option<bool>,
     /// Created at this time or later.
     pub created_after: Option<Timestamp>,
     /// Created before this time.
@@ -71,14 +73,14 @@ impl Users<'_> {
         let (tenant, now) = (self.tenant.clone(), self.tenant.node().clock.now());
         {
             let view = tenant.view(&records);
-            if let Some(page) = search.by_key(&view, &key, &request)? {
+            if let Some(page) = search.by_key(&view, now, &key, &request)? {
                 return page.try_filter_map(|user| Ok(Some(ManagedUser::new(&view, user, now)?)));
             }
         }
         self.tenant
             .scan(self.tenant.payer(None), move || {
                 let view = tenant.view(&records);
-                let page = search.page(&view, &request)?;
+                let page = search.page(&view, now, &request)?;
                 page.try_filter_map(|user| Ok(Some(ManagedUser::new(&view, user, now)?)))
             })
             .await
@@ -90,6 +92,7 @@ impl Search {
     fn by_key(
         &self,
         view: &View<'_>,
+        now: Timestamp,
         text: &str,
         request: &PageRequest,
     ) -> Result<Option<Page<User>>, StorageError> {
@@ -105,45 +108,56 @@ impl Search {
             view.user_by_username(name.as_str())?.filter(|user| self.matches(user))
         } else if let Some(id) = &self.external_id {
             return self
-                .page_of(view, Vec::from_iter(view.external_id_holder(id)?), request)
+                .page_of(view, now, Vec::from_iter(view.external_id_holder(id)?), request)
                 .map(Some);
         } else {
             return Ok(None);
         };
-        let found = found.filter(|user| self.matches_filters(user));
+        let found = match found {
+            Some(user) if self.matches_filters(&user) && self.matches_lock(view, now, &user)? => {
+                Some(user)
+            }
+            _ => None,
+        };
         Ok(Some(Page::of(found, request, |user| self.order.position(user.profile.id))))
     }
 
     /// Decision: the index of prefixes is not in the order of the list. It is fast for a rare prefix, and a scan fills
     /// the page soon for a frequent one. The search tries both with growing budgets.
-    fn page(&self, view: &View<'_>, request: &PageRequest) -> Result<Page<User>, StorageError> {
+    fn page(
+        &self,
+        view: &View<'_>,
+        now: Timestamp,
+        request: &PageRequest,
+    ) -> Result<Page<User>, StorageError> {
         if *self == (Self { order: self.order, ..Self::default() }) {
             let page = PageBuilder::new(request, MAX_RECORDS_READ).with_total(view.totals()?.users);
-            return view.users(self.order, page, |_| ControlFlow::Continue(true));
+            return view.users(self.order, page, |_| Ok(ControlFlow::Continue(true)));
         }
         if self.prefix.is_some() || self.order == Order::Newest {
             for budget in BUDGETS {
                 let mut accounts = budget;
                 if let Some(prefix) = &self.prefix {
                     if let Some(ids) = view.users_with_prefix(prefix, budget)? {
-                        return self.page_of(view, ids, request);
+                        return self.page_of(view, now, ids, request);
                     }
                     accounts /= ENTRIES_PER_ACCOUNT;
                 }
-                let page = self.scan(view, request, accounts)?;
+                let page = self.scan(view, now, request, accounts)?;
                 let is_complete = page.items.len() == request.limit || page.next.is_none();
                 if is_complete || accounts == MAX_RECORDS_READ {
                     return Ok(page);
                 }
             }
         }
-        self.scan(view, request, MAX_RECORDS_READ)
+        self.scan(view, now, request, MAX_RECORDS_READ)
     }
 
     /// One page of the users that an index has found.
     fn page_of(
         &self,
         view: &View<'_>,
+        now: Timestamp,
         found: Vec<UserId>,
         request: &PageRequest,
     ) -> Result<Page<User>, StorageError> {
@@ -151,7 +165,11 @@ impl Search {
             Self { prefix: self.prefix.clone(), order: self.order, ..Self::default() };
         let mut ids = Vec::with_capacity(found.len());
         for id in found {
-            if *self == only_prefix || view.get::<User>(id)?.is_some_and(|user| self.matches(&user))
+            if *self == only_prefix {
+                ids.push(id);
+            } else if let Some(user) = view.get::<User>(id)?
+                && self.matches(&user)
+                && self.matches_lock(view, now, &user)?
             {
                 ids.push(id);
             }
@@ -165,6 +183,7 @@ impl Search {
     fn scan(
         &self,
         view: &View<'_>,
+        now: Timestamp,
         request: &PageRequest,
         max: usize,
     ) -> Result<Page<User>, StorageError> {
@@ -179,9 +198,22 @@ impl Search {
         let cursor = request.cursor.clone().or_else(|| first.map(Cursor::at));
         let request = PageRequest { cursor, ..*request };
         view.users(self.order, PageBuilder::new(&request, max), |user| match last {
-            Some(last) if self.order.position(user.profile.id) > last => ControlFlow::Break(()),
-            _ => ControlFlow::Continue(self.matches(user)),
+            Some(last) if self.order.position(user.profile.id) > last => Ok(ControlFlow::Break(())),
+            _ => {
+                Ok(ControlFlow::Continue(self.matches(user) && self.matches_lock(view, now, user)?))
+            }
         })
+    }
+
+    /// Checks the one filter that needs another record.
+    fn matches_lock(
+        &self,
+        view: &View<'_>,
+        now: Timestamp,
+        user: &User,
+    ) -> Result<bool, StorageError> {
+        let Some(locked) = self.locked else { return Ok(true) };
+        Ok(view.locked_until(user, now)?.is_some() == locked)
     }
 
     fn matches(&self, user: &User) -> bool {

@@ -187,6 +187,18 @@ fn machine_name() -> ClientId {
     }
 }
 
+/// Returns the parts of a mail server's address that are no secret. Some providers use one token as user and password.
+pub fn without_password(address: &str) -> Option<String> {
+    let url = Url::parse(address).ok()?;
+    let user = Some(url.username()).filter(|user| !user.is_empty());
+    let user = user.filter(|user| url.password().is_some_and(|password| password != *user));
+    let user = user.map(|user| format!("{user}@")).unwrap_or_default();
+    let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
+    let tls = url.query_pairs().find(|(name, _)| name == "tls");
+    let tls = tls.map(|(_, tls)| format!("?tls={tls}")).unwrap_or_default();
+    Some(format!("{}://{user}{}{port}{tls}", url.scheme(), url.host_str()?))
+}
+
 /// True if a host is the local machine. For schemes other than HTTP, the URL parser does not change
 /// the host: an IPv6 address has brackets.
 fn is_loopback(host: &str) -> bool {

@@ -38,9 +38,11 @@ const TAG: Tag = Tag {
 pub fn capability() -> Capability {
     let mut endpoints = endpoints();
     endpoints.extend(super::texts::endpoints());
+    endpoints.extend(super::logos::endpoints());
     Capability::new(endpoints)
         .with_tag(TAG)
         .with_path_example("language", "en")
+        .with_path_example("scheme", "light")
         .with_section::<super::texts::TextSection>()
 }
 
@@ -111,6 +113,9 @@ pub struct CurrentTenant {
     /// State of the deployment's mail server: `none`, `working` or `failing`. It is `own` if the
     /// tenant has its own delivery.
     mail_server: MailServerState,
+    /// The setting `mail.smtpUrl` without its password; `null` if the tenant has none.
+    #[schema(example = "smtp://apikey@smtp.example.com:587?tls=required")]
+    smtp_server: Option<String>,
 }
 
 impl CurrentTenant {
@@ -130,6 +135,7 @@ impl CurrentTenant {
             providers: providers.into_iter().map(Into::into).collect(),
             public_url: call.app.settings.public_url.clone(),
             mail_server,
+            smtp_server: TenantConfiguration::of(tenant).smtp_server().await?,
             tenant: info.into(),
         };
         Ok(Tagged(etag, current))

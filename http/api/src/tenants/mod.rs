@@ -5,6 +5,7 @@ mod backup;
 mod current;
 mod export;
 mod lifecycle;
+mod logos;
 mod resource;
 mod texts;
 

@@ -207,6 +207,9 @@ pub struct UserQuery {
     /// True for users with a verified email address, false for all others.
     #[garde(skip)]
     email_verified: Option<bool>,
+    /// True for users whom failed logins have locked, false for all others.
+    #[garde(skip)]
+    locked: Option<bool>,
     /// Earliest creation time, inclusive.
     #[garde(dive)]
     created_after: Option<Time>,
@@ -239,6 +242,7 @@ impl TryFrom<UserQuery> for Search {
             external_id: query.external_id,
             status: query.status.map(Status::from),
             email_verified: query.email_verified,
+            locked: query.locked,
             created_after: query.created_after.value()?,
             created_before: query.created_before.value()?,
         })

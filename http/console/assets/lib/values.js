@@ -31,6 +31,8 @@ export const FIELD_TYPES = {
   seconds: number,
   bytes: number,
   password: { format: () => '', parse: (input) => input || null },
+  /** The content of a chosen file, in Base64. */
+  image: { format: () => '', parse: (input) => input || null },
   checkbox: { format: Boolean, parse: Boolean },
   /** Any number of `choices`. */
   checks: list,

@@ -2,6 +2,12 @@
 
 // prettier-ignore
 export default {
+  'Background': 'Fondo',
+  'Change SMTP': 'Cambiar SMTP',
+  'Logo uploaded.': 'Logotipo subido.',
+  'PNG, JPEG or WebP, up to 128 KiB.': 'PNG, JPEG o WebP, hasta 128 KiB.',
+  'Sends through your email provider. The password is stored encrypted and not shown again.': 'Envía con tu proveedor de correo. La contraseña se guarda cifrada y no se vuelve a mostrar.',
+  'Upload logo': 'Subir logotipo',
   '{browser} on {system}': '{browser} en {system}',
   '{count} backup code left': 'Queda {count} código de respaldo',
   '{count} backup codes left': 'Quedan {count} códigos de respaldo',
@@ -1040,7 +1046,6 @@ export default {
   'Sends a new link to {email}.': 'Envía un enlace nuevo a {email}.',
   'Sends the events of a time span again.': 'Vuelve a enviar los eventos de un periodo.',
   'Sends the waiting webhooks and emails. Do this only if the former cluster has stopped.': 'Envía los webhooks y correos en espera. Hazlo solo si el clúster anterior se ha detenido.',
-  'Sends through your email provider. The values are stored encrypted and not shown again.': 'Envía con tu proveedor de correo. Los valores se guardan cifrados y no se vuelven a mostrar.',
   'Sent': 'Enviada',
   'Server errors per second': 'Errores del servidor por segundo',
   'Server URLs': 'URL de los servidores',
@@ -1401,7 +1406,6 @@ export default {
   'Your server receives each code that verifies a phone number as a signed request, and sends it.': 'Tu servidor recibe cada código que verifica un teléfono como una solicitud firmada, y lo envía.',
   'Your server receives each email as a signed request, and sends it.': 'Tu servidor recibe cada correo como una solicitud firmada y lo envía.',
   'Your session has ended. Your input is kept.': 'Tu sesión ha terminado. Tus datos se conservan.',
-  'Your SMTP server': 'Tu servidor SMTP',
   'Zone': 'Zona',
   'zones that may fail: {count}': 'zonas que pueden fallar: {count}',
 };

@@ -97,7 +97,7 @@ pub struct Impersonate {
     /// Lifetime of the session, at most 3600 [default: 1800]
     #[arg(long, value_name = "SECONDS")]
     ttl: Option<u32>,
-    /// One of the tenant's redirectUrls [default: the account page]
+    /// An application's callback, or one of the tenant's redirectUrls [default: the account page]
     #[arg(long, value_name = "URL")]
     redirect_url: Option<String>,
     #[command(flatten)]

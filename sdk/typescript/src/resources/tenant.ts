@@ -52,6 +52,15 @@ export class CurrentTenant extends Resource {
     return this.request('DELETE /tenant/texts/{language}', { path: { language } }, options);
   }
 
+  /** Uploads a logo. Set the returned `url` as `branding.logoUrl` or `branding.darkLogoUrl`. */
+  uploadLogo(scheme: 'light' | 'dark', body: Body<'PUT /tenant/logos/{scheme}'>, options?: CallOptions) {
+    return this.request('PUT /tenant/logos/{scheme}', { path: { scheme }, body }, options);
+  }
+
+  deleteLogo(scheme: 'light' | 'dark', options?: CallOptions) {
+    return this.request('DELETE /tenant/logos/{scheme}', { path: { scheme } }, options);
+  }
+
   /** Sends a test mail by the tenant's own mail server or webhook. */
   sendTestMail(body: Body<'POST /tenant/mail/test'>, options?: CallOptions) {
     return this.request('POST /tenant/mail/test', { body }, options);

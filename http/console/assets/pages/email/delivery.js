@@ -16,7 +16,7 @@ export const SENDER = {
 /** @param {PageProps} props */
 export function Delivery({ tenant }) {
   const { webhookUrl } = tenant.settings.mail;
-  const own = tenant.overrides.includes('settings.mail.smtpUrl') ? t('Your SMTP server') : webhookUrl;
+  const own = tenant.smtpServer ?? webhookUrl;
   const shared = tenant.mailServer === 'none' ? t('Not set') : t('The mail server of the cluster');
   const test = {
     ...testMail('POST /tenant/mail/test', 'admin'),
@@ -31,14 +31,15 @@ export function Delivery({ tenant }) {
 }
 
 /** @param {Tenant} tenant */
-function setUpSmtp({ settings }) {
+function setUpSmtp({ settings, smtpServer }) {
+  const saved = smtpServer ? partsOf(smtpServer) : { tls: 'required', user: '' };
   return action({
     operation: 'PATCH /tenant',
     role: 'admin',
-    label: t('Set up SMTP'),
+    label: smtpServer ? t('Change SMTP') : t('Set up SMTP'),
     submitLabel: t('Save'),
-    description: t('Sends through your email provider. The values are stored encrypted and not shown again.'),
-    initial: { settings, local: { tls: 'required' } },
+    description: t('Sends through your email provider. The password is stored encrypted and not shown again.'),
+    initial: { settings, local: saved },
     fields: [
       { name: 'local.host', label: t('Host'), placeholder: 'smtp.example.com', isRequired: true },
       {
@@ -54,7 +55,7 @@ function setUpSmtp({ settings }) {
       },
       { name: 'local.port', label: t('Port'), type: 'number', placeholder: t('Automatic'), isHalf: true },
       { name: 'local.user', label: t('Username'), isHalf: true },
-      { name: 'local.password', label: t('Password'), type: 'password', isHalf: true },
+      { name: 'local.password', label: t('Password'), type: 'password', isHalf: true, isRequired: Boolean(saved.user) },
       { name: 'settings.mail.from', label: t('Email sender'), isRequired: true },
     ],
     body: ({ local, settings }) => ({
@@ -62,6 +63,14 @@ function setUpSmtp({ settings }) {
     }),
     success: t('Saved {name}.', { name: 'SMTP' }),
   });
+}
+
+/** @param {string} smtpUrl */
+function partsOf(smtpUrl) {
+  // Browsers split only URLs of known schemes alike.
+  const { hostname, port, username, searchParams } = new URL(smtpUrl.replace(/^\w+/, 'http'));
+  const tls = smtpUrl.startsWith('smtps:') ? 'implicit' : searchParams.get('tls') === 'none' ? 'none' : 'required';
+  return { host: hostname, port, user: decodeURIComponent(username), tls };
 }
 
 /** @param {Values} values */

@@ -2,8 +2,8 @@
 
 import { useState } from 'preact/hooks';
 
-import { actionCard, Card, FormCard, Page } from '../../components/index.js';
-import { action, html, language, linkWith, t, useDebounced } from '../../lib/index.js';
+import { actionButton, actionCard, Card, FormCard, Page } from '../../components/index.js';
+import { action, html, language, linkWith, request, send, t, useDebounced } from '../../lib/index.js';
 import { placesOf, saveSection } from './section.js';
 
 /** @type {FieldOf<'PATCH /tenant'>[]} */
@@ -19,14 +19,48 @@ const FIELDS = [
 
 export const brandingPlaces = () => placesOf({ title: t('Brand'), fields: FIELDS });
 
+const DEFAULTS = { settings: { branding: null, mail: { brand: null } } };
+
 const restoreDefaults = action({
   operation: 'PATCH /tenant',
   role: 'admin',
   label: t('Restore defaults'),
   isDestructive: true,
   description: t('Removes name, logos, colour and links.'),
-  body: () => ({ settings: { branding: null, mail: { brand: null } } }),
+  body: () => DEFAULTS,
+  async run(_, idempotencyKey) {
+    await send(request('PATCH /tenant', { body: DEFAULTS }), { idempotencyKey });
+    for (const scheme of ['light', 'dark']) await send(request('DELETE /tenant/logos/{scheme}', { path: { scheme } }));
+  },
   success: t('Defaults restored.'),
+});
+
+const uploadLogo = action({
+  operation: 'PUT /tenant/logos/{scheme}',
+  pathOf: ({ local }) => ({ scheme: local?.scheme ?? 'light' }),
+  role: 'admin',
+  label: t('Upload logo'),
+  icon: 'upload',
+  initial: { local: { scheme: 'light' } },
+  fields: [
+    { name: 'image', label: t('File'), type: 'image', hint: t('PNG, JPEG or WebP, up to 128 KiB.'), isRequired: true },
+    {
+      name: 'local.scheme',
+      label: t('Background'),
+      type: 'select',
+      choices: [
+        { value: 'light', label: t('Light') },
+        { value: 'dark', label: t('Dark') },
+      ],
+    },
+  ],
+  body: ({ image }) => ({ image }),
+  async run({ image, local: { scheme } }) {
+    const { url } = await send(request('PUT /tenant/logos/{scheme}', { path: { scheme }, body: { image } }));
+    const branding = scheme === 'dark' ? { darkLogoUrl: url } : { logoUrl: url };
+    await send(request('PATCH /tenant', { body: { settings: { branding } } }));
+  },
+  success: t('Logo uploaded.'),
 });
 
 /** @param {PageProps} props */
@@ -42,7 +76,7 @@ export function Branding({ tenant, params }) {
     ${segments('scheme', scheme, { light: t('Light'), dark: t('Dark') })}`;
   // A new frame for each address keeps the previews out of the browser's history.
   return html`
-    <${Page} title=${t('Branding')} lead=${t('The look of the hosted pages and of emails.')}>
+    <${Page} title=${t('Branding')} lead=${t('The look of the hosted pages and of emails.')} actions=${actionButton(uploadLogo)}>
       <div class="columns">
         <div class="stack">
           <${FormCard} action=${save} onChange=${setValues} />
@@ -66,7 +100,7 @@ function previewUrl({ mail, branding }, view) {
     ...view,
     lang: language,
     brand: mail.brand ?? '',
-    logoUrl: /^https:\/\/./.test(logo) && URL.canParse(logo) ? logo : '',
+    logoUrl: /^(https:\/\/.|http:\/\/(localhost|127\.0\.0\.1)[:/])/.test(logo) && URL.canParse(logo) ? logo : '',
     primaryColor: /^#[\da-f]{6}$/i.test(branding.primaryColor) ? branding.primaryColor : '',
   });
   return `preview?${query}`;

@@ -48,6 +48,7 @@ const FILTERS = {
   pending: { status: 'pending' },
   suspended: { status: 'suspended' },
   unverified: { emailVerified: false },
+  locked: { locked: true },
 };
 
 /** @type {Choice[]} */
@@ -57,6 +58,7 @@ const STATUSES = [
   { value: 'pending', label: t('Awaiting approval') },
   { value: 'suspended', label: t('Suspended') },
   { value: 'unverified', label: t('Unverified') },
+  { value: 'locked', label: t('Locked') },
 ];
 
 const ORDERS = [

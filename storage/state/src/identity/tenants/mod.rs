@@ -2,6 +2,7 @@
 
 pub mod claims;
 mod configuration;
+mod logos;
 mod reset;
 mod suspension;
 mod texts;
@@ -11,6 +12,7 @@ use janua_base::encryption::{Encrypted, Key};
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::timestamp::Timestamp;
+pub use logos::{Logo, SetLogo};
 pub use reset::{Cause, Erase, LostTenant, PendingReset, RESTORED, ResetTenant};
 use serde::{Deserialize, Serialize};
 pub use suspension::{Pause, Reactivate, Resume, Suspend, Suspension};
@@ -41,6 +43,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::narrow::<Configure>(),
         CommandType::of::<claims::RecordClaimFailures>(),
         CommandType::of::<SetTexts>(),
+        CommandType::of::<SetLogo>(),
         CommandType::of::<RotateSigningKey>(),
         CommandType::of::<RevokeSigningKeys>(),
         CommandType::of::<Erase>(),
@@ -58,6 +61,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<DomainRule>(),
         RecordType::of::<OwnLanguages>(),
         RecordType::of::<OwnTexts>(),
+        RecordType::of::<Logo>(),
         RecordType::of::<SigningKey>(),
         RecordType::of::<PartialErasure>(),
         RecordType::of::<PendingReset>(),

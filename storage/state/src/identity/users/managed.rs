@@ -45,20 +45,31 @@ impl Reply for ManagedUser {
     }
 }
 
+impl View<'_> {
+    /// The end of a user's lockout after failed logins, if there is one.
+    pub fn locked_until(
+        &self,
+        user: &User,
+        now: Timestamp,
+    ) -> Result<Option<Timestamp>, StorageError> {
+        Ok(self.get::<Lockout>(&user.lockout_key())?.and_then(|lockout| lockout.closed(now)))
+    }
+}
+
 impl ManagedUser {
     /// A user with further data from the records, at the time `now`.
     pub fn new(view: &View<'_>, mut user: User, now: Timestamp) -> Result<Self, StorageError> {
         let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
         let id = user.profile.id;
         let external_id = user.shown_external_id().map(String::from);
-        let lockout = view.get::<Lockout>(&user.lockout_key())?;
+        let locked_until = view.locked_until(&user, now)?;
         user.profile.pending_email.take_if(|pending| pending.expires <= now);
         Ok(Self {
             status: user.status,
             has_password: user.password.is_some(),
             password_migration: user.password_migration,
             ldap_connection: user.ldap.map(|identity| identity.connection),
-            locked_until: lockout.and_then(|lockout| lockout.closed(now)),
+            locked_until,
             sessions: user.sessions,
             devices: count(user.devices.len()),
             providers: view

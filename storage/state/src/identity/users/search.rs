@@ -157,7 +157,7 @@ impl View<'_> {
         &self,
         order: Order,
         page: PageBuilder<'_, User>,
-        select: impl Fn(&User) -> ControlFlow<(), bool>,
+        select: impl Fn(&User) -> Result<ControlFlow<(), bool>, StorageError>,
     ) -> Result<Page<User>, StorageError> {
         let kind = match order {
             Order::Oldest => User::KIND,
@@ -169,7 +169,7 @@ impl View<'_> {
                 Order::Newest => self.get::<User>(record::decode::<NewestFirst>(value)?.0)?,
             };
             let Some(user) = user else { return Ok(ControlFlow::Continue(None)) };
-            Ok(select(&user).map_continue(|is_selected| is_selected.then_some(user)))
+            Ok(select(&user)?.map_continue(|is_selected| is_selected.then_some(user)))
         })
     }
 }

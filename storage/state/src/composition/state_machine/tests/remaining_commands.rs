@@ -116,6 +116,10 @@ fn changes_of_tenants_have_events() {
             Principal::Operator,
             &tenants::SetTexts { language: "nl".into(), texts: Some(tenants::OwnTexts::default()) },
         ),
+        request(
+            Principal::Operator,
+            &tenants::SetLogo { scheme: "dark".into(), logo: Some(tenants::Logo(vec![1])) },
+        ),
         request(Principal::Operator, &RotateSigningKey { key: key(2), max_ttl_ms: 1 }),
         request(Principal::Operator, &tenants::RevokeSigningKeys { key: key(3) }),
         request(Principal::System, &tenants::Erase { max: 1 }),

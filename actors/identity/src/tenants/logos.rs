@@ -1,0 +1,59 @@
+//! The logos that a tenant has uploaded.
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::tenant::TenantRef;
+use janua_state::frame::command::Rejection;
+use janua_state::identity::tenants::{Logo, SetLogo};
+
+/// Maximum size of a logo in bytes.
+const MAX_BYTES: usize = 128 * 1024;
+
+/// The logos of one tenant, by their colour schemes.
+#[derive(Clone, Copy)]
+pub struct TenantLogos<'a> {
+    tenant: &'a TenantRef,
+}
+
+impl<'a> TenantLogos<'a> {
+    /// Creates the handle.
+    pub fn of(tenant: &'a TenantRef) -> Self {
+        Self { tenant }
+    }
+
+    /// Reads a logo. Returns its media type and its content.
+    pub async fn get(self, scheme: &str) -> Result<(&'static str, Vec<u8>), RequestError> {
+        let records = self.tenant.read().await?;
+        let Logo(image) = self.tenant.view(&records).get(scheme)?.ok_or(Rejection::NotFound)?;
+        Ok((media_type(&image).ok_or(Rejection::NotFound)?, image))
+    }
+
+    /// Replaces a logo. `None` removes it.
+    ///
+    /// # Errors
+    /// Rejects an image above 128 KiB, and any format but PNG, JPEG and WebP. An SVG file could contain a script.
+    pub async fn set(
+        self,
+        context: &Context,
+        scheme: &str,
+        image: Option<Vec<u8>>,
+    ) -> Result<(), RequestError> {
+        if image.as_ref().is_some_and(|image| image.len() > MAX_BYTES) {
+            return Err(RequestError::field("image", "must have at most 128 KiB"));
+        }
+        if image.as_ref().is_some_and(|image| media_type(image).is_none()) {
+            return Err(RequestError::field("image", "must be a PNG, JPEG or WebP file"));
+        }
+        self.tenant.propose(context, SetLogo { scheme: scheme.into(), logo: image.map(Logo) }).await
+    }
+}
+
+/// Recognizes an image by its first bytes (MIME Sniffing §6.1).
+fn media_type(image: &[u8]) -> Option<&'static str> {
+    match image {
+        [0x89, b'P', b'N', b'G', b'\r', b'\n', 0x1a, b'\n', ..] => Some("image/png"),
+        [0xff, 0xd8, 0xff, ..] => Some("image/jpeg"),
+        [b'R', b'I', b'F', b'F', _, _, _, _, b'W', b'E', b'B', b'P', ..] => Some("image/webp"),
+        _ => None,
+    }
+}

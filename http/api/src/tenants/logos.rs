@@ -1,0 +1,98 @@
+//! The logos that a tenant uploads, and their public addresses.
+
+use base64::Engine;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use garde::Validate;
+use http::header::{CACHE_CONTROL, CONTENT_TYPE};
+use http::{HeaderValue, StatusCode};
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, put};
+use janua_http::error::{Code, Detail, Error};
+use janua_http::request::input::{Empty, Json, Schemas};
+use janua_http::response::output::{Data, Done, Raw, Response};
+use janua_identity::tenants::TenantLogos;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use utoipa::ToSchema;
+use utoipa::openapi::schema::{KnownFormat, SchemaFormat, Type};
+use utoipa::openapi::{ObjectBuilder, RefOr, Schema};
+
+use super::addressed;
+use super::current::WRITE;
+
+const PATH: &str = "/tenant/logos/{scheme}";
+
+pub(super) fn endpoints() -> Vec<Endpoint> {
+    vec![
+        put(PATH, WRITE, Limit::Api, upload)
+            .describes("Upload the tenant's logo for the colour scheme `light` or `dark`")
+            .errors(&[Code::ResourceNotFound]),
+        delete(PATH, WRITE, Limit::Api, remove)
+            .describes("Remove an uploaded logo")
+            .errors(&[Code::ResourceNotFound]),
+        get("/tenants/{tenantId}/logos/{scheme}", Access::Service, Limit::Api, show)
+            .describes("Get an uploaded logo of a tenant")
+            .sends(StatusCode::OK, "image/*", file)
+            .errors(&[Code::ResourceNotFound, Code::TenantSuspended]),
+    ]
+}
+
+/// A logo.
+#[derive(Deserialize, Validate, ToSchema)]
+pub struct UploadLogoRequest {
+    /// A PNG, JPEG or WebP file of at most 128 KiB, in Base64.
+    #[garde(skip)]
+    #[schema(
+        example = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nGNgAAAAAgABSK+kcQAAAABJRU5ErkJggg=="
+    )]
+    image: String,
+}
+
+/// An uploaded logo.
+#[derive(Serialize, ToSchema)]
+pub struct UploadedLogo {
+    /// Public address of the image. Set it as `branding.logoUrl` or `branding.darkLogoUrl`.
+    #[schema(example = "https://id.example.com/tenants/default/logos/light?v=q8Zr2VtL")]
+    url: String,
+}
+
+async fn upload(
+    call: Call,
+    Json(body): Json<UploadLogoRequest>,
+) -> Result<Data<UploadedLogo>, Error> {
+    let (tenant, scheme) = (call.tenant()?, scheme(&call)?);
+    let invalid = |_| Error::invalid(vec![Detail::new("image", "must be in Base64")]);
+    let image = STANDARD.decode(body.image).map_err(invalid)?;
+    // Another address makes browsers load the new image.
+    let version = URL_SAFE_NO_PAD.encode(&Sha256::digest(&image)[..6]);
+    TenantLogos::of(tenant).set(&call.context(), scheme, Some(image)).await?;
+    let (base, id) = (&call.app.settings.public_url, &tenant.cached().await?.tenant.id);
+    Ok(Data(UploadedLogo { url: format!("{base}/tenants/{id}/logos/{scheme}?v={version}") }))
+}
+
+async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
+    TenantLogos::of(call.tenant()?).set(&call.context(), scheme(&call)?, None).await?;
+    Ok(Done("Logo removed"))
+}
+
+async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
+    let tenant = addressed(&call).await?;
+    tenant.require_active().await?;
+    let (media_type, image) = TenantLogos::of(&tenant).get(scheme(&call)?).await?;
+    let mut response = Response::new(bytes::Bytes::from(image).into());
+    let headers = response.headers_mut();
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
+    headers.insert(CACHE_CONTROL, HeaderValue::from_static("public, max-age=86400"));
+    Ok(Raw(response))
+}
+
+fn scheme(call: &Call) -> Result<&str, Error> {
+    let scheme = call.parameters.get("scheme").filter(|name| ["light", "dark"].contains(name));
+    scheme.ok_or_else(|| Error::not_found().with_message("The scheme is light or dark"))
+}
+
+fn file(_: &mut Schemas) -> RefOr<Schema> {
+    let binary = SchemaFormat::KnownFormat(KnownFormat::Binary);
+    let file = ObjectBuilder::new().schema_type(Type::String).format(Some(binary));
+    file.description(Some("The image.")).into()
+}
