@@ -89,6 +89,7 @@ async fn the_saved_mail_server_is_shown_without_its_password() {
     let node = Node::with("outbound.allow_private_addresses", true).start().await;
     for (url, shown) in [
         ("smtp://ada:secret@localhost:2525?tls=required", "smtp://ada@localhost:2525?tls=required"),
+        ("smtp://TOK-EN:TOK%2DEN@localhost", "smtp://localhost"),
         ("smtps://secret:secret@localhost/secret?password=secret", "smtps://localhost"),
     ] {
         node.configure(json!({ "mail": { "smtpUrl": url } })).await;

@@ -37,11 +37,15 @@ test('a copy of the cookie ends with the logout', async () => {
   assert.equal((await copy.request(`${appUrl}/dashboard`)).status, 303);
 });
 
-test('a cookie is valid only under its own name', async () => {
+test('a cookie is valid only under its own name and base path', async () => {
   const { agent } = await signedIn({ cookieName: 'shop' });
   const value = agent.cookies.get('__Host-shop.session.0');
-  for (const [cookieName, status] of Object.entries({ shop: 200, admin: 401 })) {
-    const auth = createAuth({ ...settings, cookieName });
+  for (const [cookieName, basePath, status] of [
+    ['shop', '/auth', 200],
+    ['admin', '/auth', 401],
+    ['shop', '/admin/auth', 401],
+  ]) {
+    const auth = createAuth({ ...settings, cookieName, basePath });
     const handler = auth.middleware(async (_, visitor) => (await visitor.guard()) ?? new Response());
     const headers = { Cookie: `__Host-${cookieName}.session.0=${value}` };
     assert.equal((await handler(new Request(appUrl, { headers }))).status, status);

@@ -170,7 +170,15 @@ async fn a_document_describes_an_application_and_may_give_its_key() {
     data(&apply(&server, client.clone()).await);
     assert!(accepts_key(&server, &text(&rotated["secretKey"])).await);
     manage(&server, "DELETE /clients/shop", Value::Null).await;
-    expect_invalid(&apply(&server, client).await, "clients.shop.secretKey");
+    expect_invalid(&apply(&server, client.clone()).await, "clients.shop.secretKey");
+
+    // Nor does the key return as the previous one of another client.
+    client["enabled"] = false.into();
+    data(&apply(&server, client.clone()).await);
+    manage(&server, "POST /clients/shop/rotate-secret", Value::Null).await;
+    client["enabled"] = true.into();
+    apply(&server, client).await;
+    assert!(!accepts_key(&server, GIVEN_KEY).await);
 }
 
 #[tokio::test]

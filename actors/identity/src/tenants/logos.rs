@@ -4,7 +4,7 @@ use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::tenant::TenantRef;
 use janua_state::frame::command::Rejection;
-use janua_state::identity::tenants::{Logo, SetLogo};
+use janua_state::identity::tenants::{Logo, RemoveLogo, SetLogo};
 
 /// Maximum size of a logo in bytes.
 const MAX_BYTES: usize = 128 * 1024;
@@ -28,7 +28,7 @@ impl<'a> TenantLogos<'a> {
         Ok((media_type(&image).ok_or(Rejection::NotFound)?, image))
     }
 
-    /// Replaces a logo. `None` removes it.
+    /// Replaces a logo.
     ///
     /// # Errors
     /// Rejects an image above 128 KiB, and any format but PNG, JPEG and WebP. An SVG file could contain a script.
@@ -36,15 +36,20 @@ impl<'a> TenantLogos<'a> {
         self,
         context: &Context,
         scheme: &str,
-        image: Option<Vec<u8>>,
+        image: Vec<u8>,
     ) -> Result<(), RequestError> {
-        if image.as_ref().is_some_and(|image| image.len() > MAX_BYTES) {
+        if image.len() > MAX_BYTES {
             return Err(RequestError::field("image", "must have at most 128 KiB"));
         }
-        if image.as_ref().is_some_and(|image| media_type(image).is_none()) {
+        if media_type(&image).is_none() {
             return Err(RequestError::field("image", "must be a PNG, JPEG or WebP file"));
         }
-        self.tenant.propose(context, SetLogo { scheme: scheme.into(), logo: image.map(Logo) }).await
+        self.tenant.propose(context, SetLogo { scheme: scheme.into(), logo: Logo(image) }).await
+    }
+
+    /// Removes a logo, if there is one.
+    pub async fn remove(self, context: &Context, scheme: &str) -> Result<(), RequestError> {
+        self.tenant.propose(context, RemoveLogo { scheme: scheme.into() }).await
     }
 }
 

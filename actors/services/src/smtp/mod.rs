@@ -190,8 +190,12 @@ fn machine_name() -> ClientId {
 /// Returns the parts of a mail server's address that are no secret. Some providers use one token as user and password.
 pub fn without_password(address: &str) -> Option<String> {
     let url = Url::parse(address).ok()?;
+    // A password with an unencoded `/`, `?` or `#` passes for the host or the port.
+    if url[url::Position::BeforePath..].contains('@') {
+        return None;
+    }
     let user = Some(url.username()).filter(|user| !user.is_empty());
-    let user = user.filter(|user| url.password().is_some_and(|password| password != *user));
+    let user = user.filter(|user| url.password().is_some_and(|it| decode(it) != decode(user)));
     let user = user.map(|user| format!("{user}@")).unwrap_or_default();
     let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
     let tls = url.query_pairs().find(|(name, _)| name == "tls");

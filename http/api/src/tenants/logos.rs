@@ -65,13 +65,13 @@ async fn upload(
     let image = STANDARD.decode(body.image).map_err(invalid)?;
     // Another address makes browsers load the new image.
     let version = URL_SAFE_NO_PAD.encode(&Sha256::digest(&image)[..6]);
-    TenantLogos::of(tenant).set(&call.context(), scheme, Some(image)).await?;
+    TenantLogos::of(tenant).set(&call.context(), scheme, image).await?;
     let (base, id) = (&call.app.settings.public_url, &tenant.cached().await?.tenant.id);
     Ok(Data(UploadedLogo { url: format!("{base}/tenants/{id}/logos/{scheme}?v={version}") }))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
-    TenantLogos::of(call.tenant()?).set(&call.context(), scheme(&call)?, None).await?;
+    TenantLogos::of(call.tenant()?).remove(&call.context(), scheme(&call)?).await?;
     Ok(Done("Logo removed"))
 }
 

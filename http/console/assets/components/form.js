@@ -52,7 +52,9 @@ function useForm(action, onDone, onFailure) {
   const attempt = useRef(draft?.attempt);
   const form = readForm(action, edits);
 
-  const secrets = form.shown.filter(({ field }) => field.type === 'password' || field.isSecret).map(({ field }) => field.name);
+  const secrets = form.shown
+    .filter(({ field }) => field.type === 'password' || field.isSecret)
+    .map(({ field }) => field.name);
   const storable = Object.fromEntries(Object.entries(edits).filter(([name]) => !secrets.includes(name)));
   const hasSecret = secrets.some((name) => edits[name]);
   useLayoutEffect(() =>

@@ -20,12 +20,12 @@ export class Cookies {
   readonly #prefix: string;
   readonly #attributes: string;
 
-  constructor({ origin, secrets, cookieName, client }: Settings, header: string | null) {
+  constructor({ origin, secrets, basePath, cookieName, client }: Settings, header: string | null) {
     const isSecure = origin.startsWith('https:');
     // A browser accepts a cookie with `__Host-` only from this host, so another subdomain cannot plant its session.
     this.#prefix = `${isSecure ? '__Host-' : ''}${cookieName}.`;
     this.#attributes = `Path=/; HttpOnly; SameSite=Lax${isSecure ? '; Secure' : ''}`;
-    this.#cipher = new Cipher(secrets, `janua cookie 1 ${origin} ${client.tenantId} ${cookieName}`);
+    this.#cipher = new Cipher(secrets, `janua cookie 1 ${origin}${basePath} ${client.tenantId} ${cookieName}`);
     for (const pair of header?.split(';') ?? []) {
       // Only spaces are removed: other white space before `__Host-` evades the browser's rule for that prefix.
       const [, name, value] = pair.match(/^ *([\w.-]+)=([\w.-]*) *$/) ?? [];

@@ -104,5 +104,6 @@ class Cookies:
         Decision: each value has its own key, from a random salt. The nonce can then be constant, and a secret encrypts
         any number of values. The derivation includes application and name, so a value is valid only in its own cookie.
         """
-        info = f"janua python cookie 1 {self._settings.origin} {self._settings.tenant_id} {self._prefix}{name}"
+        settings = self._settings
+        info = f"janua python cookie 1 {settings.origin}{settings.base_path} {settings.tenant_id} {self._prefix}{name}"
         return AESGCM(HKDF(SHA256(), 32, salt, info.encode()).derive(secret.encode()))

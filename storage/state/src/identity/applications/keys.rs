@@ -27,7 +27,14 @@ impl ApplicationId {
         context: &mut ApplyContext<'_, '_>,
         hash: SecretHash,
     ) -> Result<(), StorageError> {
-        context.put::<RevokedSecret>(hash, &RevokedSecret(ApiKeyId::from_bytes(*self.as_bytes())))
+        if context.contains::<RevokedSecret>(hash)? {
+            return Ok(());
+        }
+        context.put::<RevokedSecret>(hash, &RevokedSecret(self.key_id()))
+    }
+
+    fn key_id(self) -> ApiKeyId {
+        ApiKeyId::from_bytes(*self.as_bytes())
     }
 
     /// Replaces the secrets that work as keys of the application.
@@ -48,12 +55,15 @@ impl ApplicationId {
             context.delete::<ApiKey>(hash);
         }
         for &(hash, expires) in present {
-            let is_revoked = expires.is_none() && context.contains::<RevokedSecret>(hash)?;
+            // Only the application whose rotation has retired a secret keeps it, until its expiry.
+            let is_revoked = context
+                .get::<RevokedSecret>(hash)?
+                .is_some_and(|RevokedSecret(id)| id != self.key_id() || expires.is_none());
             if is_revoked || context.contains::<ApiKey>(hash)? {
                 return Err(Rejection::KeyTaken.into());
             }
             let key = ApiKey {
-                id: ApiKeyId::from_bytes(*self.as_bytes()),
+                id: self.key_id(),
                 kind: ApiKeyKind::Secret,
                 name: String::new(),
                 scopes: [SCOPE].into_iter().collect(),

@@ -4,7 +4,7 @@ use janua_base::codec;
 use serde::{Deserialize, Serialize};
 
 use super::Tenant;
-use crate::frame::command::{ApplyError, Command, Rejection};
+use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
 
@@ -23,8 +23,7 @@ impl Record for Logo {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetLogo {
     pub scheme: String,
-    /// The image; `None` removes it.
-    pub logo: Option<Logo>,
+    pub logo: Logo,
 }
 
 impl Command for SetLogo {
@@ -32,15 +31,35 @@ impl Command for SetLogo {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
-        let scheme = self.scheme.as_str();
-        if context.get::<Logo>(scheme)? == self.logo {
+        if context.get::<Logo>(&self.scheme)?.as_ref() == Some(&self.logo) {
             return Ok(());
         }
-        match &self.logo {
-            Some(logo) => context.put::<Logo>(scheme, logo)?,
-            None => context.delete::<Logo>(scheme),
-        }
-        Ok(tenant.updated(context, &format!("logos.{scheme}"))?)
+        context.put::<Logo>(&self.scheme, &self.logo)?;
+        announce(context, &self.scheme)
     }
+}
+
+/// Removes a logo, if there is one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RemoveLogo {
+    pub scheme: String,
+}
+
+impl Command for RemoveLogo {
+    const NAME: &'static str = "tenants.remove_logo";
+    const CLASS: Class = Class::Removal;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        if !context.contains::<Logo>(&self.scheme)? {
+            return Ok(());
+        }
+        context.delete::<Logo>(&self.scheme);
+        announce(context, &self.scheme)
+    }
+}
+
+fn announce(context: &mut ApplyContext<'_, '_>, scheme: &str) -> Result<(), ApplyError> {
+    let tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
+    Ok(tenant.updated(context, &format!("logos.{scheme}"))?)
 }

@@ -12,7 +12,7 @@ use janua_base::encryption::{Encrypted, Key};
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::timestamp::Timestamp;
-pub use logos::{Logo, SetLogo};
+pub use logos::{Logo, RemoveLogo, SetLogo};
 pub use reset::{Cause, Erase, LostTenant, PendingReset, RESTORED, ResetTenant};
 use serde::{Deserialize, Serialize};
 pub use suspension::{Pause, Reactivate, Resume, Suspend, Suspension};
@@ -44,6 +44,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<claims::RecordClaimFailures>(),
         CommandType::of::<SetTexts>(),
         CommandType::of::<SetLogo>(),
+        CommandType::of::<RemoveLogo>(),
         CommandType::of::<RotateSigningKey>(),
         CommandType::of::<RevokeSigningKeys>(),
         CommandType::of::<Erase>(),

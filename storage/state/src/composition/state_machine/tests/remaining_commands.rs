@@ -118,8 +118,9 @@ fn changes_of_tenants_have_events() {
         ),
         request(
             Principal::Operator,
-            &tenants::SetLogo { scheme: "dark".into(), logo: Some(tenants::Logo(vec![1])) },
+            &tenants::SetLogo { scheme: "dark".into(), logo: tenants::Logo(vec![1]) },
         ),
+        request(Principal::Operator, &tenants::RemoveLogo { scheme: "dark".into() }),
         request(Principal::Operator, &RotateSigningKey { key: key(2), max_ttl_ms: 1 }),
         request(Principal::Operator, &tenants::RevokeSigningKeys { key: key(3) }),
         request(Principal::System, &tenants::Erase { max: 1 }),
