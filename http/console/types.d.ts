@@ -146,8 +146,8 @@ declare global {
     question?: (values: Values) => string | undefined;
     /** Reason for which the action is disabled. */
     obstacle?: string;
-    /** The action only disables or revokes, so it also works on a resource that a configuration file manages. */
-    onlyDisables?: boolean;
+    /** The action also works on a resource that a configuration file manages, such as one that only disables it. */
+    worksWhenManaged?: boolean;
     fields?: FieldOf<O>[];
     /** Suggested values of a new resource. */
     initial?: Values;

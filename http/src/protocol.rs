@@ -41,6 +41,16 @@ pub trait Protocol: Sync {
         None
     }
 
+    /// True if a page of an origin may also send credentials to a path of such a protocol.
+    fn allows_credentials<'a>(
+        &self,
+        _app: &'a App,
+        _path: &'a str,
+        _origin: &'a str,
+    ) -> BoxFuture<'a, Result<bool, Error>> {
+        Box::pin(async { Ok(false) })
+    }
+
     /// True if the fixed segments of paths below the prefix match in any case.
     fn ignores_path_case(&self) -> bool {
         false

@@ -13,8 +13,9 @@ use janua_base::payer::Payer;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{
-    Client, ClientId, Denial, EndRejectedFamily, Epochs, Family, FamilyKey, GroupLimits, Groups,
-    LiveFamily, ResourceServer, RevokeFamily, Source, SpentId, Verdict, scopes,
+    AccessTokenType, Client, ClientId, Denial, EndRejectedFamily, Epochs, Family, FamilyKey,
+    GroupLimits, Groups, LiveFamily, ResourceServer, RevokeFamily, Source, SpentId, Verdict,
+    scopes,
 };
 use janua_state::frame::acting_party::ActingParty;
 use janua_state::identity::tenants::claims::ClaimTarget;
@@ -24,7 +25,7 @@ use serde_json::{Value, json};
 use crate::claims::Claims;
 use crate::custom_claims::TokenParties;
 use crate::exchange::Delegation;
-use crate::token::{ACCESS_TOKEN, RANDOM_ID_BYTES};
+use crate::token::RANDOM_ID_BYTES;
 use crate::{DpopProof, ErrorCode, OAuthError, Provider, jwt};
 
 /// Length of the `jti` of a token of a family, which has three ids. That of an exchanged token is longer.
@@ -43,8 +44,9 @@ pub struct PresentedAccessToken<'a> {
 pub(crate) struct AccessToken {
     pub iss: String,
     pub sub: String,
-    /// The resource, or a list of the resource and the client.
-    aud: Value,
+    /// The resource, or a list that begins with it.
+    pub aud: Value,
+    /// Invariant: no ID token has this claim, so none passes for an access token with the `typ` `JWT`.
     pub client_id: String,
     #[serde(default)]
     pub scope: String,
@@ -125,7 +127,8 @@ fn invalid_token(description: &'static str) -> OAuthError {
 impl Provider {
     /// Returns the claims of an access token with a valid signature. It may have expired or ended.
     pub(crate) async fn verify(&self, token: &str) -> Result<Option<AccessToken>, RequestError> {
-        let Some(keys) = self.keys_of(token, ACCESS_TOKEN).await? else { return Ok(None) };
+        let types = AccessTokenType::ALL.map(AccessTokenType::name);
+        let Some(keys) = self.keys_of(token, &types).await? else { return Ok(None) };
         let claims = jwt::claims::<AccessToken>(token).filter(|claims| claims.iss == self.issuer());
         let Some(claims) = claims else { return Ok(None) };
         let (verified, digest) = (&self.tenant.node().tokens, TokenDigest::of(token));
@@ -199,8 +202,8 @@ impl Provider {
                 }
                 let client = Client::enabled(view, token.client(), self.now())?;
                 let (client, epochs) = client.zip(token.id_part(16)).ok_or(Denial::Ended)?;
-                let scopes =
-                    client.own_kept_scopes(view, token.audience(), Epochs::from_bytes(epochs))?;
+                let resource = Some(token.audience()).filter(|audience| *audience != token.iss);
+                let scopes = client.own_kept_scopes(view, resource, Epochs::from_bytes(epochs))?;
                 Ok((scopes, client, ResourceServer::find(view, token.audience())?))
             });
             let Verdict::Accepted((mut scopes, client, server)) = checked.await? else {

@@ -42,6 +42,8 @@ struct HintClaims {
     aud: String,
     sid: String,
     iat: u64,
+    /// An access token may have the same `typ`, but only it has this claim.
+    client_id: Option<String>,
 }
 
 impl Provider {
@@ -122,10 +124,11 @@ impl Provider {
 
     /// Verifies an `id_token_hint`. It is valid only while the grant exists under which it was issued.
     pub async fn id_token_hint(&self, token: &str) -> Result<Option<IdTokenHint>, RequestError> {
-        let keys = self.keys_of(token, ID_TOKEN).await?;
+        let keys = self.keys_of(token, &[ID_TOKEN]).await?;
         let verified = keys.and_then(|keys| keys.public.verify(token).ok());
         let claims = verified.and_then(|_| jwt::claims::<HintClaims>(token));
-        let Some(claims) = claims.filter(|claims| claims.iss == self.issuer()) else {
+        let Some(claims) = claims.filter(|it| it.iss == self.issuer() && it.client_id.is_none())
+        else {
             return Ok(None);
         };
         self.read(|view| {

@@ -12,8 +12,11 @@ use subtle::ConstantTimeEq;
 use crate::jwt::{self, Header};
 use crate::{ErrorCode, OAuthError, Provider};
 
-/// The only `client_assertion_type`.
-pub const ASSERTION_TYPE: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
+/// The values of `client_assertion_type`. SPIFFE workloads send the second one.
+pub const ASSERTION_TYPES: [&str; 2] = [
+    "urn:ietf:params:oauth:client-assertion-type:jwt-bearer",
+    "urn:ietf:params:oauth:client-assertion-type:jwt-spiffe",
+];
 
 /// Maximum remaining lifetime of an assertion.
 const MAX_LIFETIME: Duration = Duration::from_secs(3600);
@@ -105,6 +108,10 @@ impl Provider {
         let client_id = client.client_id();
         if claims.iss != client_id || claims.sub != client_id {
             return Err(invalid("iss and sub of the assertion must be the client_id"));
+        }
+        // FAPI 2.0 Security Profile §5.3.2.1
+        if client.settings.requires_par && claims.aud != self.issuer() {
+            return Err(invalid("aud of the assertion must be the issuer, as a string"));
         }
         let accepted = [self.issuer(), self.endpoint("token"), self.endpoint(endpoint)];
         if !audiences(&claims.aud).iter().any(|audience| accepted.iter().any(|url| audience == url))

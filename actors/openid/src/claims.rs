@@ -11,6 +11,8 @@ use janua_state::identity::sessions::Method;
 use janua_state::identity::tenants::claims::ClaimTarget;
 use serde_json::{Map, Value, json};
 
+use crate::authentication::audiences;
+
 /// The `acr` of a login with one factor.
 pub const ACR_SINGLE: &str = "urn:janua:acr:single";
 
@@ -131,6 +133,28 @@ impl Claims {
             .set("amr", Method::amr(&user.methods));
     }
 
+    /// Adds the claims of the scope `email`.
+    pub fn add_email(&mut self, user: &UserClaims, granted: &[String]) {
+        if granted.iter().any(|name| name == scopes::EMAIL)
+            && let Some(email) = user.profile.email()
+        {
+            self.set("email", email).set("email_verified", user.profile.email_verified);
+        }
+    }
+
+    /// Sets `aud` to some audiences, followed by the texts that it has from a custom claim. One audience is no list.
+    pub fn set_audiences(&mut self, first: impl IntoIterator<Item = String>) {
+        let additional = self.0.remove("aud").unwrap_or_default();
+        let additional = audiences(&additional).iter().filter(|one| one.is_string()).cloned();
+        let mut all = Vec::new();
+        for audience in first.into_iter().map(Value::from).chain(additional) {
+            if !all.contains(&audience) {
+                all.push(audience);
+            }
+        }
+        self.set("aud", if all.len() == 1 { all.remove(0) } else { all.into() });
+    }
+
     /// Adds the claims of the scopes `profile`, `email` and `phone`.
     pub fn add_profile(&mut self, user: &UserClaims, granted: &[String], username: Username) {
         let has = |scope: &str| granted.iter().any(|name| name == scope);
@@ -151,11 +175,7 @@ impl Claims {
             .set("preferred_username", username.as_str())
             .set("nickname", username);
         }
-        if has(scopes::EMAIL)
-            && let Some(email) = profile.email()
-        {
-            self.set("email", email).set("email_verified", profile.email_verified);
-        }
+        self.add_email(user, granted);
         if has(scopes::PHONE)
             && let Some(number) = &profile.phone_number
         {

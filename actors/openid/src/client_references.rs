@@ -7,6 +7,8 @@ use janua_openid_state::{
 };
 use janua_state::frame::view::View;
 
+use crate::custom_claims::token_kind;
+
 /// An entry of a client's `resources`, as a request has it.
 #[derive(Debug, Clone)]
 pub struct RequestedResource {
@@ -60,7 +62,8 @@ impl RequestedServers {
         view: &View<'_>,
         settings: &mut ClientSettings,
     ) -> Result<(), RequestError> {
-        custom_claims::validate(&mut settings.claims)?;
+        let kind = token_kind(settings);
+        custom_claims::validate(&mut settings.claims, kind)?;
         if let Some(list) = settings.access.remove_unknown(view)? {
             return Err(RequestError::field(
                 &format!("access.allow.{list}"),

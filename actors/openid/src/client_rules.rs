@@ -3,6 +3,7 @@
 use janua_actors::error::{Detail, REQUIRED, RequestError};
 use janua_base::payer::Payer;
 use janua_base::url_source::UrlSource;
+use janua_expressions::Expression;
 use janua_openid_state::{AuthMethod, Client, ClientSettings, GrantType, scopes};
 use janua_services::outbound::{is_loopback, is_web_url};
 use janua_services::upstream::jws::ProviderKeys;
@@ -13,6 +14,7 @@ use url::Url;
 
 use crate::Provider;
 use crate::client_keys::{MAX_JWKS_BYTES, MAX_KEYS};
+use crate::redirect_patterns::is_at_pattern;
 
 const MAX_NAME_LENGTH: usize = 100;
 const MAX_URIS: usize = 100;
@@ -119,12 +121,13 @@ impl Provider {
         })
     }
 
-    /// True if a browser may be sent to a URI, given one of the client's two lists.
+    /// True if a browser may be sent to a URI, given the client's list for logins or logouts.
     ///
     /// Invariant: a self-registered client cannot make a browser post to the forms of this server. The registration
     /// alone cannot ensure this, because a request selects the port on loopback.
-    pub fn allows_redirect(&self, client: &Client, registered: &[String], uri: &str) -> bool {
-        matches_redirect_uri(registered, uri)
+    fn allows_redirect(&self, client: &Client, registered: &[String], uri: &str) -> bool {
+        let lists = [registered, &client.settings.allowed_redirect_uris];
+        lists.into_iter().any(|list| matches_redirect_uri(list, uri))
             && !(client.is_self_registered() && self.is_own_origin(uri))
     }
 
@@ -132,6 +135,11 @@ impl Provider {
     pub fn allows_callback(&self, client: &Client, uri: &str) -> bool {
         self.allows_redirect(client, &client.settings.redirect_uris, uri)
             || client.is_forward_callback(uri)
+    }
+
+    /// True if a logout may lead to a URI.
+    pub fn allows_logout_redirect(&self, client: &Client, uri: &str) -> bool {
+        self.allows_redirect(client, &client.settings.post_logout_redirect_uris, uri)
     }
 
     /// Checks the settings of a client, and lists all invalid fields.
@@ -152,22 +160,8 @@ impl Provider {
         let is_plain = name.chars().count() <= MAX_NAME_LENGTH && !name.contains(char::is_control);
         check("name", require(is_plain, "must be plain text of at most 100 characters"));
         check("name", require(!name.contains(is_invisible), "must have no invisible characters"));
-        for (field, uris) in [
-            ("redirectUris", &settings.redirect_uris),
-            ("postLogoutRedirectUris", &settings.post_logout_redirect_uris),
-        ] {
-            check(field, require(uris.len() <= MAX_URIS, "must have at most 100 entries"));
-            for (index, uri) in uris.iter().take(MAX_URIS).enumerate() {
-                check(&format!("{field}[{index}]"), check_redirect_uri(uri));
-            }
-        }
+        check_redirects(settings, &mut check);
         let has = |grant_type| settings.grant_types.contains(&grant_type);
-        if has(GrantType::AuthorizationCode)
-            && settings.redirect_uris.is_empty()
-            && settings.forward_auth.is_none()
-        {
-            check("redirectUris", Err("needs an entry for the grant type authorization_code"));
-        }
         if has(GrantType::ClientCredentials) && *auth_method == AuthMethod::None {
             check("grantTypes", Err("must not contain client_credentials for a public client"));
         }
@@ -220,6 +214,11 @@ impl Provider {
         );
         let is_offered = matches!(settings.id_token_algorithm, Algorithm::RS256 | Algorithm::ES256);
         check("idTokenAlgorithm", require(is_offered, "must be RS256 or ES256"));
+        if let Some(expression) = &settings.additional_audiences
+            && let Err(error) = Expression::compile(expression, false)
+        {
+            details.push(Detail::new("additionalAudiences", error.to_string()));
+        }
         if details.is_empty() {
             return Ok(());
         }
@@ -253,6 +252,30 @@ impl Provider {
             }
         }
         Ok(())
+    }
+}
+
+/// Checks the URIs to which a client sends browsers.
+fn check_redirects(settings: &ClientSettings, check: &mut impl FnMut(&str, Check)) {
+    for (field, uris) in [
+        ("redirectUris", &settings.redirect_uris),
+        ("allowedRedirectUris", &settings.allowed_redirect_uris),
+        ("postLogoutRedirectUris", &settings.post_logout_redirect_uris),
+    ] {
+        check(field, require(uris.len() <= MAX_URIS, "must have at most 100 entries"));
+        for (index, uri) in uris.iter().take(MAX_URIS).enumerate() {
+            check(&format!("{field}[{index}]"), check_redirect_uri(uri));
+        }
+    }
+    let mut allowed = settings.allowed_redirect_uris.iter().take(MAX_URIS);
+    let rule = "must be at the origins of redirectPatterns; add others to redirectUris";
+    check("allowedRedirectUris", require(allowed.all(|uri| is_at_pattern(settings, uri)), rule));
+    if settings.grant_types.contains(&GrantType::AuthorizationCode)
+        && settings.redirect_uris.is_empty()
+        && settings.redirect_patterns.is_empty()
+        && settings.forward_auth.is_none()
+    {
+        check("redirectUris", Err("needs an entry for the grant type authorization_code"));
     }
 }
 

@@ -19,6 +19,7 @@ use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::view::View;
 
 use crate::client_rules::knows_scope;
+use crate::redirect_patterns::is_at_pattern;
 use crate::sdk_rules::{NOT_WITH_SDK, require_same_kind};
 use crate::{ErrorCode, OAuthError, Provider, RequestedServers};
 
@@ -140,6 +141,11 @@ impl Provider {
         Ok(ClientId::of_server(&self.tenant.view(&records), client_id)?)
     }
 
+    /// True if an enabled client that a server has created has a redirect URI at this origin.
+    pub async fn has_redirect_origin(&self, origin: &str) -> Result<bool, RequestError> {
+        self.read(|view| Client::has_redirect_origin(view, origin)).await
+    }
+
     /// Resolves the id or the `client_id` of a client, which need not exist.
     pub async fn find_client_id(&self, text: &str) -> Result<ClientId, RequestError> {
         self.read(|view| ClientId::find(view, text)).await
@@ -196,6 +202,9 @@ impl Provider {
     ) -> Result<Secret, RequestError> {
         // Decision: a user can delete their own account, and must not block a document that names it.
         settings.access.remove_unknown(view)?;
+        let allowed =
+            before.allowed_redirect_uris.iter().filter(|uri| is_at_pattern(settings, uri));
+        settings.allowed_redirect_uris = allowed.cloned().collect();
         servers.resolve(view, settings)?;
         chosen.check(settings)?;
         self.check_with_addresses(settings, before, self.payer(false), Source::Api.of_urls())

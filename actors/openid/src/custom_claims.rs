@@ -1,9 +1,11 @@
 //! The custom claims of clients and resource servers, and their preview.
 
-use janua_actors::custom_claims::{ClaimInputs, ClaimResults, CustomClaims};
+use std::borrow::Cow;
+
+use janua_actors::custom_claims::{ClaimInputs, ClaimResults, CustomClaims, TokenKind};
 use janua_actors::error::RequestError;
 use janua_base::ids::{OrganizationId, UserId};
-use janua_openid_state::{Client, LiveFamily, ResourceServer, UserClaims, scopes};
+use janua_openid_state::{Client, ClientSettings, LiveFamily, ResourceServer, UserClaims, scopes};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::organizations::{Member, Organization};
 use janua_state::identity::sessions::Method;
@@ -15,6 +17,11 @@ use crate::claims::MAX_TOKEN_CLAIMS_BYTES;
 
 /// The space for the required claims of a token, without scopes, audience, client and nonce.
 const REQUIRED_CLAIMS_BYTES: usize = 2048;
+
+/// The tokens that receive the claims of a client.
+pub(crate) fn token_kind(settings: &ClientSettings) -> TokenKind {
+    if settings.sdk.is_some() { TokenKind::Session } else { TokenKind::Provider }
+}
 
 /// The parties and scopes of some tokens.
 #[derive(Clone, Copy)]
@@ -69,12 +76,19 @@ pub struct ClaimPreview {
 
 impl Provider {
     /// Evaluates the claims of a client, and those of its resource server, which take precedence.
+    ///
+    /// The claim `aud` of the result has the client's additional audiences.
     pub(crate) async fn custom_claims(
         &self,
         parties: TokenParties<'_>,
         nonce: Option<&str>,
     ) -> Result<ClaimResults, RequestError> {
-        let of_client = (*parties.client.id.as_bytes(), parties.client.settings.claims.as_slice());
+        let settings = &parties.client.settings;
+        let mut own = Cow::from(&settings.claims);
+        if let Some(expression) = &settings.additional_audiences {
+            own.to_mut().insert(0, ClaimDefinition::new("aud", expression));
+        }
+        let of_client = (*parties.client.id.as_bytes(), &*own);
         let of_server = parties.resource.map(|it| (*it.id.as_bytes(), it.claims.as_slice()));
         let lists = [of_client, of_server.unwrap_or_default()];
         if lists.iter().all(|(_, list)| list.is_empty()) {
@@ -125,6 +139,7 @@ impl Provider {
             scopes: &granted,
             room: None,
         };
-        CustomClaims::of(&self.tenant).preview(claims, &inputs).await
+        let kind = settings.map_or(TokenKind::Session, token_kind);
+        CustomClaims::of(&self.tenant).preview(claims, kind, &inputs).await
     }
 }

@@ -69,7 +69,11 @@ impl Provider {
             return Err(ended());
         }
 
-        let resource = request.resource.ok_or(Denial::Target)?;
+        let resource = match (request.resource, &client.settings.exchanges[..]) {
+            (Some(resource), _) => resource,
+            (None, [only]) => &only.to.identifier,
+            (None, _) => return Err(Denial::Target.into()),
+        };
         let id = u64::from_be_bytes(self.tenant.node().clock.random());
         let checked = self.check(|view| {
             let (audience, scope) = (subject.audience(), &subject.scope);

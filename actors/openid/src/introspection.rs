@@ -13,6 +13,7 @@ use janua_state::identity::tenants::claims::ClaimTarget;
 use serde_json::Value;
 
 use crate::Provider;
+use crate::authentication::audiences;
 use crate::claims::Claims;
 use crate::custom_claims::TokenParties;
 
@@ -50,7 +51,9 @@ impl Provider {
         }
         let Some(token) = self.verify(token).await? else { return Ok(None) };
         let resources = &client.settings.introspects;
+        let is_audience = audiences(&token.aud).contains(&client.client_id().into());
         let is_visible = token.client() == client.id
+            || (is_audience && client.is_trusted())
             || resources.iter().any(|identifier| same_identifier(identifier, token.audience()));
         if is_visible { self.describe(token).await } else { Ok(None) }
     }

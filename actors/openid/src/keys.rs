@@ -86,13 +86,14 @@ impl Provider {
         Ok(token)
     }
 
-    /// Returns the keys that a token names, if it is of this type and they are valid now.
+    /// Returns the keys that a token names, if it has one of these types and they are valid now.
     pub(crate) async fn keys_of(
         &self,
         token: &str,
-        token_type: &str,
+        token_types: &[&str],
     ) -> Result<Option<Arc<KeySet>>, RequestError> {
-        let header = Header::of(token).filter(|header| header.typ.as_deref() == Some(token_type));
+        let has_type = |header: &Header| token_types.contains(&header.typ.as_deref().unwrap_or(""));
+        let header = Header::of(token).filter(has_type);
         let Some(kid) = header.and_then(|header| header.kid) else { return Ok(None) };
         let Some(Ok(number)) = kid.split('.').nth(1).map(str::parse) else { return Ok(None) };
         if !self.tenant.cached().await?.keys.is_valid(number, self.now()) {

@@ -23,6 +23,7 @@ mod introspection;
 mod jwt;
 mod keys;
 mod logout;
+mod redirect_patterns;
 mod resources;
 mod sdk_rules;
 mod token;
@@ -53,10 +54,10 @@ use serde::Deserialize;
 
 pub use self::access_token::{PresentedAccessToken, claimed_client};
 pub use self::approvals::{Decision, IdTokenHint};
-pub use self::authentication::{ASSERTION_TYPE, Credentials, claimed_subject};
+pub use self::authentication::{ASSERTION_TYPES, Credentials, claimed_subject};
 pub use self::authorization::{
     AuthorizationRequest, Callback, CodeRequest, Completion, LoginRequirements, Pending, Prompt,
-    Step, Target,
+    ResponseMode, Step, Target,
 };
 pub use self::claims::{ACR_MFA, ACR_SINGLE, CLAIMS};
 pub use self::client_metadata::ClientMetadata;
@@ -67,7 +68,7 @@ pub use self::custom_claims::ClaimPreview;
 pub use self::device::{DeviceCodes, POLL_INTERVAL};
 pub use self::dpop::DpopProof;
 pub use self::error::{ErrorCode, OAuthError, shorten};
-pub use self::forward_auth::{CookieCheck, IdentityHeaders, LoginState, ProxiedSite};
+pub use self::forward_auth::{IdentityHeaders, LoginState, ProxiedSite, VisitorCheck};
 pub use self::jwt::{CLIENT_ALGORITHMS, claimed_response_mode};
 use self::logout::{LogoutMessage, LogoutSender};
 pub use self::resources::NewResourceServer;
@@ -112,6 +113,7 @@ pub fn extension(options: ProviderOptions) -> ExtensionFactory {
             client_keys: client_keys::ClientKeys::default(),
             documents: documents::Documents::default(),
             polls: device::Polls::default(),
+            refused_uris: redirect_patterns::RefusedUris::default(),
             logout_client: DeliveryClient::new(&node.outbound, pools)
                 .map_err(RequestError::unavailable)?,
             logout_sender: RwLock::default(),
@@ -198,6 +200,7 @@ pub(crate) struct Shared {
     client_keys: client_keys::ClientKeys,
     documents: documents::Documents,
     polls: device::Polls,
+    refused_uris: redirect_patterns::RefusedUris,
     logout_client: DeliveryClient,
     logout_sender: RwLock<Option<ActorRef<LogoutMessage>>>,
 }

@@ -4,6 +4,7 @@ use std::ops::ControlFlow;
 
 use janua_actors::context::Context;
 use janua_actors::custom_claims;
+use janua_actors::custom_claims::TokenKind;
 use janua_actors::error::RequestError;
 use janua_actors::settings::Settings;
 use janua_base::error::StorageError;
@@ -84,7 +85,7 @@ impl Provider {
             return Err(RequestError::field("identifier", rule));
         }
         check_scopes(&scopes)?;
-        custom_claims::validate(&mut claims)?;
+        custom_claims::validate(&mut claims, TokenKind::Provider)?;
         Ok(ResourceServer {
             id: self.new_id(ResourceServerId::new),
             name,
@@ -106,7 +107,10 @@ impl Provider {
         mut update: UpdateResourceServer,
     ) -> Result<ResourceServer, RequestError> {
         check_scopes(update.scopes.as_deref().unwrap_or_default())?;
-        custom_claims::validate(update.claims.as_deref_mut().unwrap_or_default())?;
+        custom_claims::validate(
+            update.claims.as_deref_mut().unwrap_or_default(),
+            TokenKind::Provider,
+        )?;
         let server = self.tenant.propose(context, update).await?;
         self.read(|view| shown(view, server)).await
     }

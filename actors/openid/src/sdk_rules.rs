@@ -58,6 +58,8 @@ fn protocol_fields(own: &ClientSettings) -> impl Iterator<Item = &'static str> {
         "authMethod" = auth_method,
         "grantTypes" = grant_types,
         "redirectUris" = redirect_uris,
+        "redirectPatterns" = redirect_patterns,
+        "allowedRedirectUris" = allowed_redirect_uris,
         "postLogoutRedirectUris" = post_logout_redirect_uris,
         "backchannelLogoutUri" = backchannel_logout_uri,
         "jwks" = jwks,
@@ -66,6 +68,7 @@ fn protocol_fields(own: &ClientSettings) -> impl Iterator<Item = &'static str> {
         "defaultScopes" = default_scopes,
         "subject" = subject,
         "audienceIncludesClient" = audience_includes_client,
+        "additionalAudiences" = additional_audiences,
         "rotatesRefreshTokens" = rotates_refresh_tokens,
         "firstParty" = is_first_party,
         "organizationId" = organization,
@@ -78,6 +81,7 @@ fn protocol_fields(own: &ClientSettings) -> impl Iterator<Item = &'static str> {
         "username" = username,
         "idTokenAlgorithm" = id_token_algorithm,
         "accessTokenAlgorithm" = access_token_algorithm,
+        "accessTokenType" = access_token_type,
         "accessTtl" = access_ttl,
     };
     fields.into_iter().flatten()

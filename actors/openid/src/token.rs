@@ -20,14 +20,11 @@ use janua_openid_state::{
 use janua_state::frame::command::Command;
 use janua_state::identity::tenants::Algorithm;
 use janua_state::identity::tenants::claims::ClaimTarget;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::claims::Claims;
 use crate::custom_claims::TokenParties;
 use crate::{ErrorCode, OAuthError, Provider, jwt};
-
-/// The `typ` of access tokens (RFC 9068 §2.1).
-pub(crate) const ACCESS_TOKEN: &str = "at+jwt";
 
 /// The `typ` of ID tokens.
 pub(crate) const ID_TOKEN: &str = "JWT";
@@ -213,15 +210,16 @@ impl Provider {
         let mut claims = Claims::default();
         claims.set("sub", client.client_id());
         claims.set("org", client.settings.organization.map(|id| id.to_string()));
-        let parties = TokenParties { client, resource: Some(&server), user: None, scopes: &scopes };
+        let parties =
+            TokenParties { client, resource: server.as_ref(), user: None, scopes: &scopes };
         claims.add_custom(&self.custom_claims(parties, None).await?, ClaimTarget::AccessToken);
         let content = AccessTokenContent {
             claims,
-            owner: Epochs::of(client, Some(&server)).to_bytes().into(),
+            owner: Epochs::of(client, server.as_ref()).to_bytes().into(),
             scope: scopes.join(" "),
-            audience: Some(server.identifier),
-            resource_ttl: server.access_ttl,
-            resource_algorithm: server.algorithm,
+            resource_ttl: server.as_ref().and_then(|server| server.access_ttl),
+            resource_algorithm: server.as_ref().and_then(|server| server.algorithm),
+            audience: server.map(|server| server.identifier),
             issued: self.now(),
             ends: None,
         };
@@ -240,6 +238,7 @@ impl Provider {
             claims.add_groups(self.groups_of_token(key, user.issued).await?);
         }
         claims.add_login(&user);
+        claims.add_email(&user, &scopes);
         let server = match issuance.claims_of {
             Some(id) => self.read(|view| view.get::<ResourceServer>(id)).await?,
             None => None,
@@ -307,13 +306,10 @@ impl Provider {
             (request.client, self.tenant.node().clock.random::<RANDOM_ID_BYTES>());
         let id = [&client.id.as_bytes()[..], &owner[..], &random[..]].concat();
         let (issuer, client_id) = (self.issuer(), client.client_id());
-        let mut audience = Value::from(audience.unwrap_or_else(|| issuer.clone()));
-        if client.settings.audience_includes_client {
-            audience = json!([audience, client_id]);
-        }
+        let own = client.settings.audience_includes_client.then(|| client_id.clone());
+        claims.set_audiences([audience.unwrap_or_else(|| issuer.clone())].into_iter().chain(own));
         claims
             .set("iss", issuer)
-            .set("aud", audience)
             .set("client_id", client_id)
             .set("scope", scope.as_str())
             .set("iat", issued.unix_seconds())
@@ -322,7 +318,8 @@ impl Provider {
             .set("cnf", request.dpop_key.as_ref().map(|key| json!({ "jkt": key })));
         let algorithm =
             content.resource_algorithm.unwrap_or(client.settings.access_token_algorithm);
-        let access_token = self.sign(algorithm, ACCESS_TOKEN, &claims.finish_token()).await?;
+        let token_type = client.settings.access_token_type.name();
+        let access_token = self.sign(algorithm, token_type, &claims.finish_token()).await?;
         self.tenant.node().tokens.add(TokenDigest::of(&access_token), expires, issued);
         Ok(Tokens { access_token, expires_in, scope, id_token: None, refresh_token: None })
     }

@@ -5,7 +5,7 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_expressions::{Field, FieldSet, Value, Variables};
 use janua_state::frame::view::View;
-use janua_state::identity::groups::claim_value;
+use janua_state::identity::groups::is_in_claims;
 use janua_state::identity::organizations::Organization;
 use janua_state::identity::roles::{Grants, RoleId};
 use janua_state::identity::sessions::Method;
@@ -77,7 +77,8 @@ impl ClaimInputs<'_> {
                 let Some(user) = user else { return Ok(None) };
                 let groups =
                     if self.has_groups { view.tenant_groups_of(user)? } else { Vec::new() };
-                Some(Value::texts(groups.iter().filter_map(|group| claim_value(&group.name))))
+                let names = groups.iter().map(|group| &group.name);
+                Some(Value::texts(names.filter(|name| is_in_claims(name))))
             }
             Field::AppMetadata => user.map(|it| parse_metadata(&it.app_metadata)),
             Field::Metadata => profile.map(|it| parse_metadata(&it.metadata)),

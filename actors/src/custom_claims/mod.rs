@@ -16,7 +16,7 @@ use serde_json::{Map, Value as Json};
 pub(crate) use self::cache::ClaimCache;
 use self::cache::CompiledClaim;
 pub use self::inputs::ClaimInputs;
-pub use self::rules::{validate, validate_setting};
+pub use self::rules::{MAX_CLAIMS, TokenKind, is_name, validate, validate_setting};
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::tenant::TenantRef;
@@ -41,8 +41,11 @@ impl ClaimResults {
             if target.is_some_and(|target| !targets.contains(&target)) {
                 continue;
             }
-            if name == "groups" {
-                claims.remove("groups_overage");
+            // These two describe the value that is replaced.
+            match name.as_str() {
+                "groups" => drop(claims.remove("groups_overage")),
+                "email" => drop(claims.remove("email_verified")),
+                _ => {}
             }
             match result {
                 Ok(Json::Null) | Err(_) => claims.remove(name),
@@ -104,9 +107,10 @@ impl<'a> CustomClaims<'a> {
     pub async fn preview(
         self,
         mut list: Vec<ClaimDefinition>,
+        kind: TokenKind,
         inputs: &ClaimInputs<'_>,
     ) -> Result<ClaimResults, RequestError> {
-        validate(&mut list)?;
+        validate(&mut list, kind)?;
         let claims =
             list.iter().map(|one| CompiledClaim::new(ClaimOwner::default(), one)).collect();
         self.evaluate(claims, inputs).await
@@ -148,7 +152,8 @@ impl ClaimBudget {
         let expression = claim.expression.as_ref().map_err(ToString::to_string)?;
         let value = expression.evaluate(variables, &mut self.steps);
         let json = value.and_then(|value| self.convert(&claim.definition.name, &value));
-        json.map_err(|error| error.to_string())
+        let json = json.map_err(|error| error.to_string())?;
+        Ok(if claim.definition.omits_empty { without_empty(json) } else { json })
     }
 
     fn convert(&mut self, name: &str, value: &Value) -> Result<Json, EvaluationError> {
@@ -159,5 +164,22 @@ impl ClaimBudget {
         let json = value.to_json(&mut rest)?;
         self.bytes = rest;
         Ok(json)
+    }
+}
+
+/// Removes null, empty lists and empty objects at any depth. Returns null if nothing remains.
+fn without_empty(value: Json) -> Json {
+    let kept = |value| Some(without_empty(value)).filter(|value| !value.is_null());
+    match value {
+        Json::Array(items) => {
+            let items: Vec<_> = items.into_iter().filter_map(kept).collect();
+            if items.is_empty() { Json::Null } else { items.into() }
+        }
+        Json::Object(fields) => {
+            let fields = fields.into_iter().filter_map(|(name, value)| Some((name, kept(value)?)));
+            let fields: Map<_, _> = fields.collect();
+            if fields.is_empty() { Json::Null } else { fields.into() }
+        }
+        other => other,
     }
 }

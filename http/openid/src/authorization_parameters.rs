@@ -8,7 +8,7 @@ use janua_base::ids::UserId;
 use janua_base::pkce::Challenge;
 use janua_openid_actors::{
     ACR_MFA, ACR_SINGLE, AuthorizationRequest, Callback, CodeRequest, ErrorCode, LoginRequirements,
-    OAuthError, Prompt, Provider, Target, claimed_response_mode,
+    OAuthError, Prompt, Provider, ResponseMode, Target, claimed_response_mode,
 };
 use janua_openid_state::{Client, GrantType};
 use janua_pages::hosted_flow::parameter;
@@ -51,6 +51,7 @@ pub(crate) fn callback(
     let redirect_uri = redirect_uri.ok_or_else(|| invalid("Send redirect_uri exactly once"))?;
     check_length("redirect_uri", &redirect_uri)?;
     if !provider.allows_callback(client, &redirect_uri) {
+        provider.remember_refused_uri(client, &redirect_uri);
         return Err(invalid(
             "redirect_uri is not registered; add it to the redirect URIs of the client",
         ));
@@ -58,10 +59,10 @@ pub(crate) fn callback(
     // A request with an object always fails. The unverified object selects only the delivery of that error.
     let object = parameter(text, "request").filter(|it| check_length("request", it).is_ok());
     let modes =
-        [parameter(text, "response_mode"), object.as_deref().and_then(claimed_response_mode)];
-    let is_form_post = modes.iter().flatten().any(|mode| mode == "form_post");
+        [object.as_deref().and_then(claimed_response_mode), parameter(text, "response_mode")];
+    let mode = modes.iter().flatten().find_map(|name| ResponseMode::parse(name));
     let state = parameter(text, "state").filter(|state| check_length("state", state).is_ok());
-    Ok(Callback { redirect_uri, state, is_form_post })
+    Ok(Callback { redirect_uri, state, mode: mode.unwrap_or_default() })
 }
 
 /// Validates a request. `pushed` is its secret, if it comes from `/par`.
@@ -120,8 +121,8 @@ fn check_protocol(client: &Client, parameters: &Parameters) -> Result<(), OAuthE
             "response_type must be code",
         ));
     }
-    if !matches!(parameters.get("response_mode"), None | Some("query" | "form_post")) {
-        return Err(invalid("response_mode must be query or form_post"));
+    if parameters.get("response_mode").is_some_and(|name| ResponseMode::parse(name).is_none()) {
+        return Err(invalid("response_mode must be query, fragment or form_post"));
     }
     if !client.allows(GrantType::AuthorizationCode) {
         let reason = "Add authorization_code to the grant types of the client";

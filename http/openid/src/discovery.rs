@@ -7,7 +7,9 @@ use janua_http::endpoint::{Access, Endpoint, get};
 use janua_http::error::Error;
 use janua_http::request::input::Empty;
 use janua_http::response::output::Raw;
-use janua_openid_actors::{ACR_MFA, ACR_SINGLE, CLAIMS, CLIENT_ALGORITHMS, ErrorCode, OAuthError};
+use janua_openid_actors::{
+    ACR_MFA, ACR_SINGLE, CLAIMS, CLIENT_ALGORITHMS, ErrorCode, OAuthError, ResponseMode,
+};
 use janua_openid_state::{AuthMethod, GrantType, scopes};
 use serde_json::json;
 use url::Url;
@@ -52,7 +54,7 @@ async fn metadata(call: Call, _: Empty) -> Result<Raw, Error> {
         "scopes_supported": scopes::STANDARD,
         "claims_supported": CLAIMS.split(' ').collect::<Vec<_>>(),
         "response_types_supported": ["code"],
-        "response_modes_supported": ["query", "form_post"],
+        "response_modes_supported": ResponseMode::NAMES,
         "grant_types_supported": GrantType::ALL.map(GrantType::name),
         "subject_types_supported": ["public"],
         "acr_values_supported": [ACR_SINGLE, ACR_MFA],

@@ -18,8 +18,11 @@ use crate::protocol::{
     respond_with_claims,
 };
 
-/// The only type of token that an exchange accepts and issues (RFC 8693 §3).
+/// The only type of token that an exchange issues (RFC 8693 §3).
 const ACCESS_TOKEN_TYPE: &str = "urn:ietf:params:oauth:token-type:access_token";
+
+/// The names under which an exchange accepts an access token.
+const SUBJECT_TYPES: [&str; 2] = [ACCESS_TOKEN_TYPE, "urn:ietf:params:oauth:token-type:jwt"];
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -64,8 +67,8 @@ fn require_grant_type(client: &Client, grant_type: GrantType) -> Result<(), OAut
 }
 
 fn read_exchange(form: &Parameters) -> Result<TokenGrant<'_>, OAuthError> {
-    let description = if form.get("subject_token_type") != Some(ACCESS_TOKEN_TYPE) {
-        format!("subject_token_type must be {ACCESS_TOKEN_TYPE}")
+    let description = if !SUBJECT_TYPES.contains(&form.get("subject_token_type").unwrap_or("")) {
+        format!("subject_token_type must be {}", SUBJECT_TYPES.join(" or "))
     } else if form.get("requested_token_type").is_some_and(|name| name != ACCESS_TOKEN_TYPE) {
         format!("requested_token_type must be {ACCESS_TOKEN_TYPE}")
     } else if form.get("actor_token").or(form.get("actor_token_type")).is_some() {

@@ -32,6 +32,12 @@ def test_a_token_of_the_provider_is_verified_for_its_resource_server(janua: Janu
     with pytest.raises(InvalidTokenError, match="another application"):
         janua.verify_oauth_token(token, issuer=issuer, audience=audience, client_id="other")
 
+    janua.clients.update(client.id, access_token_type="JWT")
+    plain = httpx.post(f"{provider}/oauth/token", data=form).json()["access_token"]
+    janua.verify_oauth_token(plain, issuer=issuer, audience=audience)
+    with pytest.raises(InvalidTokenError):
+        janua.verify_access_token(plain)
+
     login = janua.auth.register(email=new_address(), password=PASSWORD)
     assert login.user
     assert login.session

@@ -193,7 +193,7 @@ export class JanuaClient {
    * once.
    */
   verifyAccessToken(token: string, expected?: ExpectedClaims): Promise<AccessTokenClaims> {
-    return verifyToken(this.#keysAt('/.well-known/jwks.json'), 'JWT', token, expected);
+    return verifyToken(this.#keysAt('/.well-known/jwks.json'), 'session', token, expected);
   }
 
   /**
@@ -208,7 +208,7 @@ export class JanuaClient {
   ): Promise<OAuthTokenClaims> {
     const path = /\/tenants\/[\w-]+$/.exec(expected.issuer)?.[0];
     if (!path || !expected.audience) throw new TypeError('Pass the audience, and an issuer that ends with /tenants/ID');
-    return verifyToken(this.#keysAt(`${path}/oauth/jwks`), 'at+jwt', token, expected);
+    return verifyToken(this.#keysAt(`${path}/oauth/jwks`), 'provider', token, expected);
   }
 
   /** Sends a request to any operation of the API, such as `GET /users/{userId}`. */

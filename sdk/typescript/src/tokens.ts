@@ -74,10 +74,10 @@ const ALGORITHMS: Record<string, (EcKeyImportParams & EcdsaParams) | Algorithm |
 /** Accepted difference between the clocks of server and client in seconds. */
 const CLOCK_TOLERANCE = 5;
 
-/** Verifies an access token of a session (`JWT`) or of the OpenID provider (`at+jwt`). */
+/** Verifies an access token of a session or of the OpenID provider. Each kind has its own keys. */
 export async function verifyToken<Claims extends AccessTokenClaims | OAuthTokenClaims>(
   keys: KeyCache,
-  type: 'JWT' | 'at+jwt',
+  kind: 'session' | 'provider',
   token: string,
   { audience, issuer, clientId, allowRestricted }: ExpectedClaims = {},
 ): Promise<Claims> {
@@ -85,8 +85,7 @@ export async function verifyToken<Claims extends AccessTokenClaims | OAuthTokenC
   const { kid, crit, typ } = parse<Record<string, unknown> | null>(header) ?? {};
   if (rest.length > 0 || typeof kid !== 'string') throw invalid('The access token is malformed');
   if (crit !== undefined) throw invalid('The access token has a critical extension');
-  if (type === 'at+jwt' && typ !== type) throw invalid('The token is no access token of the OpenID provider');
-  if (type === 'JWT' && typ === 'at+jwt') throw invalid('A token of the OpenID provider needs verifyOAuthToken');
+  if (kind === 'session' && typ === 'at+jwt') throw invalid('A token of the OpenID provider needs verifyOAuthToken');
   const jwk = await keys.find(kid);
   const algorithm = ALGORITHMS[jwk?.alg ?? ''];
   if (!jwk || !algorithm) throw invalid('The key of the access token is unknown');
@@ -97,6 +96,10 @@ export async function verifyToken<Claims extends AccessTokenClaims | OAuthTokenC
     throw invalid('The signature of the access token does not match');
   }
   const claims = parse<Claims>(payload);
+  // An ID token has the same keys, and may have the same `typ`.
+  if (kind === 'provider' && (typeof claims.client_id !== 'string' || (typ !== 'at+jwt' && typ !== 'JWT'))) {
+    throw invalid('The token is no access token of the OpenID provider');
+  }
   if (claims.exp + CLOCK_TOLERANCE <= Date.now() / 1000) {
     throw new JanuaError('The access token has expired', { code: 'session_expired', status: 401 });
   }

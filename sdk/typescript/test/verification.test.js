@@ -145,6 +145,10 @@ test('a token of the OpenID provider is verified for its resource server', async
     await janua.verifyOAuthToken(signed, { issuer, audience });
   }
 
+  await janua.clients.update(clientId, { accessTokenType: 'JWT' });
+  await janua.verifyOAuthToken(await issue(), { issuer, audience });
+  await assert.rejects(janua.verifyAccessToken(await issue()), { status: 401 });
+
   const { user, session } = await janua.auth.register({ email: newEmail(), password });
   assert.deepEqual(await janua.claims.preview({ userId: user.id, claims }), { claims: { tier: 2 }, errors: [] });
   const { publicKey, privateKey } = generateKeyPairSync('ed25519');
@@ -156,7 +160,7 @@ test('a token of the OpenID provider is verified for its resource server', async
   for (const [invalid, changes, message] of [
     [token, { audience: 'https://api' }, /audience/],
     [token, { issuer: `https://other.example/tenants/${id}` }, /issuer/],
-    [session.accessToken, {}, /no access token/],
+    [session.accessToken, {}, /key of the access token is unknown/],
     [await issue({ DPoP: proof.join('.') }), {}, /DPoP/],
   ]) {
     await assert.rejects(janua.verifyOAuthToken(invalid, { issuer, audience, ...changes }), { status: 401, message });

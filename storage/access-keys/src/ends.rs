@@ -33,6 +33,7 @@ pub(crate) const HOOKS: Hooks = Hooks {
     assign_provider: Some(assign_provider),
     withdraw_credentials: Some(withdraw),
     list_credentials: Some(names),
+    personal_key: Some(crate::verification::personal_key),
     ..Hooks::NONE
 };
 

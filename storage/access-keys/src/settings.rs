@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use janua_base::error::StorageError;
 use janua_state::frame::capability::SettingsSection;
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::feature_set::Features;
@@ -36,11 +37,16 @@ impl KeySettings {
         Self { is_enabled: section["enabled"] == true, max_ttl }
     }
 
+    /// Reads the stored settings.
+    pub(crate) fn read(view: &View<'_>) -> Result<Self, StorageError> {
+        let text = view.get::<Tenant>(())?.map(|tenant| tenant.settings).unwrap_or_default();
+        let all: Value = serde_json::from_str(&text).unwrap_or_default();
+        Ok(Self::of(all.get(Self::NAME)))
+    }
+
     /// Reads the stored settings, and rejects a tenant that allows no keys.
     pub(crate) fn require_enabled(view: &View<'_>) -> Result<Self, ApplyError> {
-        let tenant = view.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
-        let all: Value = serde_json::from_str(&tenant.settings).unwrap_or_default();
-        let settings = Self::of(all.get(Self::NAME));
+        let settings = Self::read(view)?;
         if !settings.is_enabled {
             return Err(Rejection::FeatureNotEnabled(Features::default()).into());
         }

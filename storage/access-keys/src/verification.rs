@@ -4,18 +4,34 @@ use std::net::IpAddr;
 
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
+use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::permission::Permission;
 use janua_state::frame::view::View;
-use janua_state::identity::applications::{ApplicationId, KeyHolder};
+use janua_state::identity::applications::{ApplicationId, KeyHolder, PersonalKey};
 use janua_state::identity::hooks::application_rules;
 use janua_state::identity::organizations::access::{self, Authentication};
 use janua_state::identity::organizations::{Member, Organization};
 use janua_state::identity::roles::{Grants, Role, RoleId};
 use janua_state::identity::users::{Status, User};
 
-use crate::{AccessKey, Authority, WRITE};
+use crate::{AccessKey, Authority, KeySettings, WRITE};
+
+/// Finds a personal key that is valid for a request from this IP address.
+pub(crate) fn personal_key(
+    view: &View<'_>,
+    hash: SecretHash,
+    address: Option<IpAddr>,
+    now: Timestamp,
+) -> Result<Option<PersonalKey>, StorageError> {
+    let Some(key) = AccessKey::live(view, hash, now)? else { return Ok(None) };
+    if !KeySettings::read(view)?.is_enabled || key.verify(view, address, now)?.is_none() {
+        return Ok(None);
+    }
+    let (methods, created) = (key.author.map(|author| author.methods), key.created);
+    Ok(key.authority.user().map(|user| PersonalKey { user, methods, created }))
+}
 
 impl AccessKey {
     /// Returns the permissions of a request from this IP address, without wildcards; `None` if the key is invalid.

@@ -216,14 +216,23 @@ impl Client {
     }
 
     /// Resolves the parameters `scope` and `resource` of a request with client credentials.
+    ///
+    /// A client without any resource receives no scope. Libraries send those of a login too, which are ignored.
     pub fn own_access(
         &self,
         view: &View<'_>,
         scope: Option<&str>,
         resource: Option<&str>,
-    ) -> Result<(ResourceServer, Vec<String>), Failure> {
+    ) -> Result<(Option<ResourceServer>, Vec<String>), Failure> {
         if let Some(organization) = self.settings.organization {
             view.get::<Organization>(organization)?.ok_or(Denial::Ended)?;
+        }
+        if self.settings.resources.is_empty() && resource.is_none() {
+            let mut names = scope.unwrap_or_default().split_ascii_whitespace();
+            if !names.all(|name| scopes::STANDARD.contains(&name)) {
+                return Err(Denial::Scope.into());
+            }
+            return Ok((None, Vec::new()));
         }
         let (server, allowed) = match self.requested_target(view, scope, resource)? {
             Some(target) => target,
@@ -233,11 +242,12 @@ impl Client {
             },
         };
         let requested = match scope {
-            None => return Ok((server, require_size(allowed)?)),
+            None => return Ok((Some(server), require_size(allowed)?)),
             Some(_) if resource.is_some() => complete(scope, &server, &allowed),
             Some(scope) => scope.into(),
         };
-        Ok((server, require_usable(select(allowed, &self.with_default_scopes(&requested)))?))
+        let scopes = require_usable(select(allowed, &self.with_default_scopes(&requested)))?;
+        Ok((Some(server), scopes))
     }
 
     /// The resource server that a request names, or that its scopes select (RFC 9068 §3).

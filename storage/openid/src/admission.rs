@@ -13,6 +13,7 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::PendingEvent;
 use janua_state::frame::snapshot::Snapshot;
 use janua_state::frame::view::View;
+use janua_state::identity::applications::KeyHolder;
 use janua_state::identity::groups::{Group, GroupId, Scope};
 use janua_state::identity::organizations::access::{self, SessionRequest, allows_address};
 use janua_state::identity::organizations::{Member, Organization};
@@ -193,6 +194,22 @@ impl AccessRule {
     /// True if `allow` admits an organization as a whole.
     pub(crate) fn admits_organization(&self, id: OrganizationId) -> bool {
         self.allow.as_ref().is_none_or(|allow| allow.organizations.contains(&id))
+    }
+
+    /// True if the rule admits an access key. `methods` is `None` for a key that a server has issued.
+    pub(crate) fn admits_key(
+        &self,
+        view: &View<'_>,
+        holder: KeyHolder,
+        methods: Option<&[Method]>,
+        address: Option<IpAddr>,
+    ) -> Result<bool, StorageError> {
+        let is_allowed = match holder {
+            KeyHolder::User(user) => self.find_user(view, user, None, false)?.is_granted(),
+            KeyHolder::Organization(id) => self.admits_organization(id),
+        };
+        let has_factor = methods.is_none_or(|methods| self.mfa.is_met(methods));
+        Ok(is_allowed && has_factor && allows_address(&self.ip_ranges, address))
     }
 
     /// The part of the rule that concerns the account: the entry of `allow` that admits it, or `NotAllowed`.

@@ -16,8 +16,8 @@ use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    AccessRule, AuthMethod, ClientId, ExchangeRule, ForwardAuth, GrantType, ResourceServerId,
-    RightsHistory, Sdk, SubjectSource, Username, Workload,
+    AccessRule, AccessTokenType, AuthMethod, ClientId, ExchangeRule, ForwardAuth, GrantType,
+    ResourceServerId, RightsHistory, Sdk, SubjectSource, Username, Workload,
 };
 
 /// Origin of a client. Append-only.
@@ -63,6 +63,10 @@ pub struct ClientSettings {
     pub auth_method: AuthMethod,
     pub grant_types: Vec<GrantType>,
     pub redirect_uris: Vec<String>,
+    /// Redirect URIs with `*` that a former server has accepted. They match no request.
+    pub redirect_patterns: Vec<String>,
+    /// Further redirect URIs at the origins of those patterns. A document does not manage them.
+    pub allowed_redirect_uris: Vec<String>,
     pub post_logout_redirect_uris: Vec<String>,
     pub backchannel_logout_uri: Option<String>,
     pub forward_auth: Option<ForwardAuth>,
@@ -83,6 +87,8 @@ pub struct ClientSettings {
     pub claims: Vec<ClaimDefinition>,
     /// True if the `aud` of access tokens also names the client.
     pub audience_includes_client: bool,
+    /// An expression with the list of further values of that `aud`.
+    pub additional_audiences: Option<String>,
     /// A public client rotates them in any case.
     pub rotates_refresh_tokens: bool,
     /// True if users are not asked for consent.
@@ -100,6 +106,7 @@ pub struct ClientSettings {
     pub username: Username,
     pub id_token_algorithm: Algorithm,
     pub access_token_algorithm: Algorithm,
+    pub access_token_type: AccessTokenType,
     /// Lifetime of access tokens in seconds, instead of the tenant's.
     pub access_ttl: Option<u32>,
     pub is_enabled: bool,
@@ -112,6 +119,8 @@ impl Default for ClientSettings {
             auth_method: AuthMethod::SecretBasic,
             grant_types: vec![GrantType::AuthorizationCode, GrantType::RefreshToken],
             redirect_uris: Vec::new(),
+            redirect_patterns: Vec::new(),
+            allowed_redirect_uris: Vec::new(),
             post_logout_redirect_uris: Vec::new(),
             backchannel_logout_uri: None,
             forward_auth: None,
@@ -126,6 +135,7 @@ impl Default for ClientSettings {
             subject: SubjectSource::Id,
             claims: Vec::new(),
             audience_includes_client: false,
+            additional_audiences: None,
             rotates_refresh_tokens: true,
             is_first_party: false,
             organization: None,
@@ -139,6 +149,7 @@ impl Default for ClientSettings {
             username: Username::Name,
             id_token_algorithm: Algorithm::RS256,
             access_token_algorithm: Algorithm::RS256,
+            access_token_type: AccessTokenType::AtJwt,
             access_ttl: None,
             is_enabled: true,
         }
@@ -189,7 +200,9 @@ impl Record for Client {
         if client.is_self_registered() {
             return Ok(Vec::new());
         }
-        let definition = Definition::new(Self::SECTION, client.id, &client.settings.disabled())?;
+        let values =
+            ClientSettings { allowed_redirect_uris: Vec::new(), ..client.settings.disabled() };
+        let definition = Definition::new(Self::SECTION, client.id, &values)?;
         Ok(vec![Definition { is_disabled: !client.settings.is_enabled, ..definition }])
     });
     type Key<'a> = ClientId;

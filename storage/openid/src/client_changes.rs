@@ -204,7 +204,8 @@ impl Command for RotateSecret {
         let mut client = context.get::<Client>(self.id)?.ok_or(Rejection::NotFound)?;
         context.record_author::<Client>(client.id, Ending::listed("client", client.id))?;
         let previous = client.secret.replace(self.secret).ok_or(Rejection::InvalidInput)?;
-        if client.settings.sdk.is_some() {
+        // A later revision of a document may return to the key that it has replaced.
+        if client.settings.sdk.is_some() && self.has_grace {
             ApplicationId::from(client.id).retire_key(context, previous)?;
         }
         client.previous_secret =
@@ -270,11 +271,11 @@ impl Client {
     pub(crate) fn delete(mut self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         self.set_unused(context, false)?;
         self.publish(context, false)?;
+        self.update_lists(context, false)?;
         context.delete::<Self>(self.id);
         if let Some(chosen) = &self.chosen_id {
             context.delete::<ChosenIdOwner>(chosen);
         }
-        self.update_lists(context, false)?;
         context.record(self.event(CLIENT_DELETED));
         self.review_access(context)
     }
@@ -314,6 +315,8 @@ impl Client {
             .with("authMethod", settings.auth_method.name())
             .with("grantTypes", grant_types)
             .with("redirectUris", &settings.redirect_uris)
+            .with("redirectPatterns", &settings.redirect_patterns)
+            .with("allowedRedirectUris", &settings.allowed_redirect_uris)
             .with("postLogoutRedirectUris", &settings.post_logout_redirect_uris)
             .with("backchannelLogoutUri", &settings.backchannel_logout_uri)
             .with("forwardAuth", &settings.forward_auth)
@@ -326,6 +329,7 @@ impl Client {
             .with("subject", settings.subject.name())
             .with("claims", &settings.claims)
             .with("audienceIncludesClient", settings.audience_includes_client)
+            .with("additionalAudiences", &settings.additional_audiences)
             .with("rotatesRefreshTokens", settings.rotates_refresh_tokens)
             .with("firstParty", settings.is_first_party)
             .with("organizationId", settings.organization.map(|id| id.to_string()))
@@ -340,6 +344,7 @@ impl Client {
             .with("username", settings.username.name())
             .with("idTokenAlgorithm", settings.id_token_algorithm)
             .with("accessTokenAlgorithm", settings.access_token_algorithm)
+            .with("accessTokenType", settings.access_token_type.name())
             .with("accessTtl", settings.access_ttl)
             .with("enabled", settings.is_enabled)
             .with("createdAt", self.created.to_string());
@@ -376,6 +381,7 @@ impl ClientSettings {
             access: outer.clone(),
             grant_types: other.grant_types.clone(),
             redirect_uris: other.redirect_uris.clone(),
+            allowed_redirect_uris: other.allowed_redirect_uris.clone(),
             resources: other.resources.clone(),
             access_ttl: other.access_ttl,
             is_enabled: self.is_enabled || other.is_enabled,
@@ -392,6 +398,7 @@ impl ClientSettings {
             && own.allows_impersonation <= outer.allows_impersonation
             && is_part(&self.grant_types, &other.grant_types)
             && is_part(&self.redirect_uris, &other.redirect_uris)
+            && is_part(&self.allowed_redirect_uris, &other.allowed_redirect_uris)
             && widened == *other
     }
 }

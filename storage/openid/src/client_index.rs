@@ -2,6 +2,9 @@
 //!
 //! Invariant: records and access tokens name a client by its own id. A reused `client_id` therefore inherits nothing.
 
+use janua_base::secret::SecretHash;
+use std::collections::BTreeSet;
+
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_state::frame::context::ApplyContext;
@@ -51,6 +54,30 @@ impl ListedClient {
     const OF_SERVERS: u8 = 3;
 }
 
+/// An origin of the redirect URIs of an enabled client that a server has created.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RedirectOrigin;
+
+impl Record for RedirectOrigin {
+    const KIND: u16 = 248;
+    const BOUND: Bound = Bound::Servers;
+    /// Digest of the origin, and the client.
+    type Key<'a> = (SecretHash, ClientId);
+}
+
+/// The origin of an `http` or `https` URI, as a browser sends it.
+fn origin_of(uri: &str) -> Option<String> {
+    let uri = uri.to_ascii_lowercase();
+    let (scheme, rest) = uri.split_once("://")?;
+    let authority = rest.split(['/', '?']).next()?;
+    let default_port = match scheme {
+        "http" => ":80",
+        "https" => ":443",
+        _ => return None,
+    };
+    Some(format!("{scheme}://{}", authority.strip_suffix(default_port).unwrap_or(authority)))
+}
+
 impl ClientId {
     /// True if a server may choose this `client_id`. It is the `sub` of the client's own tokens, so it is no user's id.
     pub fn can_be_chosen(text: &str) -> bool {
@@ -97,12 +124,34 @@ impl Client {
         listed.into_iter().filter_map(|ListedClient(id)| view.get::<Self>(id).transpose()).collect()
     }
 
-    /// Updates the lists for a client that is saved or deleted.
+    /// True if an enabled client that a server has created has a redirect URI at this origin.
+    pub fn has_redirect_origin(view: &View<'_>, origin: &str) -> Result<bool, StorageError> {
+        Ok(!view.first::<RedirectOrigin>(SecretHash::of(origin), 1)?.is_empty())
+    }
+
+    fn redirect_origins(&self) -> BTreeSet<String> {
+        if self.is_self_registered() || !self.settings.is_enabled {
+            return BTreeSet::new();
+        }
+        let uris = self.settings.redirect_uris.iter().chain(&self.settings.allowed_redirect_uris);
+        uris.filter_map(|uri| origin_of(uri)).collect()
+    }
+
+    /// Updates the lists for a client that is about to be saved or deleted.
     pub(crate) fn update_lists(
         &self,
         context: &mut ApplyContext<'_, '_>,
         exists: bool,
     ) -> Result<(), StorageError> {
+        let stored = context.get::<Self>(self.id)?;
+        let former = stored.map(|stored| stored.redirect_origins()).unwrap_or_default();
+        let present = if exists { self.redirect_origins() } else { BTreeSet::new() };
+        for origin in former.difference(&present) {
+            context.delete::<RedirectOrigin>((SecretHash::of(origin), self.id));
+        }
+        for origin in present.difference(&former) {
+            context.put::<RedirectOrigin>((SecretHash::of(origin), self.id), &RedirectOrigin)?;
+        }
         let settings = &self.settings;
         let is_selective = settings.access.allow.is_some() || settings.subject != SubjectSource::Id;
         for (list, is_listed) in [

@@ -72,6 +72,14 @@ named_enum! {
 }
 
 named_enum! {
+    /// The header `typ` of access tokens. Some libraries reject that of RFC 9068 §2.1.
+    AccessTokenType {
+        AtJwt = "at+jwt",
+        Jwt = "JWT",
+    }
+}
+
+named_enum! {
     /// The factor that a login needs, from the weakest rule to the strongest.
     MfaRule {
         Optional = "optional",

@@ -5,22 +5,30 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use janua_base::error::StorageError;
+use janua_base::ids::SessionId;
+use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::{ApplyError, Class, Command};
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::view::View;
+use janua_state::identity::applications::KeyHolder;
+use janua_state::identity::groups::claim_value;
 use janua_state::identity::sessions::Session;
+use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
-use crate::{Authorization, Client, Denial, Failure, Family, FamilyKey, LiveFamily};
+use crate::{Authorization, Client, Denial, Failure, Family, FamilyKey, LiveFamily, UserClaims};
 
 /// The field `forwardAuth` of a client.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct ForwardAuth {
     /// Scheme, host and port of the application.
     pub origin: String,
     /// The client's own identity headers, each with its expression.
     pub headers: BTreeMap<String, String>,
+    /// True if a personal access key may replace the cookie.
+    pub access_keys: bool,
 }
 
 impl ForwardAuth {
@@ -40,6 +48,42 @@ impl Client {
     /// True for the redirect URI of the client's forward authentication.
     pub fn is_forward_callback(&self, uri: &str) -> bool {
         self.settings.forward_auth.as_ref().is_some_and(|site| site.callback() == uri)
+    }
+
+    /// Returns the user of a personal access key, with the values of the claim `groups`.
+    ///
+    /// # Errors
+    ///
+    /// `Unknown` for an invalid key, and `Refused` if the client does not admit it.
+    pub fn admit_key(
+        &self,
+        view: &View<'_>,
+        hash: SecretHash,
+        address: Option<IpAddr>,
+        now: Timestamp,
+    ) -> Result<(UserClaims, Vec<String>), Failure> {
+        let key = view.personal_key(hash, address, now)?.ok_or(Denial::Unknown)?;
+        let user = view.get::<User>(key.user)?.ok_or(Denial::Unknown)?;
+        let (holder, methods) = (KeyHolder::User(key.user), key.methods.as_deref());
+        if !self.settings.access.admits_key(view, holder, methods, address)?
+            || (self.settings.requires_verified_email && !user.is_verified())
+        {
+            return Err(Denial::Refused.into());
+        }
+        let groups = view.tenant_groups_of(&user)?;
+        let claims = UserClaims {
+            subject: key.user.to_string(),
+            profile: user.profile,
+            updated: None,
+            organization: None,
+            restriction: None,
+            impersonation: None,
+            browser: SessionId::from_bytes([0; 16]),
+            methods: key.methods.unwrap_or_default(),
+            authenticated: key.created,
+            issued: now,
+        };
+        Ok((claims, groups.iter().filter_map(|group| claim_value(&group.name)).collect()))
     }
 }
 

@@ -56,7 +56,9 @@ pub struct Groups {
 ///
 /// Invariant: the result has no white space. Some applications split there, so `x admins` would pass for `admins`.
 fn encode_name(name: &str) -> Option<String> {
-    claim_value_with(name, char::is_whitespace).filter(|_| !SystemRole::reserves(name))
+    // A colon follows the id of the organization.
+    claim_value_with(name, |letter| letter.is_whitespace() || letter == ':')
+        .filter(|_| !SystemRole::reserves(name))
 }
 
 /// A list that is being read.

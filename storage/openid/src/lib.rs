@@ -49,7 +49,9 @@ pub use self::client::{Client, ClientResource, ClientSettings, Source};
 pub use self::client_changes::{
     CreateClient, DeleteClient, Registration, RotateSecret, UpdateClient,
 };
-pub use self::client_options::{AuthMethod, GrantType, MfaRule, SubjectSource, Username};
+pub use self::client_options::{
+    AccessTokenType, AuthMethod, GrantType, MfaRule, SubjectSource, Username,
+};
 pub use self::code::{CodeBinding, IssueCode, RedeemCode};
 pub use self::device::{
     DEVICE_TTL, DecideDevice, DeviceAuthorization, DeviceRequest, RedeemDevice, StartDevice,
@@ -123,6 +125,7 @@ pub static CAPABILITY: Capability = Capability {
         RecordType::of::<client_changes::UnusedClient>(),
         RecordType::of::<client_index::ChosenIdOwner>(),
         RecordType::of::<client_index::ListedClient>(),
+        RecordType::of::<client_index::RedirectOrigin>(),
         RecordType::of::<ResourceServer>(),
         RecordType::of::<resource::IdentifierOwner>(),
         RecordType::of::<resource::OpenScope>(),

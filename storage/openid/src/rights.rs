@@ -244,18 +244,22 @@ impl Client {
     pub fn own_kept_scopes(
         &self,
         view: &View<'_>,
-        audience: &str,
+        resource: Option<&str>,
         since: Epochs,
     ) -> Result<Vec<String>, Failure> {
         let organization = self.settings.organization;
         if let Some(id) = organization {
             view.get::<Organization>(id)?.ok_or(Denial::Ended)?;
         }
-        let server = ResourceServer::find(view, audience)?.ok_or(Denial::Ended)?;
         let has_rights = self.has_stayed_enabled(since.client)
             && self.has_kept_grant_type(GrantType::ClientCredentials, since)
             && self.history.has_kept(&Right::Organization(organization), since.client)
             && self.has_kept_workloads(view, since)?;
-        Ok(self.kept_scopes(&server, since).filter(|_| has_rights).ok_or(Denial::Ended)?)
+        let scopes = match resource {
+            Some(identifier) => ResourceServer::find(view, identifier)?
+                .and_then(|server| self.kept_scopes(&server, since)),
+            None => Some(Vec::new()),
+        };
+        Ok(scopes.filter(|_| has_rights).ok_or(Denial::Ended)?)
     }
 }

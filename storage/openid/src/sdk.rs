@@ -179,13 +179,7 @@ impl ApplicationRules for ClientRules {
         address: Option<IpAddr>,
     ) -> Result<bool, StorageError> {
         let Some(client) = read(view, id)? else { return Ok(false) };
-        let rule = &client.settings.access;
-        let is_allowed = match holder {
-            KeyHolder::User(user) => rule.find_user(view, user, None, false)?.is_granted(),
-            KeyHolder::Organization(organization) => rule.admits_organization(organization),
-        };
-        let has_factor = methods.is_none_or(|methods| rule.mfa.is_met(methods));
-        Ok(is_allowed && has_factor && access::allows_address(&rule.ip_ranges, address))
+        client.settings.access.admits_key(view, holder, methods, address)
     }
 
     fn claims(

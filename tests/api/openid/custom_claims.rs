@@ -124,7 +124,7 @@ async fn user_input_displaces_no_claim_and_an_organization_receives_no_groups() 
     node.configure(json!({ "tokens": { "claims": claims } })).await;
     let login = node.api.post("/auth/login", login).await.expect_ok(200);
     let token = login.data()["session"]["accessToken"].as_str().expect("a token");
-    assert_eq!(pick(&part(token, 1), "bio groups sees"), json!(["-", ["a%2Cb"], [false, null]]));
+    assert_eq!(pick(&part(token, 1), "bio groups sees"), json!(["-", ["a,b"], [false, null]]));
     answer(node.api.request(Method::GET, "/users/me").bearer_auth(token)).await.expect_ok(200);
     let tenant = node.manage(Method::GET, "/tenant", Value::Null).await;
     let shown = &tenant.data()["settings"]["tokens"]["claims"];

@@ -136,6 +136,7 @@ async fn an_exchange_needs_a_rule_and_the_bearer_token_of_a_user() {
         ("scope", "openid", "invalid_scope"),
         ("resource", MCP, "invalid_target"),
         ("resource", "", "invalid_target"),
+        ("subject_token_type", "urn:ietf:params:oauth:token-type:jwt", "read"),
         ("subject_token", "", "invalid_request"),
         ("subject_token", &subject[..subject.len() - 4], "invalid_request"),
         ("subject_token", bound.member("access_token"), "invalid_request"),
@@ -154,6 +155,10 @@ async fn an_exchange_needs_a_rule_and_the_bearer_token_of_a_user() {
         assert_eq!(body.get("error").unwrap_or(&body["scope"]), result, "{name}={value}");
     }
     scene.app.exchange(&subject, API).await.expect_oauth_error(400, "unauthorized_client");
+    let mut one_rule = rights();
+    one_rule["exchanges"] = json!([{ "from": MCP, "to": API, "scopes": ["read"] }]);
+    let exchanged = OAuthClient::create(&scene.node, one_rule).await.exchange(&subject, "").await;
+    assert_eq!(part(exchanged.member("access_token"), 1)["aud"], API);
     let path = format!("/clients/{}", scene.agent.id);
     for change in [
         json!({ "authMethod": "none" }),

@@ -29,6 +29,8 @@ async fn only_the_cookie_of_a_completed_login_passes_in_both_dialects() {
             (&[NAVIGATE][..], true),
             (&[("Accept", "text/html")], true),
             (&[("Accept", "text/html"), ("Sec-Fetch-Mode", "cors")], false),
+            (&[("Accept", "text/html"), ("Sec-Fetch-Mode", "same-origin")], true),
+            (&[("Accept", "*/*"), ("Sec-Fetch-Mode", "same-origin")], false),
             (&[NAVIGATE, ("X-Forwarded-Method", "POST")], false),
             (&[("Sec-Fetch-Dest", "image")], false),
         ] {
@@ -110,10 +112,10 @@ async fn identity_headers_are_validated_encoded_and_bounded() {
         ("remote-username", &*ada.email),
         ("remote-email", &*ada.email),
         ("remote-name", "Zo%C3%AB 100%25"),
-        ("remote-groups", "admins,a%252Cb"),
+        ("remote-groups", "admins,a%2Cb"),
         ("x-role", "admin"),
         ("x-failed", ""),
-        ("x-list", "a%0D%0Ab,c%252Cd"),
+        ("x-list", "a%0D%0Ab,c%2Cd"),
     ] {
         assert_eq!(passed.headers[name], value);
         site.check("/", &cookie, &[(&*name.replace('-', "_"), "x")]).await.expect_http(400);
@@ -249,7 +251,7 @@ async fn an_organization_adds_groups_only_at_its_own_client_and_without_spaces()
     for (fields, groups) in [
         (json!({}), "Wiki staff"),
         (json!({ "defaultScopes": ["organization"] }), "Wiki staff"),
-        (json!({ "organizationId": own }), "owner,x%2520admins"),
+        (json!({ "organizationId": own }), "owner,x%20admins"),
     ] {
         let site = ProxiedSite::create(&node, fields).await;
         let cookie = site.log_in(&mut browser).await;
@@ -268,4 +270,46 @@ async fn an_ended_cookie_does_not_use_up_the_limit_of_its_user() {
         site.check("/.janua/callback", &ended, &[]).await;
     }
     site.check("/", &cookie, &[]).await.expect_http(200);
+}
+
+#[tokio::test]
+async fn a_script_passes_with_a_personal_access_key_if_the_client_accepts_one() {
+    let node = Node::start().await;
+    let enable = async |is_enabled: bool| {
+        let settings = json!({ "settings": { "accessKeys": { "enabled": is_enabled } } });
+        node.manage(Method::PATCH, "/tenant", settings).await.expect_ok(200);
+    };
+    enable(true).await;
+    let ada = node.register("ada").await;
+    node.manage(Method::PATCH, &format!("/users/{}", ada.id), json!({ "emailVerified": true }))
+        .await;
+    let staff = group_of(&node, "team:dev", &ada).await;
+    let key = ada.session.post("/users/me/access-keys", json!({ "name": "Script" })).await;
+    let (path, key) =
+        (format!("/users/{}/access-keys/{}", ada.id, key.text_of("id")), key.text_of("key"));
+    let site = ProxiedSite::create(&node, json!({})).await;
+    let call =
+        async |key: &str| site.check("/", "", &[("Authorization", &format!("Bearer {key}"))]).await;
+    call(&key).await.expect_http(401);
+    change(&node, &site, json!({ "forwardAuth": { "accessKeys": true } })).await.expect_ok(200);
+    let passed = call(&key).await.expect_http(200);
+    assert_eq!(
+        (passed.header("remote-user"), passed.header("remote-groups")),
+        (&*ada.id, "team:dev")
+    );
+    call(&format!("{key}0")).await.expect_http(401);
+    site.check("/", "", &[("X-Janua-Access-Key", &key)]).await.expect_http(401);
+    for (access, status) in [
+        (json!({ "allow": { "groupIds": [] } }), 403),
+        (json!({ "allow": { "groupIds": [staff] }, "mfa": "required" }), 403),
+        (json!({ "mfa": "optional" }), 200),
+    ] {
+        change(&node, &site, json!({ "access": access })).await.expect_ok(200);
+        call(&key).await.expect_http(status);
+    }
+    enable(false).await;
+    call(&key).await.expect_http(401);
+    enable(true).await;
+    node.manage(Method::DELETE, &path, Value::Null).await.expect_ok(200);
+    call(&key).await.expect_http(401);
 }

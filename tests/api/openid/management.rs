@@ -24,7 +24,8 @@ async fn a_client_has_defaults_and_its_secret_is_shown_once() {
         "claims": [], "accessTokenAlgorithm": "RS256",
         "clientId": id, "homeUrl": null, "defaultScopes": [], "subject": "id",
         "access": { "allow": null, "mfa": "optional", "allowedIpRanges": [], "impersonation": false },
-        "audienceIncludesClient": false, "rotatesRefreshTokens": true,
+        "redirectPatterns": [], "allowedRedirectUris": [], "additionalAudiences": null,
+        "accessTokenType": "at+jwt", "audienceIncludesClient": false, "rotatesRefreshTokens": true,
         "accessTtl": null, "enabled": true, "createdAt": created.data()["createdAt"],
     });
     assert_eq!(shown.data(), &expected);

@@ -4,6 +4,7 @@ mod configuration;
 mod credentials;
 mod custom_claims;
 mod exchange;
+mod former_server;
 mod forward_auth;
 mod groups;
 mod management;

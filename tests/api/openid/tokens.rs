@@ -37,7 +37,8 @@ async fn tokens_and_userinfo_have_the_claims_of_their_scopes() {
     );
     assert_eq!(identity["exp"], identity["iat"].as_u64().unwrap() + 120);
     assert_eq!(part(id_token, 0)["alg"], "ES256");
-    let names = "iss sub aud client_id scope exp iat jti sid auth_time acr amr groups";
+    let names =
+        "iss sub aud client_id scope exp iat jti sid auth_time acr amr groups email email_verified";
     has_exactly(&part(access_token, 1), &names.split(' ').collect::<Vec<_>>());
     let posted = answer(form(&node.api, "userinfo", &[("access_token", access_token)])).await;
     assert_eq!(posted.body, expected);

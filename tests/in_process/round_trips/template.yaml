@@ -123,9 +123,12 @@ clients~:
     accessTtl~: *ttl
     accessTokenAlgorithm~: *algorithm
     idTokenAlgorithm~: *algorithm
-    claims~: [{name: plan, value: "'%'", in~: [idToken, accessToken], scope~: profile}]
+    claims~: [{name: plan, value: "'%'", in~: [idToken, accessToken], scope~: profile, omitEmpty~: BOOLEAN}]
     subject~: {oneOf: [id, externalId]}
     username~: {oneOf: [username, email, id]}
+    accessTokenType~: {oneOf: [at+jwt, JWT]}
+    additionalAudiences~: "['api%']"
+    redirectPatterns~: ["https://a.example.com/%/*"]
     audienceIncludesClient~: BOOLEAN
     enabled~: BOOLEAN
     firstParty~: BOOLEAN

@@ -51,6 +51,10 @@ export const OMISSIONS = {
     'POST /webhooks secret',
     'PATCH /webhooks/{webhookId} secret',
   ],
+  'The move from a former server writes the patterns. A button allows a URI that a visitor has sent.': [
+    'PATCH /clients/{clientId} redirectPatterns',
+    'PATCH /clients/{clientId} allowedRedirectUris',
+  ],
   'An import sets it for the users of a former server.': [
     'POST /users passwordMigration',
     'PATCH /users/{userId} passwordMigration',

@@ -126,6 +126,13 @@ test('forward authentication', async (t) => {
       assert.equal(received.get('/save').body, 'text=draft');
     });
 
+    await t.test(`${proxy}: a WebSocket passes with the identity`, async () => {
+      await page.evaluate((url) => void new WebSocket(url), `${origin.replace('http', 'ws')}/socket`);
+      await until('the application has the upgrade', () => received.has('/socket'));
+      const { upgrade, 'remote-user': id } = received.get('/socket');
+      assert.deepEqual([upgrade, id], ['websocket', user.id]);
+    });
+
     await t.test(`${proxy}: no forged identity header arrives`, async () => {
       for (const name of ['Remote-User', 'Remote-Name', 'X-Role'])
         assert.equal(await send('/forged', { headers: { [name]: 'forged' } }), proxy === 'nginx' ? 500 : 400);

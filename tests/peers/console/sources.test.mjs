@@ -72,7 +72,7 @@ test('the guide has the configuration that the console prints for each proxy', a
   const { PROXIES, STANDARD_HEADERS: headers } = await import(`data:text/javascript,${source}`);
   const guide = readFileSync(join(ROOT, 'docs/guides/forward-auth.md'), 'utf8');
   const origin = new URL('https://wiki.example.com');
-  const check = new URL('https://auth.example.com/tenants/default/forward-auth/wiki');
+  const check = new URL('http://127.0.0.1:3000/tenants/default/forward-auth/wiki');
   for (const { label, configure } of PROXIES)
     assert.ok(guide.includes(configure({ name: 'wiki', origin, check, headers })), label);
 });

@@ -87,8 +87,27 @@ pub struct Callback {
     /// One of the client's redirect URIs, with the port of the request.
     pub redirect_uri: String,
     pub state: Option<String>,
-    /// True for `response_mode=form_post`.
-    pub is_form_post: bool,
+    pub mode: ResponseMode,
+}
+
+/// The place of the parameters of a response (OAuth 2.0 Multiple Response Type Encoding Practices §2.1).
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ResponseMode {
+    #[default]
+    Query,
+    Fragment,
+    FormPost,
+}
+
+impl ResponseMode {
+    /// The values of the parameter `response_mode`.
+    pub const NAMES: [&str; 3] = ["query", "fragment", "form_post"];
+
+    /// Finds the mode with this name.
+    pub fn parse(name: &str) -> Option<Self> {
+        let mut modes = Self::NAMES.into_iter().zip([Self::Query, Self::Fragment, Self::FormPost]);
+        modes.find_map(|(known, mode)| (known == name).then_some(mode))
+    }
 }
 
 impl Pending for AuthorizationRequest {

@@ -2,8 +2,6 @@
 //!
 //! Invariant: every header is present, also without a value. Some proxies would otherwise pass a forged one on.
 
-use std::borrow::Cow;
-
 use http::HeaderName;
 use janua_actors::custom_claims::CustomClaims;
 use janua_actors::error::RequestError;
@@ -31,42 +29,53 @@ const MAX_BYTES: usize = 2300;
 /// Maximum size of `Remote-Name`, which the user chooses.
 const MAX_NAME_BYTES: usize = 600;
 
-const ESCAPED: &AsciiSet = &CONTROLS.add(b'%');
+/// The characters that are encoded in a text, besides those outside ASCII.
+const IN_TEXT: &AsciiSet = &CONTROLS.add(b'%');
+
+/// The same for an item of a list, which must not pass for two. The claim `groups` encodes the same ones.
+const IN_ITEM: &AsciiSet = &IN_TEXT.add(b',').add(b';').add(b'|').add(b'"').add(b'\\');
 
 /// Names with their values, which are printable ASCII.
 pub type IdentityHeaders = Vec<(HeaderName, String)>;
 
-/// Encodes and joins the first parts that fit into `max` bytes, and subtracts them from the room.
-fn fit<'a>(
+fn encode(text: &str, characters: &'static AsciiSet) -> String {
+    utf8_percent_encode(text, characters).to_string()
+}
+
+/// Joins the first encoded parts that fit into `max` bytes, and subtracts them from the room.
+fn fit(
     room: &mut usize,
     max: usize,
-    parts: impl IntoIterator<Item = &'a str>,
+    parts: impl IntoIterator<Item = String>,
     separator: &str,
 ) -> String {
     let mut joined = String::new();
     for part in parts {
         let separator = if joined.is_empty() { "" } else { separator };
-        let part = Cow::from(utf8_percent_encode(part, ESCAPED));
         if joined.len() + separator.len() + part.len() > max.min(*room) {
             break;
         }
-        joined.extend([separator, &*part]);
+        joined.extend([separator, &part]);
     }
     *room -= joined.len();
     joined
 }
 
-/// The texts of a result: one for each item of a list, and none for `null`.
-fn texts(value: Option<Value>) -> Vec<String> {
-    let text = |value: Value| match value {
+fn to_text(value: Value) -> String {
+    match value {
         Value::String(text) => text,
         other => other.to_string(),
-    };
+    }
+}
+
+/// The encoded parts of a result: one for each item of a list, and none for `null`.
+fn encode_result(value: Option<Value>) -> Vec<String> {
     match value {
         None => Vec::new(),
-        // An item must not pass for two.
-        Some(Value::Array(all)) => all.into_iter().map(|it| text(it).replace(',', "%2C")).collect(),
-        Some(one) => vec![text(one)],
+        Some(Value::Array(all)) => {
+            all.into_iter().map(|it| encode(&to_text(it), IN_ITEM)).collect()
+        }
+        Some(one) => vec![encode(&to_text(one), IN_TEXT)],
     }
 }
 
@@ -86,7 +95,7 @@ impl ProxiedSite {
     pub(super) async fn headers(
         &self,
         user: &UserClaims,
-        mut groups: Vec<String>,
+        groups: &[String],
     ) -> Result<IdentityHeaders, RequestError> {
         let (profile, client) = (&user.profile, &self.client.settings);
         let replaces = |name: &str| client.claims.iter().any(|claim| claim.name == name);
@@ -101,31 +110,37 @@ impl ProxiedSite {
             let name = username.clone().unwrap_or_default();
             values = Box::pin(self.evaluate(user, name, claims)).await?;
         }
-        if replaces("groups") {
-            groups = texts(values.remove("groups"));
-        }
+        let groups = if replaces("groups") {
+            encode_result(values.remove("groups"))
+        } else {
+            // The values of the claim are encoded, except for the characters outside ASCII.
+            groups.iter().map(|name| encode(name, CONTROLS)).collect()
+        };
         if replaces("preferred_username") {
-            username = texts(values.remove("preferred_username")).pop().filter(is_proven);
+            username = values.remove("preferred_username").map(to_text).filter(is_proven);
         }
 
         let names: usize = self.header_names().map(|name| name.len() + ": \r\n".len()).sum();
         let room = &mut MAX_BYTES.saturating_sub(names);
-        let id = fit(room, MAX_BYTES, [profile.id.to_string().as_str()], "");
-        let actor = user.impersonation.as_ref().map(|(actor, _)| actor.as_str());
-        let actor = fit(room, MAX_BYTES, actor, "");
-        let username = fit(room, MAX_BYTES, username.as_deref(), "");
-        let email = fit(room, MAX_BYTES, profile.email_verified.then_some(email), "");
+        let (id, actor) = (profile.id.to_string(), user.impersonation.as_ref());
+        let [id, actor, username, email] = [
+            Some(id.as_str()),
+            actor.map(|(actor, _)| actor.as_str()),
+            username.as_deref(),
+            profile.email_verified.then_some(email),
+        ]
+        .map(|text| fit(room, MAX_BYTES, text.map(|text| encode(text, IN_TEXT)), ""));
         let mut headers = Vec::with_capacity(STANDARD.len() + self.settings.headers.len());
         for name in self.settings.headers.keys() {
-            let items = texts(values.remove(name));
+            let items = encode_result(values.remove(name));
             let name = HeaderName::try_from(name.as_str())
                 .map_err(|_| RequestError::unavailable("a stored header has an invalid name"))?;
-            headers.push((name, fit(room, MAX_BYTES, items.iter().map(String::as_str), ",")));
+            headers.push((name, fit(room, MAX_BYTES, items, ",")));
         }
         let parts = [&profile.first_name, &profile.last_name].into_iter().flatten();
         let parts = parts.map(|part| part.trim()).filter(|part| !part.is_empty());
-        let name = fit(room, MAX_NAME_BYTES, parts, " ");
-        let groups = fit(room, MAX_BYTES, groups.iter().map(String::as_str), ",");
+        let name = fit(room, MAX_NAME_BYTES, parts.map(|part| encode(part, IN_TEXT)), " ");
+        let groups = fit(room, MAX_BYTES, groups, ",");
         headers.extend(STANDARD.iter().cloned().zip([id, username, email, name, groups, actor]));
         Ok(headers)
     }
@@ -137,14 +152,7 @@ impl ProxiedSite {
         username: String,
         claims: &[ClaimDefinition],
     ) -> Result<Map<String, Value>, RequestError> {
-        let define = |(name, value): (&String, &String)| ClaimDefinition {
-            name: name.clone(),
-            value: value.clone(),
-            targets: Vec::new(),
-            scope: None,
-            has_user_input: false,
-            last_failure: None,
-        };
+        let define = |(name, value): (&String, &String)| ClaimDefinition::new(name, value);
         let headers: Vec<_> = self.settings.headers.iter().map(define).collect();
         // The user can change the scopes of the authorization request, so those do not count.
         let mut scopes = self.client.settings.default_scopes.clone();

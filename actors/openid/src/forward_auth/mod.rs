@@ -14,9 +14,9 @@ use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::session::Usage;
 use janua_base::refresh_token::RefreshToken;
-use janua_base::secret::{Purpose, Secret};
+use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_openid_state::{
-    Client, EndRejectedCookie, Family, ForwardAuth, GroupLimits, Verdict, scopes,
+    Client, Denial, EndRejectedCookie, Family, ForwardAuth, GroupLimits, Verdict, scopes,
 };
 use janua_state::identity::organizations::Timeouts;
 use janua_state::identity::sessions::{RecordVisit, Session};
@@ -36,12 +36,12 @@ pub struct ProxiedSite {
     pub settings: ForwardAuth,
 }
 
-/// The result of the check of a cookie.
-pub enum CookieCheck {
+/// The result of the check of a cookie or an access key.
+pub enum VisitorCheck {
     Accepted(IdentityHeaders),
     /// The access rule denies the login.
     Denied,
-    /// The family has ended for another reason.
+    /// The family has ended for another reason, or the key is invalid.
     Ended,
 }
 
@@ -69,7 +69,7 @@ impl ProxiedSite {
         &self,
         family: &Family,
         address: Option<IpAddr>,
-    ) -> Result<CookieCheck, RequestError> {
+    ) -> Result<VisitorCheck, RequestError> {
         let (provider, client) = (&self.provider, &self.client.settings);
         // The user can add this scope to the authorization request, so only the client's settings count.
         let has_organization = client.organization.is_some()
@@ -86,8 +86,8 @@ impl ProxiedSite {
             });
             if let Verdict::Accepted((timeouts, session, user, groups)) = checked.await? {
                 return match self.record_activity(&session, &timeouts).await {
-                    Ok(()) => self.headers(&user, groups.values).await.map(CookieCheck::Accepted),
-                    Err(RequestError::Rejected(..)) => Ok(CookieCheck::Ended),
+                    Ok(()) => self.headers(&user, &groups.values).await.map(VisitorCheck::Accepted),
+                    Err(RequestError::Rejected(..)) => Ok(VisitorCheck::Ended),
                     Err(error) => Err(error),
                 };
             }
@@ -95,10 +95,30 @@ impl ProxiedSite {
             if family.is_refused || provider.tenant.propose(&Context::system(), end).await? {
                 let is_denied =
                     provider.read(|view| family.is_denied_at(view, &self.client, address));
-                return Ok(if is_denied.await? { CookieCheck::Denied } else { CookieCheck::Ended });
+                return Ok(if is_denied.await? {
+                    VisitorCheck::Denied
+                } else {
+                    VisitorCheck::Ended
+                });
             }
             // A concurrent request has extended the session, or changed the rule.
             known = None;
+        }
+    }
+
+    /// Checks one request with a personal access key.
+    pub async fn check_key(
+        &self,
+        key: SecretHash,
+        address: Option<IpAddr>,
+    ) -> Result<VisitorCheck, RequestError> {
+        let now = self.provider.now();
+        match self.provider.check(|view| self.client.admit_key(view, key, address, now)).await? {
+            Verdict::Accepted((user, groups)) => {
+                self.headers(&user, &groups).await.map(VisitorCheck::Accepted)
+            }
+            Verdict::Denied(Denial::Refused) => Ok(VisitorCheck::Denied),
+            Verdict::Denied(_) => Ok(VisitorCheck::Ended),
         }
     }
 

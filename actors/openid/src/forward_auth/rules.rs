@@ -54,11 +54,13 @@ fn check_header(name: &str, expression: &str) -> Result<(), String> {
 pub(crate) fn check(settings: &ClientSettings) -> Vec<Detail> {
     let Some(site) = &settings.forward_auth else { return Vec::new() };
     let has_code = settings.grant_types.contains(&GrantType::AuthorizationCode);
+    let accepts_keys = !site.access_keys || settings.organization.is_none();
     let rules = [
         ("forwardAuth.origin", is_origin(&site.origin), ORIGIN_RULE),
         ("forwardAuth.headers", site.headers.len() <= MAX_HEADERS, "must have at most 20 entries"),
         ("firstParty", settings.is_first_party, "must be true with forwardAuth"),
         ("grantTypes", has_code, "must contain authorization_code with forwardAuth"),
+        ("forwardAuth.accessKeys", accepts_keys, "must be false with organizationId"),
         ("requirePar", !settings.requires_par, "must be false with forwardAuth"),
         ("requireDpop", !settings.requires_dpop, "must be false with forwardAuth"),
     ];

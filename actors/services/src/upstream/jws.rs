@@ -116,7 +116,8 @@ impl ProviderKeys {
 impl ProviderKey {
     fn of(jwk: &Value) -> Option<Self> {
         let text = |name: &str| jwk.get(name).and_then(Value::as_str);
-        if text("use").is_some_and(|purpose| purpose != "sig") {
+        // The bundle of a SPIFFE trust domain has the second name.
+        if !matches!(text("use"), None | Some("sig" | "jwt-svid")) {
             return None;
         }
         let bytes = |name: &str| decode_tolerantly(text(name)?);

@@ -42,8 +42,8 @@ export function obstacleOf(action) {
  * @param {Action} action
  */
 function managedObstacle(action) {
-  const { operation, body, fields, onlyDisables } = action;
-  if (onlyDisables || !/^(PATCH|PUT|DELETE) /.test(operation)) return;
+  const { operation, body, fields, worksWhenManaged } = action;
+  if (worksWhenManaged || !/^(PATCH|PUT|DELETE) /.test(operation)) return;
   if (operation !== 'PATCH /tenant')
     return managedReason(markOf(requestOf({ ...action, body: undefined, pathOf: undefined }, {}).path));
   // A setting that has a field disables only that field.

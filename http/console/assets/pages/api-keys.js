@@ -214,7 +214,7 @@ function keyActions(key) {
       label: t('Revoke'),
       title: t('Revoke {name}', { name }),
       isDestructive: true,
-      onlyDisables: true,
+      worksWhenManaged: true,
       description: t('All requests with this key fail at once.'),
       success: t('Revoked {name}.', { name }),
     }),

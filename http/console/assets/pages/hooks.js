@@ -86,7 +86,7 @@ function actionsOf({ point, url, timeoutMs, onFailure, enabled }) {
     role: 'admin',
     label: t('Disable'),
     isDestructive: true,
-    onlyDisables: true,
+    worksWhenManaged: true,
     description,
     body: () => ({ url, timeoutMs, onFailure, enabled: false }),
     success: t('Hook saved.'),

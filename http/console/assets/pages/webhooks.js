@@ -171,7 +171,7 @@ function setActive(webhookId, active) {
     role: 'admin',
     label: active ? t('Enable') : t('Disable'),
     isDestructive: !active,
-    onlyDisables: !active,
+    worksWhenManaged: !active,
     description: active
       ? t('Deliveries start with the next event.')
       : t('Stops all deliveries. A replay can send the missed events later.'),

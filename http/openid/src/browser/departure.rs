@@ -14,7 +14,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
-use janua_openid_actors::{Callback, OAuthError, Pending, Provider};
+use janua_openid_actors::{Callback, OAuthError, Pending, Provider, ResponseMode};
 use janua_openid_state::{Client, ClientId};
 use janua_pages::frame::Frame;
 use janua_pages::hosted_flow::receiver_of;
@@ -58,7 +58,7 @@ pub(super) struct Departure {
     unverified: Option<ClientId>,
     uri: String,
     fields: Vec<(String, String)>,
-    prefers_form: bool,
+    mode: ResponseMode,
 }
 
 impl Pending for Departure {
@@ -90,7 +90,7 @@ impl Departure {
             unverified: client.is_self_registered().then_some(client.id),
             uri: callback.redirect_uri.clone(),
             fields: callback.state.iter().map(|state| ("state".into(), state.clone())).collect(),
-            prefers_form: callback.is_form_post,
+            mode: callback.mode,
         }
     }
 
@@ -131,7 +131,7 @@ impl Departure {
     ) -> Result<Raw, Error> {
         let provider = Provider::of(&page.owner)?;
         let is_allowed = match (self.unverified, caller) {
-            (None, _) if self.prefers_form => return self.post(&page),
+            (None, _) if self.mode == ResponseMode::FormPost => return self.post(&page),
             (None, _) => true,
             _ if arrival == Arrival::Decision => true,
             (Some(client), Some(caller)) => provider.grant(caller.user(), client).await?.is_some(),
@@ -154,7 +154,11 @@ impl Departure {
     fn redirect(&self, page: &Page, arrival: Arrival) -> Result<Raw, Error> {
         let mut url = self.uri.clone();
         if !self.fields.is_empty() {
-            url.push(if url.contains('?') { '&' } else { '?' });
+            url.push(match self.mode {
+                ResponseMode::Fragment => '#',
+                _ if url.contains('?') => '&',
+                _ => '?',
+            });
             url += &redirect::query(self.fields.iter().map(|(name, value)| (&**name, &**value)));
         }
         match arrival {

@@ -10,7 +10,7 @@ use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_identity::sessions::Sessions;
-use janua_openid_actors::{Callback, OAuthError, Pending, Provider};
+use janua_openid_actors::{Callback, OAuthError, Pending, Provider, ResponseMode};
 use janua_openid_state::Client;
 use janua_pages::cookies::Cookie;
 use janua_pages::frame::Frame;
@@ -155,18 +155,15 @@ async fn parse(call: &Call, provider: &Provider, sent: &str) -> Result<LogoutReq
     };
     let Some(client_id) = client_id else { return reject(Destination::MissingHint) };
     let destination = match find_client(call, provider, &client_id).await? {
-        Some(client)
-            if provider.allows_redirect(
-                &client,
-                &client.settings.post_logout_redirect_uris,
-                uri,
-            ) =>
-        {
+        Some(client) if provider.allows_logout_redirect(&client, uri) => {
             let state = parameters.get("state").map(String::from);
-            let callback = Callback { redirect_uri: uri.into(), state, is_form_post: false };
+            let callback = Callback { redirect_uri: uri.into(), state, mode: ResponseMode::Query };
             Destination::Client(Departure::new(&client, &callback))
         }
-        _ => return reject(Destination::RejectedAddress),
+        client => {
+            client.inspect(|client| provider.remember_refused_uri(client, uri));
+            return reject(Destination::RejectedAddress);
+        }
     };
     Ok(LogoutRequest { session, destination })
 }

@@ -13,13 +13,13 @@ use janua_http::endpoint::{Access, Endpoint, get};
 use janua_http::error::{Detail, Error};
 use janua_http::request::input::Empty;
 use janua_http::response::output::{Raw, Response};
-use janua_openid_actors::{CookieCheck, IdentityHeaders, LoginState};
+use janua_openid_actors::{IdentityHeaders, LoginState, VisitorCheck};
 use janua_openid_state::ForwardAuth;
 use janua_pages::hosted_flow::parameter;
 
-use self::problem::{DENIED, INVALID_LOGIN, NO_LOGIN};
+use self::problem::{DENIED, INVALID_KEY, INVALID_LOGIN, NO_LOGIN};
 pub use self::protocol::ForwardAuthProtocol;
-use self::protocol::{ProxyCaller, SiteCookie, is_at, is_navigation, original_uri};
+use self::protocol::{ProxyCaller, SiteCookie, access_key, is_at, is_navigation, original_uri};
 use crate::protocol::LIMIT;
 
 /// Lifetime of the binding cookie, in seconds. A login may wait for a mail.
@@ -53,9 +53,11 @@ async fn check(call: Call, _: Empty) -> Result<Raw, Error> {
     }
     // The check comes next: it removes an ended cookie, which then no longer counts in its user's rate limit.
     let address = headers.contains_key("x-forwarded-for").then_some(call.client);
-    let checked = match family {
-        Some(family) => site.check(family, address).await?,
-        None => CookieCheck::Ended,
+    let key = access_key(site, headers);
+    let checked = match (key, family) {
+        (Some(key), _) => Box::pin(site.check_key(key, address)).await?,
+        (None, Some(family)) => site.check(family, address).await?,
+        (None, None) => VisitorCheck::Ended,
     };
     // Decision: some proxies keep the visitor's value if ours is empty, such as Caddy 2.10 to 2.11.1.
     if let Some(name) = headers.keys().find(|name| site.is_identity_header(name)) {
@@ -71,17 +73,19 @@ async fn check(call: Call, _: Empty) -> Result<Raw, Error> {
         return Box::pin(finish_login(&call, caller)).await;
     }
     match checked {
-        CookieCheck::Accepted(identity) => accept(identity),
+        VisitorCheck::Accepted(identity) => accept(identity),
+        VisitorCheck::Denied if key.is_some() => Err(DENIED.into()),
+        VisitorCheck::Ended if key.is_some() => Err(INVALID_KEY.into()),
         // Without its cookie, the browser next reaches the hosted page that offers another account.
-        CookieCheck::Denied => {
+        VisitorCheck::Denied => {
             Ok(with_cookie(problem::response(&call.app, headers, DENIED.into()), no_cookie()))
         }
-        CookieCheck::Ended if is_navigation(headers) => {
+        VisitorCheck::Ended if is_navigation(headers) => {
             let known = SiteCookie::Binding.get(site, headers);
             let (url, binding) = site.start_login(original_uri(headers), known);
             redirect(url, SiteCookie::Binding.set(site, binding.expose(), BINDING_TTL))
         }
-        CookieCheck::Ended => Err(NO_LOGIN.into()),
+        VisitorCheck::Ended => Err(NO_LOGIN.into()),
     }
 }
 

@@ -26,6 +26,12 @@ pub(super) const NO_LOGIN: Code = Code::Extension(&row(
     "Open the application in a browser, and sign in",
 ));
 
+pub(super) const INVALID_KEY: Code = Code::Extension(&row(
+    StatusCode::UNAUTHORIZED,
+    "invalid_token",
+    "The access key is invalid, has expired, or is not a personal one",
+));
+
 pub(super) const DENIED: Code = Code::Extension(&row(
     StatusCode::FORBIDDEN,
     "access_denied",

@@ -7,6 +7,7 @@ use futures::future::BoxFuture;
 use http::header::{ACCEPT, AUTHORIZATION, ORIGIN};
 use http::request::Parts;
 use http::{HeaderMap, HeaderName, HeaderValue, Method};
+use janua_base::secret::SecretHash;
 use janua_http::app::App;
 use janua_http::browser::cookies;
 use janua_http::call::Call;
@@ -23,10 +24,12 @@ use janua_state::frame::authorization::Principal;
 use janua_state::identity::sessions;
 
 use super::problem::{self, NO_CLIENT};
-use crate::protocol::select_tenant;
+use crate::protocol::{authorization, select_tenant};
 
 /// The `client_id` of the path, for the authentication.
 const CLIENT: HeaderName = HeaderName::from_static("x-janua-client");
+/// The access key of `Authorization`. The pipeline would act on that header.
+const ACCESS_KEY: HeaderName = HeaderName::from_static("x-janua-access-key");
 const ORIGINAL_METHOD: HeaderName = HeaderName::from_static("x-forwarded-method");
 const ORIGINAL_URI: HeaderName = HeaderName::from_static("x-forwarded-uri");
 
@@ -51,11 +54,18 @@ impl Protocol for ForwardAuthProtocol {
     }
 
     fn allows_cached_response(&self, headers: &HeaderMap) -> bool {
-        !is_at(headers, ForwardAuth::LOGOUT) && !is_at(headers, ForwardAuth::CALLBACK)
+        !is_at(headers, ForwardAuth::LOGOUT)
+            && !is_at(headers, ForwardAuth::CALLBACK)
+            && !headers.contains_key(ACCESS_KEY)
     }
 
     fn prepare(&self, _: &App, endpoint: &Endpoint, head: &mut Parts) {
         select_tenant(endpoint, head);
+        let bearer = authorization(&head.headers, "Bearer").filter(|it| it.starts_with("jak_"));
+        match bearer.and_then(|key| HeaderValue::from_str(key).ok()) {
+            Some(key) => head.headers.insert(ACCESS_KEY, key),
+            None => head.headers.remove(ACCESS_KEY),
+        };
         for name in &IGNORED {
             head.headers.remove(name);
         }
@@ -172,6 +182,12 @@ impl SiteCookie {
     }
 }
 
+/// The hash of the visitor's access key, if the application accepts one.
+pub(super) fn access_key(site: &ProxiedSite, headers: &HeaderMap) -> Option<SecretHash> {
+    let key = headers.get(ACCESS_KEY).filter(|_| site.settings.access_keys)?;
+    Some(SecretHash::of_bytes(key.as_bytes()))
+}
+
 /// Path and query of the visitor's request.
 pub(super) fn original_uri(headers: &HeaderMap) -> &[u8] {
     headers.get(ORIGINAL_URI).map(HeaderValue::as_bytes).unwrap_or_default()
@@ -189,8 +205,11 @@ pub(super) fn accepts_html(headers: &HeaderMap) -> bool {
 
 /// True if the visitor's browser opens a page, and would follow a redirect without losing a form.
 pub(super) fn is_navigation(headers: &HeaderMap) -> bool {
-    headers.get(ORIGINAL_METHOD).is_none_or(|method| method == "GET")
-        && headers
-            .get("sec-fetch-mode")
-            .map_or_else(|| accepts_html(headers), |it| it == "navigate")
+    let is_page = match headers.get("sec-fetch-mode").map(HeaderValue::as_bytes) {
+        Some(b"navigate") => true,
+        // A service worker repeats a navigation in this mode.
+        Some(b"same-origin") | None => accepts_html(headers),
+        Some(_) => false,
+    };
+    is_page && headers.get(ORIGINAL_METHOD).is_none_or(|method| method == "GET")
 }

@@ -73,6 +73,14 @@ mirror! {
 }
 
 mirror! {
+    /// The header `typ` of access tokens.
+    ClientAccessTokenType = records::AccessTokenType {
+        AtJwt = "at+jwt",
+        Jwt = "JWT",
+    }
+}
+
+mirror! {
     /// The factor that a login needs.
     ClientMfa = records::MfaRule {
         Optional = "optional",

@@ -18,7 +18,8 @@ use super::client_access::ClientAccess;
 use super::client_delegation::{ClientExchange, ClientWorkload, workloads};
 use super::client_forward_auth::ClientForwardAuth;
 use super::client_options::{
-    ClientAuthMethod, ClientGrantType, ClientSource, ClientSubject, ClientUsername, TokenAlgorithm,
+    ClientAccessTokenType, ClientAuthMethod, ClientGrantType, ClientSource, ClientSubject,
+    ClientUsername, TokenAlgorithm,
 };
 use super::client_sdk::ClientSdk;
 
@@ -62,6 +63,15 @@ pub struct ClientRequest {
     /// URIs with `https`, with `http` on loopback, or with the private scheme of an application.
     #[schema(max_items = 100, example = json!(["https://app.example.com/callback"]))]
     redirect_uris: Option<Vec<String>>,
+    /// Redirect URIs with `*` from a former server. They match no request. Janua lists the refused
+    /// URIs at their origins, so that you can allow them.
+    #[garde(length(max = 100), inner(inner(length(min = 1, max = 2048))))]
+    #[schema(max_items = 100, example = json!(["https://app.example.com/*"]))]
+    redirect_patterns: Option<Vec<String>>,
+    /// Further URIs for logins and logouts, at the origins of `redirectPatterns`. You can change them
+    /// also while a document manages the client.
+    #[schema(max_items = 100, example = json!(["https://app.example.com/orders"]))]
+    allowed_redirect_uris: Option<Vec<String>>,
     /// URIs to which Janua may redirect the browser after a logout.
     #[schema(max_items = 100, example = json!(["https://app.example.com/"]))]
     post_logout_redirect_uris: Option<Vec<String>>,
@@ -113,6 +123,10 @@ pub struct ClientRequest {
     claims: Option<Vec<ClaimDefinition>>,
     /// True if the `aud` of access tokens also names the client.
     audience_includes_client: Option<bool>,
+    /// A CEL expression whose list of texts is added to the `aud` of access tokens.
+    #[serde(deserialize_with = "json::nullable")]
+    #[schema(max_length = 2048, example = "['billing']")]
+    additional_audiences: Option<Option<String>>,
     /// True if each refresh returns a new refresh token; true by default. A public client always
     /// rotates.
     rotates_refresh_tokens: Option<bool>,
@@ -159,6 +173,9 @@ pub struct ClientRequest {
     /// Signature algorithm of access tokens, unless the resource server sets one; `RS256` by
     /// default.
     access_token_algorithm: Option<TokenAlgorithm>,
+    /// The header `typ` of access tokens; `at+jwt` by default. Choose `JWT` for libraries that reject
+    /// it, such as the default decoder of Spring Security.
+    access_token_type: Option<ClientAccessTokenType>,
     /// Lifetime of access tokens in seconds; `null` for that of the tenant.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(inner(inner(range(min = 1, max = 86_400))))]
@@ -213,6 +230,8 @@ impl ClientRequest {
             set(&mut client.auth_method, &self.auth_method.map(Into::into));
             set(&mut client.grant_types, &grant_types);
             set(&mut client.redirect_uris, &self.redirect_uris);
+            set(&mut client.redirect_patterns, &self.redirect_patterns);
+            set(&mut client.allowed_redirect_uris, &self.allowed_redirect_uris);
             set(&mut client.post_logout_redirect_uris, &self.post_logout_redirect_uris);
             set(&mut client.backchannel_logout_uri, &self.backchannel_logout_uri);
             set(&mut client.jwks, &jwks);
@@ -227,6 +246,7 @@ impl ClientRequest {
             set(&mut client.default_scopes, &self.default_scopes);
             set(&mut client.subject, &self.subject.map(Into::into));
             set(&mut client.audience_includes_client, &self.audience_includes_client);
+            set(&mut client.additional_audiences, &self.additional_audiences);
             set(&mut client.rotates_refresh_tokens, &self.rotates_refresh_tokens);
             set(&mut client.is_first_party, &self.first_party);
             set(&mut client.organization, &organization);
@@ -238,6 +258,7 @@ impl ClientRequest {
             set(&mut client.username, &self.username.map(Into::into));
             set(&mut client.id_token_algorithm, &self.id_token_algorithm.map(Into::into));
             set(&mut client.access_token_algorithm, &self.access_token_algorithm.map(Into::into));
+            set(&mut client.access_token_type, &self.access_token_type.map(Into::into));
             set(&mut client.access_ttl, &self.access_ttl);
             set(&mut client.is_enabled, &self.enabled);
         })
@@ -303,6 +324,17 @@ pub struct Client {
     /// loopback port.
     #[schema(example = json!(["https://app.example.com/callback"]))]
     redirect_uris: Vec<String>,
+    /// Redirect URIs with `*` from a former server. They match no request.
+    #[schema(example = json!(["https://app.example.com/*"]))]
+    redirect_patterns: Vec<String>,
+    /// Further URIs for logins and logouts, at the origins of `redirectPatterns`.
+    #[schema(example = json!(["https://app.example.com/orders"]))]
+    allowed_redirect_uris: Vec<String>,
+    /// Up to ten URIs at those origins that Janua has recently refused, the newest first. Any visitor
+    /// can add one. Only the response for one client has them, and a restart or failover clears them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false, example = json!(["https://app.example.com/cart"]))]
+    pub refused_redirect_uris: Vec<String>,
     /// URIs to which Janua may redirect the browser after a logout.
     #[schema(example = json!(["https://app.example.com/"]))]
     post_logout_redirect_uris: Vec<String>,
@@ -340,6 +372,9 @@ pub struct Client {
     claims: Vec<ClaimDefinition>,
     /// True if the `aud` of access tokens also names the client.
     audience_includes_client: bool,
+    /// A CEL expression whose list of texts is added to that `aud`; `null` if there is none.
+    #[schema(example = "['billing']")]
+    additional_audiences: Option<String>,
     /// True if each refresh returns a new refresh token. A public client always rotates.
     rotates_refresh_tokens: bool,
     /// True if users are not asked for consent.
@@ -372,6 +407,8 @@ pub struct Client {
     id_token_algorithm: TokenAlgorithm,
     /// Signature algorithm of access tokens, unless the resource server sets one.
     access_token_algorithm: TokenAlgorithm,
+    /// The header `typ` of access tokens.
+    access_token_type: ClientAccessTokenType,
     /// Lifetime of access tokens in seconds; `null` for that of the tenant.
     #[schema(example = 900)]
     access_ttl: Option<u32>,
@@ -403,6 +440,9 @@ impl From<records::Client> for Client {
             auth_method: settings.auth_method.into(),
             grant_types: settings.grant_types.into_iter().map(Into::into).collect(),
             redirect_uris: settings.redirect_uris,
+            redirect_patterns: settings.redirect_patterns,
+            allowed_redirect_uris: settings.allowed_redirect_uris,
+            refused_redirect_uris: Vec::new(),
             post_logout_redirect_uris: settings.post_logout_redirect_uris,
             backchannel_logout_uri: settings.backchannel_logout_uri,
             forward_auth: settings.forward_auth,
@@ -416,6 +456,7 @@ impl From<records::Client> for Client {
             subject: settings.subject.into(),
             claims: settings.claims,
             audience_includes_client: settings.audience_includes_client,
+            additional_audiences: settings.additional_audiences,
             rotates_refresh_tokens: settings.rotates_refresh_tokens,
             first_party: settings.is_first_party,
             organization_id: settings.organization.map(|id| id.to_string()),
@@ -432,6 +473,7 @@ impl From<records::Client> for Client {
             username: settings.username.into(),
             id_token_algorithm: settings.id_token_algorithm.into(),
             access_token_algorithm: settings.access_token_algorithm.into(),
+            access_token_type: settings.access_token_type.into(),
             access_ttl: settings.access_ttl,
             enabled: settings.is_enabled,
             managed_by: None,

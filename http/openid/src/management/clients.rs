@@ -158,7 +158,9 @@ async fn show(call: Call, _: Empty) -> Result<Data<Client>, Error> {
 }
 
 async fn shown(call: &Call, stored: records::Client) -> Result<Client, Error> {
+    let refused = provider(call)?.refused_uris(&stored);
     let mut shown = Client::from(stored);
+    shown.refused_redirect_uris = refused;
     shown.managed_by = call.managed_by(SECTION, &shown.id).await?;
     Ok(shown)
 }
@@ -194,7 +196,7 @@ impl Section for ClientSection {
     const OUTLINE: Outline = Outline {
         key_field: Some("clientId"),
         secrets: &["secret", SECRET_KEY],
-        omitted: &["claims.lastFailure"],
+        omitted: &["claims.lastFailure", "allowedRedirectUris"],
         references: &[
             Reference { path: "access.allow.groupIds", name: "groups", section: Group::SECTION },
             Reference {

@@ -9,7 +9,7 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Endpoint, Limit};
 use janua_http::error::Error;
 use janua_openid_actors::{
-    ASSERTION_TYPE, Credentials, DpopProof, ErrorCode, OAuthError, Provider, claimed_subject,
+    ASSERTION_TYPES, Credentials, DpopProof, ErrorCode, OAuthError, Provider, claimed_subject,
 };
 use janua_openid_state::Client;
 use percent_encoding::percent_decode_str;
@@ -72,11 +72,13 @@ fn read<'a>(
     let invalid =
         |description: &'static str| OAuthError::new(ErrorCode::InvalidClient, description);
     let (secret, assertion) = (form.get("client_secret"), form.get("client_assertion"));
+    let assertion_type = form.get("client_assertion_type").unwrap_or_default();
     let (named, credentials) = match (authorization(headers, "Basic"), secret, assertion) {
         (None, None, None) => (None, Credentials::None),
         (None, Some(secret), None) => (None, Credentials::Secret(vec![Secret::given(secret)])),
-        (None, None, Some(_)) if form.get("client_assertion_type") != Some(ASSERTION_TYPE) => {
-            let description = format!("client_assertion_type must be {ASSERTION_TYPE}");
+        (None, None, Some(_)) if !ASSERTION_TYPES.contains(&assertion_type) => {
+            let description =
+                format!("client_assertion_type must be {}", ASSERTION_TYPES.join(" or "));
             return Err(OAuthError::new(ErrorCode::InvalidClient, description));
         }
         (None, None, Some(token)) => {

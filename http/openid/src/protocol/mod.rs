@@ -86,6 +86,22 @@ impl Protocol for OAuthProtocol {
         Some("WWW-Authenticate, DPoP-Nonce, Retry-After, X-Request-ID")
     }
 
+    /// Decision: some libraries always send credentials, such as keycloak-js. These endpoints ignore cookies.
+    fn allows_credentials<'a>(
+        &self,
+        app: &'a App,
+        path: &'a str,
+        origin: &'a str,
+    ) -> BoxFuture<'a, Result<bool, Error>> {
+        Box::pin(async move {
+            let parts = path.strip_prefix("/tenants/").and_then(|it| it.split_once("/oauth/"));
+            let Some((id, "token" | "userinfo" | "revoke")) = parts else { return Ok(false) };
+            let Ok(id) = id.parse() else { return Ok(false) };
+            let Some(tenant) = app.runtime()?.tenant_by_id(&id).await? else { return Ok(false) };
+            Ok(Provider::of(&tenant)?.has_redirect_origin(origin).await?)
+        })
+    }
+
     /// An `Idempotency-Key` is ignored: it would let a client use a code twice.
     fn prepare(&self, _: &App, endpoint: &Endpoint, head: &mut Parts) {
         select_tenant(endpoint, head);

@@ -82,12 +82,17 @@ pub(crate) fn allow_origin(response: &mut HeaderMap, origin: &HeaderValue, setti
         return;
     }
     if exact {
-        response.insert(ACCESS_CONTROL_ALLOW_ORIGIN, origin.clone());
-        response.insert(ACCESS_CONTROL_ALLOW_CREDENTIALS, HeaderValue::from_static("true"));
+        allow_credentials(response, origin);
     } else {
         response.insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
     }
     response.insert(ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static(EXPOSED));
+}
+
+/// Allows a page of `origin` to read the response, also that of a request with credentials.
+fn allow_credentials(response: &mut HeaderMap, origin: &HeaderValue) {
+    response.insert(ACCESS_CONTROL_ALLOW_ORIGIN, origin.clone());
+    response.insert(ACCESS_CONTROL_ALLOW_CREDENTIALS, HeaderValue::from_static("true"));
 }
 
 /// Allows any page to read the response.

@@ -41,7 +41,9 @@ pub(crate) async fn apply(
     response: &mut Response,
 ) -> Result<(), RetryReason> {
     let headers = response.headers_mut();
-    apply_open_protocol(app, request, headers);
+    if apply_open_protocol(app, request, headers) {
+        return apply_credentials(app, request, headers).await;
+    }
     let origin = match foreign_origin(app, request) {
         Some(origin) if !allows_an_origin(headers) => origin,
         _ => {
@@ -71,6 +73,22 @@ pub(crate) async fn apply(
         report(app, request, origin);
     }
     remove_preflight_headers(headers);
+    Ok(())
+}
+
+/// Names the origin instead of `*`, if an open protocol accepts its credentials.
+async fn apply_credentials(
+    app: &App,
+    request: &RequestHead,
+    headers: &mut HeaderMap,
+) -> Result<(), RetryReason> {
+    let Some(origin) = super::origin(&request.headers) else { return Ok(()) };
+    let (path, text) = (request.uri.path(), origin.to_str().unwrap_or_default());
+    match app.protocols.at(path).allows_credentials(app, path, text).await {
+        Ok(true) => super::allow_credentials(headers, origin),
+        Ok(false) => {}
+        Err(error) => return error.retry_reason().map_or(Ok(()), Err),
+    }
     Ok(())
 }
 

@@ -21,6 +21,10 @@ pub struct CustomClaim {
     /// True if the expression may read `user.metadata`.
     #[schema(required = false)]
     pub user_input: bool,
+    /// True if `null`, empty lists and empty objects are left out, at any depth. The claim is absent
+    /// if nothing remains.
+    #[schema(required = false)]
+    pub omit_empty: bool,
     /// The last error that has omitted the claim, if there was one. Requests do not change it.
     pub last_failure: Option<ClaimFailure>,
 }

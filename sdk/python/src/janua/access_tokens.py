@@ -125,7 +125,7 @@ def key_id(token: str, kind: type[VerifiedToken]) -> str:
         raise InvalidTokenError(str(error)) from error
     if "crit" in header:
         raise InvalidTokenError("The token has a critical extension")
-    if kind is OAuthToken and header.get("typ") != "at+jwt":
+    if kind is OAuthToken and header.get("typ") not in ("at+jwt", "JWT"):
         raise InvalidTokenError("The token is no access token of the OpenID provider")
     if kind is AccessToken and header.get("typ") == "at+jwt":
         raise InvalidTokenError("A token of the OpenID provider needs verify_oauth_token")
@@ -151,6 +151,9 @@ def verify(token: str, kind: type[Token], key: "PyJWK | None", audience: str | N
         claims = jwt.decode(
             token, key, [key.algorithm_name], audience=audience, issuer=issuer, options=options, leeway=CLOCK_TOLERANCE
         )
+        # An ID token has the same keys, and may have the same `typ`.
+        if kind is OAuthToken and "client_id" not in claims:
+            raise InvalidTokenError("The token is no access token of the OpenID provider")
         if "cnf" in claims:
             raise InvalidTokenError("The token is bound to a DPoP key, and is no bearer token")
         return kind.of(claims)

@@ -3,8 +3,11 @@
 //! A hook runs in the log entry of its cause, and is as deterministic as `apply`. It has no loop without a limit: see
 //! [`ApplyContext::has_room`].
 
+use std::net::IpAddr;
+
 use janua_base::error::StorageError;
 use janua_base::ids::{LdapConnectionId, OrganizationId, UserId};
+use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 
 use crate::frame::capability::registry;
@@ -13,13 +16,13 @@ use crate::frame::context::ApplyContext;
 use crate::frame::decision::{Decider, Occasion};
 use crate::frame::notice::Item;
 use crate::frame::view::View;
-use crate::identity::applications::ApplicationRules;
+use crate::identity::applications::{ApplicationRules, PersonalKey};
 use crate::identity::groups::Group;
 use crate::identity::organizations::{Member, Withdrawal};
 use crate::identity::reset::ResetCause;
 use crate::identity::sessions::{EndReason, Method, ProviderEnd, Session};
 use crate::identity::users;
-use crate::identity::users::User;
+use crate::identity::users::{LdapIdentity, User};
 
 /// The hooks of one capability.
 ///
@@ -67,6 +70,10 @@ pub struct Hooks {
     pub is_ldap_enabled: Option<IsLdapEnabled>,
     /// Returns true if an LDAP directory has not confirmed an account for longer than its connection allows.
     pub is_ldap_stale: Option<IsLdapStale>,
+    /// Makes an imported account wait for the entry of its identity. Returns false if another account already does.
+    pub await_ldap_entry: Option<AwaitLdapEntry>,
+    /// Finds the personal access key with this hash, if it is valid at an IP address.
+    pub personal_key: Option<FindPersonalKey>,
     /// Assigns roles to groups after a change of a `roleMapping`. It runs for each chunk of the organization's groups.
     pub mapping_changed: Option<MappingChanged>,
     /// Runs in the entry that deletes an organization. The records of the organization follow in steps.
@@ -89,6 +96,14 @@ type EndMembership = fn(&mut ApplyContext<'_, '_>, &Member) -> Result<(), ApplyE
 type IsProvisioned = fn(&View<'_>, OrganizationId, UserId) -> Result<bool, StorageError>;
 type IsLdapEnabled = fn(&View<'_>, LdapConnectionId) -> Result<bool, StorageError>;
 type IsLdapStale = fn(&View<'_>, LdapConnectionId, UserId, Timestamp) -> Result<bool, StorageError>;
+type AwaitLdapEntry =
+    fn(&mut ApplyContext<'_, '_>, &LdapIdentity, UserId) -> Result<bool, StorageError>;
+type FindPersonalKey = fn(
+    &View<'_>,
+    SecretHash,
+    Option<IpAddr>,
+    Timestamp,
+) -> Result<Option<PersonalKey>, StorageError>;
 type MappingChanged =
     fn(&mut ApplyContext<'_, '_>, OrganizationId, &[Group]) -> Result<(), StorageError>;
 type EraseOrganization = fn(&mut ApplyContext<'_, '_>, OrganizationId) -> Result<(), StorageError>;
@@ -121,6 +136,8 @@ impl Hooks {
         is_provisioned: None,
         is_ldap_enabled: None,
         is_ldap_stale: None,
+        await_ldap_entry: None,
+        personal_key: None,
         mapping_changed: None,
         erase_organization: None,
         application_rules: None,
@@ -140,6 +157,16 @@ pub fn application_rules() -> Option<&'static dyn ApplicationRules> {
 impl ApplyContext<'_, '_> {
     pub(crate) fn erase_user(&mut self, user: &User) -> Result<(), ApplyError> {
         declared(|hooks| hooks.erase_user).try_for_each(|hook| hook(self, user))
+    }
+
+    /// Returns false if another account waits for the entry, or if the program lacks LDAP.
+    pub(crate) fn await_ldap_entry(
+        &mut self,
+        identity: &LdapIdentity,
+        user: UserId,
+    ) -> Result<bool, StorageError> {
+        let hook = declared(|hooks| hooks.await_ldap_entry).next();
+        hook.map_or(Ok(false), |hook| hook(self, identity, user))
     }
 
     pub(crate) fn leave_address(&mut self, user: &User) -> Result<(), StorageError> {
@@ -253,6 +280,17 @@ impl ApplyContext<'_, '_> {
 }
 
 impl View<'_> {
+    /// Finds the personal access key with this hash, if it is valid at an IP address.
+    pub fn personal_key(
+        &self,
+        hash: SecretHash,
+        address: Option<IpAddr>,
+        now: Timestamp,
+    ) -> Result<Option<PersonalKey>, StorageError> {
+        let hook = declared(|hooks| hooks.personal_key).next();
+        hook.map_or(Ok(None), |hook| hook(self, hash, address, now))
+    }
+
     pub(crate) fn decider(&self, occasion: Occasion) -> Result<Option<Decider>, StorageError> {
         declared(|hooks| hooks.decider)
             .find_map(|hook| hook(self, occasion).transpose())

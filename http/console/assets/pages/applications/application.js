@@ -26,6 +26,7 @@ import { issuerOf, presetOf } from './connect.js';
 import { Delegation } from './delegation.js';
 import { ForwardAuth } from './forward-auth.js';
 import { clientStatus } from './list.js';
+import { RedirectPatterns } from './redirect-patterns.js';
 import { SdkSetup } from './sdk.js';
 
 /** @typedef {{ client: import('./list.js').Client, tenant: Tenant, params: PageProps['params'] }} TabProps */
@@ -81,6 +82,7 @@ function Credentials({ client, tenant }) {
     ? t('The secret was shown once. If it is lost, rotate it.')
     : t('This application has no secret.');
   return html`
+    <${RedirectPatterns} client=${client} />
     <${Card} title=${t('Credentials')} description=${description} actions=${hasSecret && actionButton(rotate)}>
       <div class="stack">
         <${CopyField} label=${t('Issuer')} value=${issuer} />
@@ -246,6 +248,14 @@ const PROTOCOL = [
     isHalf: true,
   },
   {
+    name: 'accessTokenType',
+    label: t('Type of access tokens'),
+    type: 'select',
+    choices: choices('at+jwt', 'JWT'),
+    hint: t('Choose JWT for the default decoder of Spring Security.'),
+    isHalf: true,
+  },
+  {
     name: 'accessTtl',
     label: t('Lifetime of access tokens'),
     type: 'seconds',
@@ -280,6 +290,12 @@ const PROTOCOL = [
     hint: t('One per line.'),
     isHalf: true,
   },
+  {
+    name: 'additionalAudiences',
+    label: t('Further audiences of access tokens'),
+    placeholder: "['billing']",
+    hint: t('A CEL expression that returns a list.'),
+  },
   { name: 'audienceIncludesClient', label: t('Name the client in the audience of access tokens'), type: 'checkbox' },
   { name: 'rotatesRefreshTokens', label: t('Rotate refresh tokens'), type: 'checkbox' },
   { name: 'requirePkce', label: t('Require PKCE'), type: 'checkbox' },
@@ -311,7 +327,7 @@ function Settings({ client }) {
     role: 'admin',
     label: enabled ? t('Disable') : t('Enable'),
     isDestructive: enabled,
-    onlyDisables: enabled,
+    worksWhenManaged: enabled,
     description: enabled
       ? t('Ends all tokens of the application, and rejects its logins.')
       : t('The application can sign users in again.'),

@@ -55,6 +55,7 @@ export function Claims({ claims, owner, clientId, isOfSession = !owner.path }) {
         { name: 'in', label: t('Tokens'), type: 'checks', choices: TARGETS, isShown },
         { name: 'scope', label: t('Only with this scope'), isShown },
         { name: 'userInput', label: t('Read user.metadata, which users write themselves'), type: 'checkbox' },
+        { name: 'omitEmpty', label: t('Leave out empty lists and objects'), type: 'checkbox' },
       ],
       body: (claim) => replace(index, claim),
     });

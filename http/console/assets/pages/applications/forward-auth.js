@@ -30,7 +30,10 @@ export function ForwardAuth({ client, tenant, params }) {
     label: t('Save'),
     title: t('Forward authentication'),
     description: t('After a change, copy the configuration to the proxy again.'),
-    current: { forwardAuth: { origin }, local: { headers: Object.entries(own).map((pair) => pair.join(': ')) } },
+    current: {
+      forwardAuth: { origin, accessKeys: client.forwardAuth?.accessKeys },
+      local: { headers: Object.entries(own).map((pair) => pair.join(': ')) },
+    },
     fields: [
       { name: 'forwardAuth.origin', label: t('Application URL'), type: 'url', isRequired: true },
       {
@@ -40,6 +43,7 @@ export function ForwardAuth({ client, tenant, params }) {
         placeholder: "X-Role: 'admins' in user.groups ? 'admin' : 'user'",
         hint: t('One per line: a name that begins with X-, a colon and an expression.'),
       },
+      { name: 'forwardAuth.accessKeys', label: t('Accept personal access keys from scripts'), type: 'checkbox' },
     ],
     body: ({ forwardAuth, local }) => ({
       forwardAuth: { ...forwardAuth, headers: local && Object.fromEntries(local.headers.map(parseHeader)) },
@@ -49,7 +53,7 @@ export function ForwardAuth({ client, tenant, params }) {
   return html`
     <${Card}
       title=${t('Configuration of the proxy')}
-      description=${t('Replace 127.0.0.1:8080 with your application. Only the proxy may be able to reach it.')}
+      description=${t('Replace 127.0.0.1:8080 with your application. Only the proxy may be able to reach it. If Janua is behind a proxy too, let the check call a node directly.')}
       actions=${html`<${SelectFilter} name="proxy" label="Proxy" choices=${CHOICES} />`}
     >
       <div class="stack">

@@ -70,6 +70,14 @@ function nginx({ origin, check, headers }) {
   listen ${origin.port || withHttps(origin, '443') || '80'}${withHttps(origin, ' ssl')};
   server_name ${origin.hostname};${withHttps(origin, certificate)}
 
+  # WebSockets pass, but no other change of the protocol.
+  set $janua_upgrade "";
+  set $janua_connection close;
+  if ($http_upgrade ~* ^websocket$) {
+    set $janua_upgrade websocket;
+    set $janua_connection upgrade;
+  }
+
   location / {
     auth_request /.janua/check;
     auth_request_set $janua_location $upstream_http_location;
@@ -77,6 +85,11 @@ function nginx({ origin, check, headers }) {
     error_page 401 = @janua_login;
     error_page 403 = @janua_denied;${copies.join('')}
     proxy_set_header Host ${origin.host};
+    proxy_set_header X-Forwarded-For $remote_addr;
+    proxy_set_header X-Forwarded-Proto $scheme;
+    proxy_http_version 1.1;
+    proxy_set_header Upgrade $janua_upgrade;
+    proxy_set_header Connection $janua_connection;
     proxy_pass ${APPLICATION};
   }
   location = /.janua/check {

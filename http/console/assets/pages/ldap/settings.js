@@ -183,7 +183,7 @@ export function toggleConnection({ id: ldapId, enabled }) {
     role: 'admin',
     label: enabled ? t('Disable') : t('Enable'),
     isDestructive: enabled,
-    onlyDisables: enabled,
+    worksWhenManaged: enabled,
     description: enabled
       ? t('Blocks all users of the directory, and ends their sessions.')
       : t('The users of the directory can sign in.'),

@@ -12,6 +12,7 @@ use std::ops::ControlFlow;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 pub use self::keys::ApplicationSecret;
@@ -145,6 +146,15 @@ pub enum ApplicationBlocker {
 pub enum KeyHolder {
     User(UserId),
     Organization(OrganizationId),
+}
+
+/// A valid personal access key.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PersonalKey {
+    pub user: UserId,
+    /// The methods of the login that has created it; `None` if a server has issued it.
+    pub methods: Option<Vec<Method>>,
+    pub created: Timestamp,
 }
 
 /// The access rules of clients. A deleted client admits nobody.

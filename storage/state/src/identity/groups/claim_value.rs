@@ -4,7 +4,12 @@
 const MAX_NAME_BYTES: usize = 256;
 
 /// The characters at which applications split or unquote values.
-const SEPARATORS: &str = ",;:|%\"\\";
+const SEPARATORS: &str = ",;|%\"\\";
+
+/// True if claims and expressions can have this name.
+pub fn is_in_claims(name: &str) -> bool {
+    (1..=MAX_NAME_BYTES).contains(&name.len())
+}
 
 /// Encodes a name. Returns `None` for a name that is left out.
 pub fn claim_value(name: &str) -> Option<String> {
@@ -13,7 +18,7 @@ pub fn claim_value(name: &str) -> Option<String> {
 
 /// Encodes a name as [`claim_value`] does, with further separators.
 pub fn claim_value_with(name: &str, is_separator: fn(char) -> bool) -> Option<String> {
-    if name.is_empty() || name.len() > MAX_NAME_BYTES {
+    if !is_in_claims(name) {
         return None;
     }
     let mut encoded = String::with_capacity(name.len());

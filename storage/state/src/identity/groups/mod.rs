@@ -8,7 +8,7 @@ mod remapping;
 mod roles;
 mod tenant;
 
-pub use claim_value::{claim_value, claim_value_with};
+pub use claim_value::{claim_value, claim_value_with, is_in_claims};
 pub use counts::{Counter, MAX_GROUPS, MAX_GROUPS_OF_USER, TenantGroupIds};
 use janua_base::ids::{LdapConnectionId, OrganizationId, UserId};
 use janua_base::key_part::KeyPart;

@@ -35,6 +35,9 @@ pub struct ClaimDefinition {
     /// True if the expression may read `user.metadata`.
     #[serde(rename = "userInput", default)]
     pub has_user_input: bool,
+    /// True if empty lists and objects are left out, at any depth.
+    #[serde(rename = "omitEmpty", default)]
+    pub omits_empty: bool,
     /// Only responses have one; see [`View::add_claim_failures`].
     pub last_failure: Option<ClaimFailure>,
 }
@@ -65,6 +68,19 @@ pub struct ClaimFailure {
 }
 
 impl ClaimDefinition {
+    /// Creates a claim of access tokens, without options.
+    pub fn new(name: &str, value: &str) -> Self {
+        Self {
+            name: name.into(),
+            value: value.into(),
+            targets: vec![ClaimTarget::AccessToken],
+            scope: None,
+            has_user_input: false,
+            omits_empty: false,
+            last_failure: None,
+        }
+    }
+
     /// The key of the claim's last failure. A changed expression starts without one.
     pub fn failure_key(&self, owner: ClaimOwner) -> (ClaimOwner, SecretHash) {
         (owner, SecretHash::of(&format!("{} {}", self.name, self.value)))

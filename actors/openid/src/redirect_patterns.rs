@@ -1,0 +1,93 @@
+//! Redirect URIs with `*` from a former server.
+//!
+//! Invariant: a pattern matches no request (RFC 9700 §2.1). It only selects the refused URIs that an administrator sees.
+
+use std::sync::Arc;
+
+use janua_base::caches;
+use janua_base::ids::TenantNumber;
+use janua_openid_state::{Client, ClientId, ClientSettings};
+use janua_services::outbound::is_loopback;
+use quick_cache::sync::Cache;
+use url::Url;
+
+use crate::{Provider, check_redirect_uri};
+
+/// Maximum number of clients whose refused URIs are in memory.
+const MAX_CLIENTS: usize = 256;
+
+/// Maximum number of refused URIs of one client.
+const MAX_URIS: usize = 10;
+
+/// The refused URIs of each client, the newest first.
+pub(crate) struct RefusedUris(Arc<Cache<(TenantNumber, ClientId), Vec<String>>>);
+
+impl Default for RefusedUris {
+    fn default() -> Self {
+        Self(caches::counted("refused_uris", Cache::new(MAX_CLIENTS), Cache::len))
+    }
+}
+
+/// True if a URI has the origin of one of the client's patterns. On loopback, the port may differ.
+pub(crate) fn is_at_pattern(settings: &ClientSettings, uri: &str) -> bool {
+    let Ok(url) = Url::parse(uri) else { return false };
+    settings.redirect_patterns.iter().any(|pattern| {
+        let start = pattern.split('*').next().unwrap_or_default();
+        Url::parse(start).is_ok_and(|own| {
+            (own.scheme(), own.host()) == (url.scheme(), url.host())
+                && (own.port() == url.port() || is_loopback(&own))
+        })
+    })
+}
+
+impl Provider {
+    /// Remembers a refused redirect URI, if an administrator could allow it.
+    pub fn remember_refused_uri(&self, client: &Client, uri: &str) {
+        // The command line prints the URI between single quotes.
+        if !is_at_pattern(&client.settings, uri)
+            || check_redirect_uri(uri).is_err()
+            || uri.contains('\'')
+        {
+            return;
+        }
+        let mut uris = self.refused_uris(client);
+        uris.retain(|other| other != uri);
+        uris.insert(0, uri.into());
+        uris.truncate(MAX_URIS);
+        self.shared.refused_uris.0.insert((self.tenant.number(), client.id), uris);
+    }
+
+    /// The URIs that this node has recently refused, and would still refuse. Any visitor can add one.
+    pub fn refused_uris(&self, client: &Client) -> Vec<String> {
+        let known = self.shared.refused_uris.0.get(&(self.tenant.number(), client.id));
+        let mut uris = known.unwrap_or_default();
+        uris.retain(|uri| {
+            is_at_pattern(&client.settings, uri) && !self.allows_callback(client, uri)
+        });
+        uris
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pattern_selects_only_its_own_origin() {
+        let patterns = ["https://app.example/a/*", "http://localhost:*", "*", "https://*.example"];
+        let redirect_patterns = patterns.map(String::from).into();
+        let settings = ClientSettings { redirect_patterns, ..ClientSettings::default() };
+        for uri in ["https://app.example/b?c", "http://localhost:8080/"] {
+            assert!(is_at_pattern(&settings, uri), "{uri}");
+        }
+        for uri in [
+            "https://app.example:8443/a/",
+            "http://app.example/a/",
+            "https://app.example.evil.example/a/",
+            "https://app.example@evil.example/a/",
+            "https://other.example/",
+        ] {
+            assert!(!is_at_pattern(&settings, uri), "{uri}");
+        }
+    }
+}
