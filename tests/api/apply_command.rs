@@ -41,6 +41,7 @@ async fn janua_apply_prints_the_plan_or_the_line_of_a_fault_with_its_exit_code()
         ("{env: SECRET}", literal.as_str(), "--dry-run", 2, "secret: (secret)"),
         ("https:", "", "--json", 1, "\"line\":7"),
         ("SECRET", "ABSENT", "", 1, "acme.yaml:6: clients.wiki.secret: the environment variable"),
+        ("[https://wiki.example/callback]", "['https://${HOST}/']", "", 1, "is a placeholder"),
         ("{env: SECRET}", "${SECRET}", "", 1, "acme.yaml:6: clients.wiki.secret: is a placeholder"),
         ("name: Wiki", hidden, "", 1, "{env: SECRET}"),
         ("Wiki", "a: b", "", 1, "acme.yaml:5: "),

@@ -37,8 +37,8 @@ impl Ldap<'_> {
         counter: Option<&str>,
         password: &Plaintext,
     ) -> Result<Permit, OpenError> {
-        let Candidate { reader: Reader { settings, .. }, found: NamedEntry { dn, entry }, .. } =
-            candidate;
+        let (settings, found) = (&candidate.reader.settings, &candidate.found);
+        let NamedEntry { dn, entry, has_expired_password, .. } = found;
         let (tenant, directories) = (self.tenant, self.directories()?);
         let (user, of_login) = self.login_counter(context, candidate).await?;
         let counter = counter.map_or(of_login, String::from);
@@ -49,9 +49,9 @@ impl Ldap<'_> {
         let bind = tenant.propose(&step, BeginBind { counter, policy }).await?;
         let result = client.bind(dn, password.expose_sent()).await;
         let rejection = match &result {
-            Ok(()) => entry.is_disabled.then_some(Rejection::AccountSuspended),
-            Err(LdapError::Rejected { code: 49, message }) => Some(rejection_of(message)),
-            Err(_) => None,
+            Ok(()) if entry.is_disabled => Some(Rejection::AccountSuspended),
+            Ok(()) => has_expired_password.then_some(Rejection::PasswordExpired),
+            Err(error) => rejection_of(error),
         };
         let name = entry.username.clone().or_else(|| entry.email.clone()).unwrap_or_default();
         let end = EndBind { bind, user, name, rejection };
@@ -73,10 +73,12 @@ impl Ldap<'_> {
         let tenant = self.tenant.clone();
         janua_actors::payer::spawn(async move {
             if let Ok(_slot) = Ldap::of(&tenant).slot().await
-                && !matches!(
-                    client.bind_result(LATE_RESULT).await,
-                    Err(LdapError::Rejected { code: 49, .. })
-                )
+                && client
+                    .bind_result(LATE_RESULT)
+                    .await
+                    .err()
+                    .and_then(|it| rejection_of(&it))
+                    .is_none()
             {
                 return;
             }
@@ -100,12 +102,19 @@ impl Ldap<'_> {
     }
 }
 
-/// Reads the reason in a message such as `80090308: LdapErr: DSID-0C0903A9, comment: …, data 533, v1db1`.
-fn rejection_of(message: &str) -> Rejection {
+/// Returns the rejection of a user's bind; `None` for a failure of the server.
+///
+/// Decision: the codes 19 (too many attempts) and 53 (inactive account) also answer a wrong password. They therefore
+/// reveal no state, and count as one.
+fn rejection_of(error: &LdapError) -> Option<Rejection> {
+    let LdapError::Rejected { code: 19 | 49 | 53, message } = error else { return None };
+    // Active Directory has the reason in a message such as `80090308: LdapErr: …, data 533, v1db1`.
     let words = message.split(|character: char| !character.is_ascii_alphanumeric());
-    match words.skip_while(|word| *word != "data").nth(1) {
+    Some(match words.skip_while(|word| *word != "data").nth(1) {
         Some("533" | "701") => Rejection::AccountSuspended,
         Some("532" | "773") => Rejection::PasswordExpired,
+        // The text of 389 Directory Server.
+        _ if message == "password expired!" => Rejection::PasswordExpired,
         _ => Rejection::InvalidCredentials,
-    }
+    })
 }

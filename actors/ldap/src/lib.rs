@@ -5,6 +5,7 @@ mod client;
 mod login;
 mod manage;
 mod mapping;
+mod membership;
 mod reader;
 mod runs;
 mod service_account;
@@ -27,6 +28,7 @@ pub use self::client::Networks;
 use self::runs::Runners;
 use self::service_account::ServiceBinds;
 pub use self::test_login::TestStep;
+pub use self::validation::PERMANENT_IDS;
 
 /// Number of logins that use directories at the same time.
 const SLOTS: usize = 256;

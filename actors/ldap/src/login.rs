@@ -189,7 +189,7 @@ impl Ldap<'_> {
     /// Reads the groups of an entry, and brings its account up to date.
     async fn accept(self, candidate: Candidate) -> Result<AcceptedEntry, OpenError> {
         let Candidate { connection, mut reader, found } = candidate;
-        let groups = in_time(reader.groups_of(&found.dn)).await?;
+        let groups = in_time(reader.groups_of(&found)).await?;
         let (ms, random) = self.tenant.node().clock.id_bits();
         let accept = AcceptEntry {
             connection: connection.id,

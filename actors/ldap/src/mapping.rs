@@ -35,13 +35,37 @@ const fn status_attributes(preset: Preset) -> Option<[&'static str; 3]> {
     }
 }
 
+/// The attributes for a password that must change, and for its expiry. Active Directory rejects the bind instead.
+const PASSWORD_STATUS: [&str; 2] = ["pwdReset", "krbPasswordExpiration"];
+
+/// The attribute by which `memberUid` names a user (RFC 2307).
+const UID: &str = "uid";
+
 /// The attributes of a user that a search requests.
 pub(crate) fn user_attributes(settings: &Settings) -> Vec<&str> {
     let names = &settings.attributes;
     let fixed = [&names.id, &names.username, &names.email, &names.first_name, &names.last_name];
     let mut all: Vec<&str> = status_attributes(settings.preset).map(Vec::from).unwrap_or_default();
     all.extend(fixed.into_iter().chain(names.app_metadata.values()).map(String::as_str));
+    if settings.preset != Preset::ActiveDirectory {
+        all.extend(PASSWORD_STATUS.into_iter().chain([UID]));
+    }
+    all.sort_unstable();
+    all.dedup();
     all
+}
+
+/// True for a password that is temporary or has expired. Many servers still accept its bind.
+pub(crate) fn has_expired_password(raw: &RawEntry, now: Timestamp) -> bool {
+    let [reset, expires] = PASSWORD_STATUS.map(|name| raw.texts(name).next().unwrap_or_default());
+    reset.eq_ignore_ascii_case("true") || has_passed(expires, now)
+}
+
+/// The value by which `memberUid` names a user: the only `uid`, or else that of the DN. A user may add others.
+pub(crate) fn uid(raw: &RawEntry) -> Option<String> {
+    let is_only = raw.values(UID).len() == 1;
+    let is_own = |uid: &&str| is_only || raw.dn.starts_with(&format!("{UID}={uid},"));
+    raw.texts(UID).find(is_own).map(String::from)
 }
 
 /// Maps the entry of a user. Of several values, the first valid one counts.
@@ -100,8 +124,11 @@ fn status(raw: &RawEntry, preset: Preset, now: Timestamp) -> (bool, u64) {
             (1..=(now.unix_ms() + WINDOWS_EPOCH_MS) * 10_000).contains(&number(expires));
         return (number(flag) & ACCOUNT_DISABLE != 0 || has_expired, number(changed));
     }
-    let has_expired = (1..=time_digits(&now.to_string())).contains(&time_digits(expires));
-    (flag.eq_ignore_ascii_case("true") || has_expired, time_digits(changed))
+    (flag.eq_ignore_ascii_case("true") || has_passed(expires, now), time_digits(changed))
+}
+
+fn has_passed(time: &str, now: Timestamp) -> bool {
+    (1..=time_digits(&now.to_string())).contains(&time_digits(time))
 }
 
 /// Converts a time in UTC to the number `YYYYMMDDhhmmss`.

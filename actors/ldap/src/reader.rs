@@ -4,13 +4,14 @@ use std::collections::HashSet;
 
 use janua_base::timestamp::Timestamp;
 use janua_ldap_state::groups::GroupEntry;
-use janua_ldap_state::{Entry, EntryProblem, LdapConnection, Settings};
+use janua_ldap_state::{Entry, EntryProblem, LdapConnection, Preset, Settings};
 
-use crate::client::{Client, Dn, Filter, LdapError, Networks, Search, TOO_LARGE};
+use crate::client::{Client, Dn, Filter, LdapError, Networks, RawEntry, Search, TOO_LARGE};
 use crate::mapping::{self, GROUP_NAME};
+use crate::membership::{MEMBER_UID, allow_hidden_root, domain_of, member_attributes, root_above};
 
-/// The attribute with the members of a group.
-pub(crate) const MEMBER: &str = "member";
+/// The computed attribute of Active Directory with a name such as `CORP\ada`.
+const DOWN_LEVEL_NAME: &str = "msDS-PrincipalName";
 
 /// Maximum number of the direct and indirect groups of one entry. Active Directory permits about 1,000.
 pub(crate) const MAX_NESTED_GROUPS: usize = 2000;
@@ -22,6 +23,9 @@ const MEMBERS_PER_SEARCH: usize = 50;
 pub(crate) struct NamedEntry {
     pub dn: String,
     pub entry: Entry,
+    /// The value by which `memberUid` names the user.
+    uid: Option<String>,
+    pub has_expired_password: bool,
 }
 
 /// A connection of the service account.
@@ -60,38 +64,65 @@ impl Reader {
     }
 
     /// Finds at most two entries with a username or, if the name has an `@`, with that email address.
+    ///
+    /// Active Directory also has the names `ada@corp.example` and `CORP\ada`.
     pub async fn find_by_name(
         &mut self,
         name: &str,
     ) -> Result<Vec<Result<NamedEntry, EntryProblem>>, LdapError> {
-        let names = &self.settings.attributes;
-        let mut filter = Filter::equal(&names.username, name);
-        if name.contains('@') {
-            filter = Filter::any([filter, Filter::equal(&names.email, name)]);
+        let Settings { attributes: names, users, preset, .. } = &self.settings;
+        let (is_windows, domain) = (*preset == Preset::ActiveDirectory, domain_of(&users.base_dn));
+        if is_windows && let Some((prefix, account)) = name.split_once('\\') {
+            let is_own = |raw: &RawEntry| match raw.texts(DOWN_LEVEL_NAME).next() {
+                Some(own) => {
+                    own.split('\\').next().is_some_and(|it| it.eq_ignore_ascii_case(prefix))
+                }
+                None => domain.split('.').next() == Some(prefix),
+            };
+            let filter = Filter::equal("sAMAccountName", account);
+            return self
+                .find(filter, Some(DOWN_LEVEL_NAME), |raw| prefix == domain || is_own(raw))
+                .await;
         }
-        self.find(filter).await
+        let mut filters = vec![Filter::equal(&names.username, name)];
+        if let Some((account, suffix)) = name.rsplit_once('@') {
+            filters.push(Filter::equal(&names.email, name));
+            if is_windows {
+                filters.push(Filter::equal("userPrincipalName", name));
+                filters
+                    .extend((suffix == domain).then(|| Filter::equal("sAMAccountName", account)));
+            }
+        }
+        self.find(Filter::any(filters), None, |_| true).await
     }
 
     /// Finds the only entry with an id.
     pub async fn find_by_id(&mut self, id: &[u8]) -> Result<Option<NamedEntry>, LdapError> {
-        let mut found = self.find(Filter::equal(&self.settings.attributes.id, id)).await?;
+        let filter = Filter::equal(&self.settings.attributes.id, id);
+        let mut found = self.find(filter, None, |_| true).await?;
         Ok(found.pop().and_then(Result::ok).filter(|one| found.is_empty() && one.entry.id == id))
     }
 
+    /// Finds at most two users that match a filter and a condition, which may read one further attribute.
     async fn find(
         &mut self,
         filter: Filter,
+        attribute: Option<&str>,
+        condition: impl Fn(&RawEntry) -> bool,
     ) -> Result<Vec<Result<NamedEntry, EntryProblem>>, LdapError> {
         let Self { client, settings, now } = self;
         let filter = parse(&settings.users.filter)?.and(filter);
-        let (attributes, mut found) = (mapping::user_attributes(settings), Vec::new());
+        let (mut attributes, mut found) = (mapping::user_attributes(settings), Vec::new());
+        attributes.extend(attribute);
         let search = Search::below(&settings.users.base_dn, &filter, &attributes);
         let searched = client.search(search, |raw| {
-            if found.len() < 2 {
-                found.push(
-                    mapping::user(&raw, settings, *now)
-                        .map(|entry| NamedEntry { dn: raw.dn, entry }),
-                );
+            if found.len() < 2 && condition(&raw) {
+                found.push(mapping::user(&raw, settings, *now).map(|entry| NamedEntry {
+                    entry,
+                    uid: mapping::uid(&raw),
+                    has_expired_password: mapping::has_expired_password(&raw, *now),
+                    dn: raw.dn,
+                }));
             }
             Ok(())
         });
@@ -100,27 +131,34 @@ impl Reader {
     }
 
     /// Finds the groups of an entry, and the groups of those.
-    pub async fn groups_of(&mut self, dn: &str) -> Result<Vec<GroupEntry>, LdapError> {
+    pub async fn groups_of(&mut self, user: &NamedEntry) -> Result<Vec<GroupEntry>, LdapError> {
         let Self { client, settings, .. } = self;
         let Some(groups) = &settings.groups else { return Ok(Vec::new()) };
         let (of_groups, attributes) =
             (parse(&groups.filter)?, [settings.attributes.id.as_str(), GROUP_NAME]);
+        let with_member = |dn: &str, uid: Option<&str>| {
+            Filter::any(member_attributes(settings.preset).iter().filter_map(|name| {
+                Some(Filter::equal(name, if *name == MEMBER_UID { uid? } else { dn }))
+            }))
+        };
         let (mut found, mut seen) = (Vec::new(), HashSet::new());
-        let mut members = vec![Filter::equal(MEMBER, dn)];
+        let mut members = vec![with_member(&user.dn, user.uid.as_deref())];
         while !members.is_empty() {
             let next = members.split_off(members.len().saturating_sub(MEMBERS_PER_SEARCH));
             let filter = of_groups.and(Filter::any(next));
-            let searched =
-                client.search(Search::below(&groups.base_dn, &filter, &attributes), |raw| {
-                    if Dn::parse(raw.dn.as_bytes()).is_some_and(|dn| seen.insert(dn))
-                        && let Ok(group) = mapping::group(&raw, settings)
-                    {
-                        members.push(Filter::equal(MEMBER, &raw.dn));
-                        found.push(group);
-                    }
-                    if found.len() > MAX_NESTED_GROUPS { Err(TOO_LARGE) } else { Ok(()) }
-                });
-            searched.await?;
+            let mut follow = |raw: RawEntry, is_inside: bool| {
+                if Dn::parse(raw.dn.as_bytes()).is_some_and(|dn| seen.insert(dn)) {
+                    members.push(with_member(&raw.dn, None));
+                    found.extend(mapping::group(&raw, settings).ok().filter(|_| is_inside));
+                }
+                if seen.len() > MAX_NESTED_GROUPS { Err(TOO_LARGE) } else { Ok(()) }
+            };
+            let inside = Search::below(&groups.base_dn, &filter, &attributes);
+            client.search(inside, |raw| follow(raw, true)).await?;
+            if let Some(base) = root_above(&groups.base_dn) {
+                let outside = client.search(Search { base, ..inside }, |raw| follow(raw, false));
+                allow_hidden_root(outside.await)?;
+            }
         }
         Ok(found)
     }

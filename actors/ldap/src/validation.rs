@@ -7,7 +7,8 @@ use janua_state::frame::command::Rejection;
 use crate::client::{check_certificate, check_dn, check_filter, is_attribute};
 
 /// Attributes that a directory assigns once. Any other could pass to another person.
-const PERMANENT_IDS: [&str; 5] = ["objectGUID", "entryUUID", "ipaUniqueID", "nsUniqueId", "GUID"];
+pub const PERMANENT_IDS: [&str; 5] =
+    ["objectGUID", "entryUUID", "ipaUniqueID", "nsUniqueId", "GUID"];
 
 /// Attributes with a password or its hash.
 const SECRETS: [&str; 6] = [

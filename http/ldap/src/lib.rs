@@ -121,7 +121,7 @@ async fn test(
 struct ConnectionSection;
 
 impl Section for ConnectionSection {
-    const OUTLINE: Outline = Outline { secrets: &["bindPassword"], ..Outline::new(SECTION, 70) };
+    const OUTLINE: Outline = Outline { secrets: &["bindPassword"], ..Outline::new(SECTION, 55) };
     type Fields = LdapConnectionRequest;
 
     fn list(plan: &Plan<'_>) -> Result<Vec<Resource>, Error> {
@@ -161,5 +161,12 @@ impl Section for ConnectionSection {
 
     fn delete(plan: &mut Plan<'_>, id: &str) -> Result<(), Error> {
         Ok(plan.run(records::Delete { id: id.parse().map_err(|_| Error::not_found())? })?)
+    }
+
+    fn reserve_group(plan: &mut Plan<'_>, name: &str) -> Result<Option<String>, Error> {
+        let Some(reserve) = records::ReserveGroup::of(&plan.view(), name)? else { return Ok(None) };
+        let id = reserve.id();
+        plan.run(reserve)?;
+        Ok(Some(id.to_string()))
     }
 }

@@ -46,6 +46,11 @@ pub trait Section: 'static {
 
     /// Runs the command that deletes a resource.
     fn delete(plan: &mut Plan<'_>, id: &str) -> Result<(), Error>;
+
+    /// Runs the command that reserves an unknown group, if a resource may supply it later. Returns the group's id.
+    fn reserve_group(_plan: &mut Plan<'_>, _name: &str) -> Result<Option<String>, Error> {
+        Ok(None)
+    }
 }
 
 /// The declaration of a section. In a path, dots separate names, `*` is any name, and lists are skipped.
@@ -118,12 +123,21 @@ pub struct SectionType {
     pub save: for<'a, 'r> fn(&'a mut Plan<'r>, &'a str, Option<&'a str>, &Value) -> Saving<'a>,
     /// See [`Section::delete`].
     pub delete: fn(&mut Plan<'_>, &str) -> Result<(), Error>,
+    /// See [`Section::reserve_group`].
+    pub reserve_group: fn(&mut Plan<'_>, &str) -> Result<Option<String>, Error>,
 }
 
 impl SectionType {
     pub(crate) fn of<S: Section>() -> Self {
         let schema = schema::<S>;
-        Self { outline: S::OUTLINE, schema, list: S::list, save: save::<S>, delete: S::delete }
+        Self {
+            outline: S::OUTLINE,
+            schema,
+            list: S::list,
+            save: save::<S>,
+            delete: S::delete,
+            reserve_group: S::reserve_group,
+        }
     }
 }
 

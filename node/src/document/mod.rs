@@ -86,23 +86,26 @@ impl Document {
         Ok(document)
     }
 
-    /// Finds secrets such as `${NAME}`. Every reader of the file would know them.
-    fn placeholders(&self) -> Vec<Fault> {
-        let mut faults = Vec::new();
-        for (section, resources) in location::children(&self.written) {
-            for (key, resource) in location::children(resources) {
-                let secret = resource["secret"].as_str().unwrap_or_default();
-                if secret.starts_with("${") && secret.ends_with('}') {
-                    let path = format!("{section}.{key}.secret");
-                    faults.push(self.fault(&path, "is a placeholder; write {env: NAME}"));
-                }
+    /// Finds `${NAME}` in secrets and URLs. Every reader of the file would know such a secret.
+    fn placeholders(&self, value: &Value, path: &str, field: &str, faults: &mut Vec<Fault>) {
+        let has_placeholder =
+            |text: &str| text.split_once("${").is_some_and(|it| it.1.contains('}'));
+        if value.as_str().is_some_and(has_placeholder) && is_secret_or_url(field) {
+            faults.push(self.fault(&path[1..], "is a placeholder; write {env: NAME}"));
+        }
+        for (key, child) in location::children(value) {
+            // The items of a list, and the headers of a webhook, belong to their field.
+            let field = if value.is_array() || field == "headers" { field } else { &key };
+            let depth = path.matches('.').count();
+            if !matches!((depth, key.as_str()), (0, "texts") | (2.., "claims")) {
+                self.placeholders(child, &format!("{path}.{key}"), field, faults);
             }
         }
-        faults
     }
 
     fn resolve(&mut self) -> Result<(), Vec<Fault>> {
-        let mut faults = self.placeholders();
+        let mut faults = Vec::new();
+        self.placeholders(&self.written, "", "", &mut faults);
         for (steps, reference) in references(&self.written) {
             let pointer = pointer_to(&steps);
             match reference.read(&self.file) {
@@ -178,6 +181,13 @@ impl Document {
         }
         shown
     }
+}
+
+/// True for the name of a field with secrets or URLs.
+fn is_secret_or_url(field: &str) -> bool {
+    let field = field.to_ascii_lowercase();
+    let parts = ["secret", "password", "key", "headers", "url", "uri", "origin", "issuer"];
+    field == "identifier" || parts.iter().any(|part| field.contains(part))
 }
 
 /// Returns the JSON Pointer (RFC 6901) of keys and indexes.

@@ -18,7 +18,7 @@ use janua_state::identity::users::{
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use crate::LdapConnection;
+use crate::{LdapConnection, Settings, imported};
 
 /// Maximum size of the mapped values of `appMetadata`. Users edit their entries, and must leave room for a hook's patch.
 const MAX_MAPPED_BYTES: usize = MAX_METADATA_BYTES / 2;
@@ -32,7 +32,7 @@ pub struct Entry {
     pub email: Option<String>,
     pub first_name: Option<String>,
     pub last_name: Option<String>,
-    /// The values for each mapped key of `appMetadata`. One is a text, several are a list, and none removes the key.
+    /// The values for each mapped key of `appMetadata`. None removes the key.
     pub app_metadata: BTreeMap<String, Vec<String>>,
     /// True if the entry is disabled or expired.
     pub is_disabled: bool,
@@ -59,6 +59,14 @@ impl Record for EntryAccount {
     const BOUND: Bound = Bound::Per("User");
     /// The connection, and the id of the entry.
     type Key<'a> = (LdapConnectionId, &'a [u8]);
+}
+
+impl EntryAccount {
+    /// Creates the link to an account.
+    pub(crate) fn new(user: UserId, password_changed: u64, confirmed: Timestamp) -> Self {
+        let synchronized = Timestamp::default();
+        Self { user, password_changed, login_during: None, synchronized, confirmed }
+    }
 }
 
 /// A value of an entry that its account or group cannot have.
@@ -97,7 +105,7 @@ impl EntryProblem {
     pub const fn message(self) -> &'static str {
         match self {
             Self::EmailTaken => {
-                "Another account has this email address. Change one of them, or set trustEmail to take over a local account."
+                "Another account has this email address. Change one of them, or set trustEmail to take over a local account. With usernames.emailOptional, the second of two entries has an account without an address."
             }
             Self::EmailRequired => {
                 "The entry has no valid email address. Check attributes.email, or set usernames.emailOptional for entries with a username."
@@ -208,7 +216,7 @@ impl Entry {
         Ok(outcome)
     }
 
-    /// Gives the entry an account: a new one, or the one with its email address.
+    /// Gives the entry an account: the imported one, the one with its email address, or a new one.
     fn link(
         &self,
         context: &mut ApplyContext<'_, '_>,
@@ -217,15 +225,27 @@ impl Entry {
         outcome: &mut EntryOutcome,
     ) -> Result<Option<EntryAccount>, ApplyError> {
         let (view, identity) = (context.view(), self.identity(connection.id));
-        let holder = self.email.as_ref().map_or(Ok(None), |email| view.user_by_email(email))?;
-        let username = self.username_for(&view, new_user)?;
-        let problem = match &holder {
-            Some(user) if !self.may_take(&view, connection, user)? => {
-                Some(EntryProblem::EmailTaken)
+        let (mut holder, mut email) = (imported::account(&view, &self.id)?, self.email.clone());
+        if holder.is_none()
+            && let Some(address) = &self.email
+            && let Some(other) = view.user_by_email(address)?
+        {
+            if self.may_take(&view, connection, &other)? {
+                holder = Some(other);
+            } else if other.ldap.is_some() {
+                email = None;
+            } else {
+                outcome.problems.push(EntryProblem::EmailTaken);
+                return Ok(None);
             }
-            _ if self.email.is_some() => None,
-            _ if username != self.username => Some(EntryProblem::UsernameTaken),
+        }
+        let username = self.username_for(&view, new_user)?;
+        let problem = match holder {
+            Some(_) => None,
+            _ if email.is_some() => None,
             _ if username.is_some() && view.login_policy()?.usernames.email_optional => None,
+            _ if self.email.is_some() => Some(EntryProblem::EmailTaken),
+            _ if username != self.username => Some(EntryProblem::UsernameTaken),
             _ => Some(EntryProblem::EmailRequired),
         };
         if let Some(problem) = problem {
@@ -239,12 +259,12 @@ impl Entry {
             user
         } else {
             let new = NewUser {
-                email: self.email.clone(),
+                email_verified: connection.settings.trust_email && email == self.email,
+                email,
                 username,
-                email_verified: connection.settings.trust_email,
                 first_name: self.first_name.clone(),
                 last_name: self.last_name.clone(),
-                app_metadata: self.merged_metadata("{}").0,
+                app_metadata: self.merged_metadata(&connection.settings, "{}").0,
                 ..NewUser::new(new_user)
             };
             let mut user = new.create(context, AccountSource::Server("ldap"))?;
@@ -253,13 +273,7 @@ impl Entry {
             user
         };
         user.save(context)?;
-        let link = EntryAccount {
-            user: user.profile.id,
-            password_changed: self.password_changed,
-            login_during: None,
-            synchronized: Timestamp::default(),
-            confirmed: context.now,
-        };
+        let link = EntryAccount::new(user.profile.id, self.password_changed, context.now);
         context.put::<EntryAccount>((connection.id, &self.id), &link)?;
         Ok(Some(link))
     }
@@ -319,7 +333,8 @@ impl Entry {
             username = self.username_for(view, profile.id)?;
             problems.extend(username.is_none().then_some(EntryProblem::UsernameTaken));
         }
-        let (app_metadata, problem) = self.merged_metadata(&user.app_metadata);
+        let (app_metadata, problem) =
+            self.merged_metadata(&connection.settings, &user.app_metadata);
         problems.extend(problem);
         let is_change = email.is_some()
             || is_verified
@@ -347,13 +362,19 @@ impl Entry {
     /// An account's `appMetadata` with the mapped keys of the entry. Beyond its limit, the largest of them are removed.
     ///
     /// Invariant: no former value stays. A user could otherwise keep a role by filling another attribute.
-    fn merged_metadata(&self, present: &str) -> (String, Option<EntryProblem>) {
+    fn merged_metadata(
+        &self,
+        settings: &Settings,
+        present: &str,
+    ) -> (String, Option<EntryProblem>) {
         let before: Map<String, Value> = serde_json::from_str(present).unwrap_or_default();
         let mut after = before.clone();
         for (key, values) in &self.app_metadata {
+            let attribute = settings.attributes.app_metadata.get(key);
+            let is_list = attribute.is_some_and(|name| settings.preset.is_multi_valued(name));
             match values.as_slice() {
                 [] => after.remove(key),
-                [one] => after.insert(key.clone(), one.as_str().into()),
+                [one] if !is_list => after.insert(key.clone(), one.as_str().into()),
                 all => after.insert(key.clone(), all.into()),
             };
         }

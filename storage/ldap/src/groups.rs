@@ -40,7 +40,7 @@ fn prefix(connection: LdapConnectionId) -> [u8; 9] {
 }
 
 impl GroupEntry {
-    /// The id of the entry's group.
+    /// The id that derives from the entry. Its group has it, unless the group was reserved.
     pub fn group_id(&self, connection: LdapConnectionId) -> GroupId {
         let mut id = [0; 16];
         id[..9].copy_from_slice(&prefix(connection));
@@ -56,59 +56,58 @@ impl GroupEntry {
         context: &mut ApplyContext<'_, '_>,
         connection: LdapConnectionId,
     ) -> Result<Option<EntryProblem>, ApplyError> {
-        let (id, problem) = (self.group_id(connection), self.save_name(context, connection)?);
+        let id = self.claim_id(context, connection)?;
+        let problem = save_name(context, connection, id, &self.name)?;
         if problem.is_some() && context.contains::<Group>((Scope::Tenant, id))? {
-            Self { name: id.to_string(), ..self.clone() }.save_name(context, connection)?;
+            save_name(context, connection, id, &id.to_string())?;
         }
         Ok(problem)
     }
+}
 
-    fn save_name(
-        &self,
-        context: &mut ApplyContext<'_, '_>,
-        connection: LdapConnectionId,
-    ) -> Result<Option<EntryProblem>, ApplyError> {
-        let (id, source) = (self.group_id(connection), GroupSource::Ldap(connection));
-        let before = set_source(context, id, source)?;
-        if before.as_ref().is_some_and(|group| group.name == self.name) {
-            return Ok(None);
-        }
-        if self.name.is_empty()
-            || self.name.to_lowercase().parse().is_ok_and(|other: GroupId| other != id)
-        {
-            return Ok(Some(EntryProblem::InvalidGroupName));
-        }
-        if !context.has_space() {
-            return Ok(Some(EntryProblem::StorageFull));
-        }
-        if let Err(error) = groups::admit(context, id, &self.name, before.is_none()) {
-            return Ok(Some(match error {
-                ApplyError::Rejected(Rejection::GroupNameReserved) => {
-                    EntryProblem::InvalidGroupName
-                }
-                ApplyError::Rejected(Rejection::NameTaken) => EntryProblem::GroupNameTaken,
-                ApplyError::Rejected(Rejection::TooManyGroups) => EntryProblem::TooManyGroups,
-                error => return Err(error),
-            }));
-        }
-        let group = Group {
-            id,
-            name: self.name.clone(),
-            description: None,
-            source,
-            attributes: json::to_text(json!({ "displayName": self.name })),
-            indexed: IndexedValues(vec![(IndexedAttribute::GroupName, self.name.to_lowercase())]),
-            role: None,
-            version: before.as_ref().map_or(0, |group| group.version),
-            created: before.as_ref().map_or(context.now, |group| group.created),
-            modified: context.now,
-        };
-        let event_type = if before.is_some() { GROUP_UPDATED } else { GROUP_CREATED };
-        let indexed = before.map(|group| group.indexed).unwrap_or_default();
-        groups::index::replace(context, Scope::Tenant, *id.as_bytes(), &indexed, &group.indexed)?;
-        write(context, group, event_type)?;
-        Ok(None)
+/// Creates or renames a group. Returns the problem that prevents it.
+pub(crate) fn save_name(
+    context: &mut ApplyContext<'_, '_>,
+    connection: LdapConnectionId,
+    id: GroupId,
+    name: &str,
+) -> Result<Option<EntryProblem>, ApplyError> {
+    let source = GroupSource::Ldap(connection);
+    let before = set_source(context, id, source)?;
+    if before.as_ref().is_some_and(|group| group.name == name) {
+        return Ok(None);
     }
+    if name.is_empty() || name.to_lowercase().parse().is_ok_and(|other: GroupId| other != id) {
+        return Ok(Some(EntryProblem::InvalidGroupName));
+    }
+    if !context.has_space() {
+        return Ok(Some(EntryProblem::StorageFull));
+    }
+    if let Err(error) = groups::admit(context, id, name, before.is_none()) {
+        return Ok(Some(match error {
+            ApplyError::Rejected(Rejection::GroupNameReserved) => EntryProblem::InvalidGroupName,
+            ApplyError::Rejected(Rejection::NameTaken) => EntryProblem::GroupNameTaken,
+            ApplyError::Rejected(Rejection::TooManyGroups) => EntryProblem::TooManyGroups,
+            error => return Err(error),
+        }));
+    }
+    let group = Group {
+        id,
+        name: name.into(),
+        description: None,
+        source,
+        attributes: json::to_text(json!({ "displayName": name })),
+        indexed: IndexedValues(vec![(IndexedAttribute::GroupName, name.to_lowercase())]),
+        role: None,
+        version: before.as_ref().map_or(0, |group| group.version),
+        created: before.as_ref().map_or(context.now, |group| group.created),
+        modified: context.now,
+    };
+    let event_type = if before.is_some() { GROUP_UPDATED } else { GROUP_CREATED };
+    let indexed = before.map(|group| group.indexed).unwrap_or_default();
+    groups::index::replace(context, Scope::Tenant, *id.as_bytes(), &indexed, &group.indexed)?;
+    write(context, group, event_type)?;
+    Ok(None)
 }
 
 fn write(
@@ -213,7 +212,9 @@ pub(crate) fn assign(
     for entry in entries.iter().take(groups::MAX_GROUPS_OF_USER as usize) {
         entry.save(context, connection)?;
     }
-    let wanted: Vec<_> = entries.iter().map(|entry| entry.group_id(connection)).collect();
+    let view = context.view();
+    let wanted = entries.iter().map(|entry| entry.stored_id(&view, connection));
+    let wanted = wanted.collect::<Result<Vec<_>, _>>()?;
     let with_mfa = context.view().login_policy()?.mfa_groups();
     let present = of_user(&context.view(), connection, user)?;
     if present.iter().any(|group| with_mfa.contains(group) && !wanted.contains(group)) {

@@ -5,7 +5,9 @@
 mod connection;
 mod entry;
 pub mod groups;
+mod imported;
 mod login;
+mod reservation;
 pub mod runs;
 mod settings;
 #[cfg(test)]
@@ -18,6 +20,7 @@ use janua_state::frame::capability::{Capability, CommandType, RecordType};
 use janua_state::frame::event_type::{DetailType, EventType};
 use janua_state::identity::hooks::Hooks;
 pub use login::{AcceptEntry, AcceptedEntry, BeginBind, EndBind};
+pub use reservation::ReserveGroup;
 pub use settings::{Attributes, Preset, Search, Settings};
 
 /// Registration of the capability.
@@ -33,10 +36,12 @@ pub static CAPABILITY: Capability = Capability {
         CommandType::of::<BeginBind>(),
         CommandType::of::<EndBind>(),
         CommandType::of::<AcceptEntry>(),
+        CommandType::of::<ReserveGroup>(),
     ],
     records: &[
         RecordType::of::<LdapConnection>(),
         RecordType::of::<EntryAccount>(),
+        RecordType::of::<reservation::GroupAlias>(),
         RecordType::of::<runs::Schedule>(),
         RecordType::of::<runs::Run>(),
         RecordType::of::<runs::Absence>(),
@@ -47,6 +52,7 @@ pub static CAPABILITY: Capability = Capability {
         // The account of an entry never passes to the owner of its email address.
         reset_account: Some(|_, _, _| Ok(())),
         is_ldap_enabled: Some(|view, id| Ok(LdapConnection::enabled(view, id)?.is_some())),
+        await_ldap_entry: Some(imported::await_entry),
         is_ldap_stale: Some(runs::is_stale),
         object_name: Some(|view, id| {
             let Ok(id) = id.parse() else { return Ok(None) };

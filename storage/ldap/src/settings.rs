@@ -13,6 +13,30 @@ pub enum Preset {
     FreeIpa,
 }
 
+/// The attributes of a person that may have several values in Active Directory, besides those that begin with `other`.
+const LISTS_OF_ACTIVE_DIRECTORY: &str = "altSecurityIdentities businessCategory carLicense \
+    departmentNumber directReports labeledURI managedObjects memberOf o objectClass ou \
+    postalAddress postOfficeBox preferredDeliveryMethod proxyAddresses roomNumber secretary \
+    seeAlso serialNumber servicePrincipalName showInAddressBook uid url";
+
+/// The attributes of a person that have one value in the standard schemas (RFC 4519, 2307, 2798) and in FreeIPA.
+const SINGLE_VALUES: &str = "c createTimestamp creatorsName dc displayName employeeNumber entryDN \
+    entryUUID gecos gidNumber homeDirectory ipaUniqueID krbCanonicalName krbLastPwdChange \
+    krbPasswordExpiration krbPrincipalExpiration loginShell modifiersName modifyTimestamp \
+    nsUniqueId preferredDeliveryMethod preferredLanguage pwdChangedTime uidNumber";
+
+impl Preset {
+    /// True if the product's schema lets an attribute have several values.
+    pub fn is_multi_valued(self, attribute: &str) -> bool {
+        let name = attribute.split(';').next().unwrap_or_default().to_ascii_lowercase();
+        let is_in = |list: &str| list.split(' ').any(|one| one.eq_ignore_ascii_case(&name));
+        match self {
+            Self::ActiveDirectory => name.starts_with("other") || is_in(LISTS_OF_ACTIVE_DIRECTORY),
+            Self::OpenLdap | Self::FreeIpa => !is_in(SINGLE_VALUES),
+        }
+    }
+}
+
 /// The values of a connection that a server sets, except the password.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Settings {
@@ -67,9 +91,12 @@ impl Settings {
                 "objectGUID",
                 "sAMAccountName",
             ),
-            Preset::OpenLdap => {
-                ("(objectClass=inetOrgPerson)", "(objectClass=groupOfNames)", "entryUUID", "uid")
-            }
+            Preset::OpenLdap => (
+                "(objectClass=inetOrgPerson)",
+                "(|(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)(objectClass=posixGroup))",
+                "entryUUID",
+                "uid",
+            ),
             Preset::FreeIpa => {
                 ("(objectClass=inetOrgPerson)", "(objectClass=ipaUserGroup)", "ipaUniqueID", "uid")
             }

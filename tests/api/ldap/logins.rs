@@ -61,7 +61,7 @@ async fn a_login_at_slapd_creates_and_updates_the_account_of_its_entry() {
     assert!(!ada.get("/users/me/groups").await.text.contains("staff"));
     let user = node.manage(Method::GET, &format!("/users/{id}"), Value::Null).await;
     assert_eq!(user.text_of("ldapConnectionId"), connection);
-    assert_eq!(user.text_of("appMetadata.family"), "Example");
+    assert_eq!(user.data()["appMetadata"]["family"], json!(["Example"]));
 }
 
 #[tokio::test]

@@ -3,4 +3,5 @@
 mod connections;
 mod logins;
 mod open_ldap;
+mod products;
 mod runs;

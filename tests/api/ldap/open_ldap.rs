@@ -51,7 +51,8 @@ async fn slapd_is_followed_through_changes_and_failures() {
         (&start_tls, trusted, service, "null"),
         (&tls, trusted, service, "null"),
         (&start_tls, None, service, "caCertificate"),
-        (&tls.replace("localhost", "127.0.0.1"), trusted, service, "host name"),
+        // The certificate does not name this host, but it is the trusted one itself.
+        (&tls.replace("localhost", "127.0.0.1"), trusted, service, "null"),
         (&tls, trusted, (eve.as_str(), PASSWORD), "code 4 "),
     ] {
         let change = json!({ "urls": ["ldap://127.0.0.1:1", url], "caCertificate": authority, "bindDn": dn, "bindPassword": password });
@@ -60,4 +61,33 @@ async fn slapd_is_followed_through_changes_and_failures() {
         assert!(run["error"].to_string().contains(error) && run["suspended"] == 0, "{url}: {run}");
     }
     assert_eq!(node.manage(Method::GET, "/users", Value::Null).await.data()["totalCount"], 4);
+}
+
+#[tokio::test]
+#[ignore = "needs slapd"]
+async fn a_run_and_a_login_read_each_kind_of_member_and_groups_outside_the_base() {
+    let (node, slapd) = (ldap::start_node().await, Slapd::start().await);
+    ["ada", "bob"].into_iter().for_each(|name| slapd.add_user(name));
+    let (ada, outside) = (user_dn("ada"), "cn=team,dc=corp,dc=example");
+    for (dn, fields) in [
+        (group_dn("unique"), format!("groupOfUniqueNames\nuniqueMember: {ada}")),
+        (group_dn("posix"), "posixGroup\ngidNumber: 7\nmemberUid: ada".into()),
+        (outside.into(), format!("groupOfNames\nmember: {}", group_dn("posix"))),
+        (group_dn("outer"), format!("groupOfNames\nmember: {outside}")),
+    ] {
+        slapd.modify(&format!("dn: {dn}\nobjectClass: {fields}"));
+    }
+    // A user who adds a value to his own entry joins no group.
+    slapd.modify(&format!("dn: {}\nchangetype: modify\nadd: uid\nuid: ada", user_dn("bob")));
+    let mut body = slapd.connection();
+    body["attributes"] = json!({ "username": "cn", "appMetadata": { "names": "givenName" } });
+    ldap::connect(&node, body).await;
+    let expected = json!({ "unique": 1, "posix": 1, "outer": 1 });
+    assert_eq!(groups(&node).await, expected);
+    for name in ["ada", "bob"] {
+        let id = ldap::log_in(&node, name).await.expect_ok(200).text_of("user.id");
+        let user = node.manage(Method::GET, &format!("/users/{id}"), Value::Null).await;
+        assert_eq!(user.data()["appMetadata"], json!({ "names": [name] }));
+    }
+    assert_eq!(groups(&node).await, expected, "a login finds the same groups");
 }

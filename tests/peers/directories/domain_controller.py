@@ -91,12 +91,21 @@ def run(processes, arguments):
     check("nested groups", node.groups(), {"inner": 1, "outer": 2})
     ada = node.log_in("ADA")
     check("a login", (ada["user"]["lastName"], node.groups()), ("Lövelace", {"inner": 1, "outer": 2}))
+    for name in "ada@corp.example", "CORP\\ada":
+        check(f"a login as {name}", node.log_in(name)["user"]["id"], ada["user"]["id"])
+    check("another domain", node.log_in("OTHER\\ada"), "invalid_credentials")
     check("a wrong password", node.log_in("ada", "wrong"), "invalid_credentials")
     token = ada["session"]["accessToken"]
     status, _ = node.request("POST", "/users/me/mfa/totp/enroll", {"password": PASSWORD}, token)
     check("a search for the binary objectGUID", status, 200)
     use(f"ldap://{ADDRESS}")
     check("StartTLS", node.synchronize(connection), "succeeded 0 0 0")
+
+    tool("group add team", "group addmembers team bob", "group addmembers inner team")
+    for step, act in ("a run", lambda: node.synchronize(connection)), ("a login", lambda: node.log_in("bob")):
+        act()
+        check(f"a nested group outside the base, after {step}", node.groups(), {"inner": 2, "outer": 2})
+    tool("group delete team")
 
     tool("user rename ada --samaccountname=king --force-new-cn='Ada (King)'")
     renamed = node.synchronize(connection), node.log_in("king")["user"]["id"], node.groups()["inner"]

@@ -6,14 +6,15 @@ import shutil
 import tempfile
 from contextlib import ExitStack
 
+import directory_server
 import domain_controller
 import scale
 from support import ADDRESS, shell
 
-PARTS = {"samba": domain_controller.run, "scale": scale.run}
+PARTS = {"samba": domain_controller.run, "389": directory_server.run, "scale": scale.run}
 
 parser = argparse.ArgumentParser(prog="tests/long/directories", description=__doc__)
-parser.add_argument("part", nargs="?", choices=PARTS, help="default: both")
+parser.add_argument("part", nargs="?", choices=PARTS, help="default: all")
 parser.add_argument("--program", type=os.path.abspath, help="an existing build of janua")
 parser.add_argument("--entries", type=int, default=50_000, help="users of the part scale")
 arguments = parser.parse_args()

@@ -54,6 +54,8 @@ pub struct ImportedUser {
     /// Metadata that only servers change: a JSON object, as text.
     pub app_metadata: Option<String>,
     pub password: Option<ForeignHash>,
+    /// Id of the LDAP entry to which a new account belongs.
+    pub ldap_id: Option<String>,
     /// Seed of an authenticator app.
     pub totp_seed: Option<Seed>,
     /// Subjects by the names of their providers.
@@ -255,6 +257,7 @@ impl RunningImport {
             phone_verified: user.phone_verified,
             app_metadata: user.app_metadata,
             password: user.password.map(|ForeignHash(text)| text),
+            ldap_id: user.ldap_id,
             totp_seed,
             identities,
             organizations: user.organizations,

@@ -34,6 +34,12 @@ impl Dn {
         }
         SecretHash::of(&normalized).0.first_chunk().copied().map(Self)
     }
+
+    /// The name for a value of `memberUid`, whose case matters. It differs from every DN.
+    pub fn of_uid(uid: &[u8]) -> Self {
+        let digest = SecretHash::of_bytes(&[b"\0", uid].concat()).0;
+        Self(std::array::from_fn(|index| digest[index]))
+    }
 }
 
 /// Reads a value in lower case, and the separator behind it.

@@ -58,7 +58,7 @@ pub enum LdapError {
     Connect(String),
     /// StartTLS or the handshake has failed.
     #[error(
-        "No TLS with {0}. Set caCertificate, and use a host name from the server's certificate in urls"
+        "No TLS with {0}. Set caCertificate to the server's certificate, or set it to the authority and use a host name from the certificate in urls"
     )]
     Tls(String),
     /// The server has rejected the credentials of the service account.

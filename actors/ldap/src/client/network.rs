@@ -8,9 +8,14 @@ use std::sync::{Arc, LazyLock};
 use ipnet::IpNet;
 use janua_services::dns;
 use janua_services::outbound::is_public;
+use rustls::client::WebPkiServerVerifier;
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, ServerName};
-use rustls::{ClientConfig, ConfigBuilder, RootCertStore, WantsVerifier};
+use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::{
+    ClientConfig, ConfigBuilder, DigitallySignedStruct, RootCertStore, SignatureScheme,
+    WantsVerifier,
+};
 use rustls_platform_verifier::BuilderVerifierExt;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
@@ -116,7 +121,63 @@ pub(super) fn connector(pem: Option<&str>) -> Result<TlsConnector, rustls::Error
     });
     let Some(pem) = pem else { return SYSTEM.clone() };
     let roots = authorities(pem).map_err(|rule| rustls::Error::General(rule.into()))?;
-    Ok(Arc::new(builder()?.with_root_certificates(roots).with_no_client_auth()).into())
+    let builder = builder()?;
+    let chains = WebPkiServerVerifier::builder_with_provider(
+        roots.into(),
+        builder.crypto_provider().clone(),
+    );
+    let verifier = Arc::new(OwnCertificates {
+        chains: chains.build().map_err(|error| rustls::Error::General(error.to_string()))?,
+        certificates: CertificateDer::pem_slice_iter(pem.as_bytes()).flatten().collect(),
+    });
+    let builder = builder.dangerous().with_custom_certificate_verifier(verifier);
+    Ok(Arc::new(builder.with_no_client_auth()).into())
+}
+
+/// Verifier for `caCertificate`. A server that has exactly one of these certificates needs no name in it: Samba and
+/// many appliances create theirs without one. The handshake still proves that the server has the key.
+#[derive(Debug)]
+struct OwnCertificates {
+    certificates: Vec<CertificateDer<'static>>,
+    chains: Arc<WebPkiServerVerifier>,
+}
+
+impl ServerCertVerifier for OwnCertificates {
+    fn verify_server_cert(
+        &self,
+        certificate: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        name: &ServerName<'_>,
+        ocsp_response: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, rustls::Error> {
+        if self.certificates.iter().any(|own| own[..] == certificate[..]) {
+            return Ok(ServerCertVerified::assertion());
+        }
+        self.chains.verify_server_cert(certificate, intermediates, name, ocsp_response, now)
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        self.chains.verify_tls12_signature(message, certificate, signature)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        self.chains.verify_tls13_signature(message, certificate, signature)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.chains.supported_verify_schemes()
+    }
 }
 
 fn builder() -> Result<ConfigBuilder<ClientConfig, WantsVerifier>, rustls::Error> {

@@ -11,9 +11,12 @@ use janua_ldap_state::runs::{Scan, ScannedUser};
 use janua_ldap_state::{Entry, EntryProblem};
 use tokio::time::{Instant, timeout_at};
 
-use crate::client::{Dn, LdapError, Limits, RawEntry, Search, TOO_LARGE, printable};
+use crate::client::{
+    Client, Dn, Filter, LdapError, Limits, RawEntry, Search, TOO_LARGE, printable,
+};
 use crate::mapping::{self, GROUP_NAME};
-use crate::reader::{MEMBER, Reader, parse};
+use crate::membership::{MEMBER_UID, allow_hidden_root, member_attributes, root_above};
+use crate::reader::{Reader, parse};
 
 /// Invariant: users edit their own entries, so a large one must not prevent the suspension of others. It counts as missing.
 const LIMITS: Limits = Limits {
@@ -46,16 +49,27 @@ const MAX_STEPS: usize = 20_000_000;
 #[derive(Default)]
 pub(super) struct RawScan {
     scan: Scan,
-    /// The names of the users and groups, in their order in `scan`.
-    user_names: Vec<Dn>,
+    /// The DN and the `uid` of each user, in their order in `scan`.
+    user_names: Vec<(Dn, Option<Dn>)>,
+    /// The groups in their order in `scan`, and then those outside the base.
     group_names: Vec<Dn>,
     /// Each member, with the index of its group.
     members: Vec<(Dn, u32)>,
     /// The indexes of the groups whose members were not read completely.
     unread: Vec<u32>,
+    /// The ranges of members that need a further request.
+    ranges: Vec<MemberRange>,
     /// The ids of the present search.
     ids: HashMap<Vec<u8>, Dn>,
     bytes: usize,
+}
+
+/// The members in one attribute of a group, from an index.
+struct MemberRange {
+    dn: String,
+    group: u32,
+    attribute: &'static str,
+    start: usize,
 }
 
 impl RawScan {
@@ -77,7 +91,8 @@ impl RawScan {
                 };
                 let dn = printable(&raw.dn);
                 all.reserve(dn.len() + size(&entry))?;
-                all.user_names.push(name);
+                all.user_names
+                    .push((name, mapping::uid(&raw).map(|uid| Dn::of_uid(uid.as_bytes()))));
                 all.scan.users.push(ScannedUser {
                     dn,
                     entry: Box::new(entry),
@@ -98,45 +113,65 @@ impl RawScan {
         let Reader { mut client, settings, .. } = reader;
         client.limits.message_bytes = MAX_GROUP_BYTES;
         let Some(groups) = &settings.groups else { return Ok(()) };
-        let (filter, attributes) =
-            (parse(&groups.filter)?, [settings.attributes.id.as_str(), GROUP_NAME, MEMBER]);
-        let mut incomplete = Vec::new();
-        let searched = client.search(Search::below(&groups.base_dn, &filter, &attributes), |raw| {
+        let (filter, of_members) = (parse(&groups.filter)?, member_attributes(settings.preset));
+        let attributes = [&[settings.attributes.id.as_str(), GROUP_NAME][..], of_members].concat();
+        let inside = Search::below(&groups.base_dn, &filter, &attributes);
+        let searched = client.search(inside, |raw| {
             let group = mapping::group(&raw, &settings);
             let Some((name, group)) = self.admit(&raw, group, |group| &group.id) else {
                 return Ok(());
             };
-            self.reserve(ENTRY_BYTES + 2 * (raw.dn.len() + group.id.len()) + group.name.len())?;
-            let index = self.group_names.len() as u32;
-            self.group_names.push(name);
+            self.reserve(2 * group.id.len() + group.name.len())?;
             self.scan.groups.push((printable(&raw.dn), group));
-            incomplete.extend(self.add_members(&raw, index, 0)?.map(|next| (raw.dn, index, next)));
-            Ok(())
+            self.add_group(&raw, name, of_members)
         });
         searched.await?;
-        while let Some((dn, index, start)) = incomplete.pop() {
-            let (range, mut found) = (format!("{MEMBER};range={start}-*"), None);
+        self.read_ranges(&mut client, &filter).await?;
+
+        let mut known: HashSet<_> = self.group_names.iter().copied().collect();
+        known.extend(self.user_names.iter().flat_map(|(dn, uid)| uid.iter().chain([dn])));
+        let has_unknown = self.members.iter().any(|(member, _)| !known.contains(member));
+        let Some(base) = root_above(&groups.base_dn).filter(|_| has_unknown) else { return Ok(()) };
+        let searched = client.search(Search { base, ..inside }, |raw| {
+            let name = Dn::parse(raw.dn.as_bytes()).filter(|name| known.insert(*name));
+            name.map_or(Ok(()), |name| self.add_group(&raw, name, of_members))
+        });
+        allow_hidden_root(searched.await)?;
+        self.read_ranges(&mut client, &filter).await
+    }
+
+    /// Adds a group with its first members.
+    fn add_group(
+        &mut self,
+        raw: &RawEntry,
+        name: Dn,
+        attributes: &[&'static str],
+    ) -> Result<(), LdapError> {
+        self.reserve(ENTRY_BYTES + 2 * raw.dn.len())?;
+        let group = self.group_names.len() as u32;
+        self.group_names.push(name);
+        attributes.iter().try_for_each(|attribute| {
+            self.add_members(raw, MemberRange { dn: raw.dn.clone(), group, attribute, start: 0 })
+        })
+    }
+
+    /// Reads the further members of large groups.
+    async fn read_ranges(&mut self, client: &mut Client, filter: &Filter) -> Result<(), LdapError> {
+        const VANISHED: LdapError = LdapError::Protocol("a group has vanished during the scan");
+        while let Some(range) = self.ranges.pop() {
+            let (name, mut found) = (format!("{};range={}-*", range.attribute, range.start), None);
             let search =
-                Search { base: &dn, is_subtree: false, filter: &filter, attributes: &[&range] };
+                Search { base: &range.dn, is_subtree: false, filter, attributes: &[&name] };
             let searched = client.search(search, |raw| {
                 found = Some(raw);
                 Ok(())
             });
-            match searched.await {
-                Err(error @ LdapError::Rejected { .. }) => {
-                    self.skip_members(index, &error);
-                    continue;
-                }
-                result => result?,
+            match (searched.await, found) {
+                (Ok(()), Some(raw)) => self.add_members(&raw, range)?,
+                (Ok(()), None) => self.skip_members(&range, &VANISHED),
+                (Err(error @ LdapError::Rejected { .. }), _) => self.skip_members(&range, &error),
+                (Err(error), _) => return Err(error),
             }
-            let Some(raw) = found else {
-                self.skip_members(
-                    index,
-                    &LdapError::Protocol("a group has vanished during the scan"),
-                );
-                continue;
-            };
-            incomplete.extend(self.add_members(&raw, index, start)?.map(|next| (dn, index, next)));
         }
         Ok(())
     }
@@ -161,29 +196,29 @@ impl RawScan {
         None
     }
 
-    /// Adds a range of members, and returns the start of the next one.
-    fn add_members(
-        &mut self,
-        raw: &RawEntry,
-        group: u32,
-        start: usize,
-    ) -> Result<Option<usize>, LdapError> {
-        let (members, next) = match raw.range(MEMBER, start) {
-            Ok(range) => range,
+    /// Adds a range of members, and notes the next one.
+    fn add_members(&mut self, raw: &RawEntry, range: MemberRange) -> Result<(), LdapError> {
+        let (members, next) = match raw.range(range.attribute, range.start) {
+            Ok(found) => found,
             Err(error) => {
-                self.skip_members(group, &error);
-                return Ok(None);
+                self.skip_members(&range, &error);
+                return Ok(());
             }
         };
         self.reserve(members.len() * MEMBERSHIP_BYTES)?;
-        self.members.extend(members.iter().filter_map(|member| Some((Dn::parse(member)?, group))));
-        Ok(next)
+        let names = members.iter().filter_map(|member| match range.attribute {
+            MEMBER_UID => Some(Dn::of_uid(member)),
+            _ => Dn::parse(member),
+        });
+        self.members.extend(names.map(|name| (name, range.group)));
+        self.ranges.extend(next.map(|start| MemberRange { start, ..range }));
+        Ok(())
     }
 
     /// Records that the remaining members of a group are unknown.
-    fn skip_members(&mut self, group: u32, error: &LdapError) {
-        self.unread.push(group);
-        self.scan.member_error = Some(format!("{}: {error}", self.scan.groups[group as usize].0));
+    fn skip_members(&mut self, range: &MemberRange, error: &LdapError) {
+        self.unread.push(range.group);
+        self.scan.member_error = Some(format!("{}: {error}", printable(&range.dn)));
     }
 
     fn reserve(&mut self, bytes: usize) -> Result<(), LdapError> {
@@ -205,21 +240,24 @@ impl RawScan {
         let ids: Vec<_> =
             self.scan.groups.iter().map(|(_, group)| group.group_id(connection)).collect();
         // The unknown members of a group also belong to the groups that contain it.
+        let mut incomplete = HashSet::new();
         while let Some(group) = self.unread.pop() {
-            if self.scan.incomplete_groups.insert(ids[group as usize]) {
+            if incomplete.insert(group) {
+                self.scan.incomplete_groups.extend(ids.get(group as usize));
                 let name = self.group_names[group as usize];
                 self.unread.extend(parents(&self.members, name));
             }
         }
         let mut steps = 0;
-        for (user, name) in std::mem::take(&mut self.user_names).into_iter().enumerate() {
+        for (user, (name, uid)) in std::mem::take(&mut self.user_names).into_iter().enumerate() {
             let (mut open, mut seen, mut groups) = (vec![name], HashSet::new(), Vec::new());
+            open.extend(uid);
             while let Some(name) = open.pop() {
                 for group in parents(&self.members, name) {
                     steps += 1;
                     if seen.insert(group) {
                         open.push(self.group_names[group as usize]);
-                        groups.push(ids[group as usize]);
+                        groups.extend(ids.get(group as usize).copied());
                     }
                 }
                 if steps > MAX_STEPS {

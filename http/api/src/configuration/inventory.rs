@@ -97,6 +97,26 @@ impl Keys {
         self.keys.insert((section, id.into()), key.into());
     }
 
+    /// Adds the group of a directory.
+    pub fn insert_directory_group(&mut self, name: &str, id: &str) {
+        self.insert(Group::SECTION, name, id);
+        self.directory_groups.insert(id.into(), name.into());
+    }
+
+    /// Returns the names of groups to which fields of the document refer, and that do not exist.
+    pub fn unknown_groups(&self, outline: &Outline, given: &Value) -> BTreeSet<String> {
+        let (mut fields, mut names) = (given.clone(), BTreeSet::new());
+        for reference in outline.references.iter().filter(|one| one.section == Group::SECTION) {
+            visit(&mut fields, reference.path, "", &mut |object, _, _| {
+                let keys = object.get(reference.name).map(texts_in).unwrap_or_default();
+                let unknown = keys.into_iter().filter(|key| self.id_of(reference, key).is_none());
+                names.extend(unknown.map(String::from));
+                true
+            });
+        }
+        names
+    }
+
     /// Removes a resource, so that nothing can refer to it.
     pub fn remove(&mut self, section: &'static str, id: &str) {
         self.keys.remove(&(section, id.to_owned()));

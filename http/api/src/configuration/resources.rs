@@ -9,6 +9,7 @@ use janua_http::error::{Code, Error};
 use janua_state::frame::command::{EncodedCommand, Rejection};
 use janua_state::frame::size::MAX_CHANGES;
 use janua_state::identity::configuration::{DocumentStep, GivenSecrets, Mark, require_source};
+use janua_state::identity::groups::{Group, is_in_claims};
 use serde_json::{Value, json};
 
 use super::inventory::Inventory;
@@ -94,6 +95,11 @@ impl Planner<'_> {
         let mut waiting: Vec<(&String, &Value)> = given.iter().collect();
         // The plan does not depend on the order of the keys.
         waiting.sort_by_key(|(key, _)| *key);
+        for (key, fields) in &waiting {
+            for name in self.keys.unknown_groups(outline, fields) {
+                self.reserve_group(&name).map_err(|error| at(key, error))?;
+            }
+        }
         for round in 1..=MAX_ROUNDS {
             for (key, fields) in std::mem::take(&mut waiting) {
                 tokio::task::yield_now().await;
@@ -118,6 +124,25 @@ impl Planner<'_> {
             let mut interim = interim.remove(&draft.id).map(|one| one.fields).unwrap_or_default();
             self.keys.show(outline, &inventory.schema, &key, &mut interim);
             self.compare(inventory, draft, &interim, &after).map_err(|error| at(&key, error))?;
+        }
+        Ok(())
+    }
+
+    /// Creates an unknown group, if a directory may still supply it.
+    fn reserve_group(&mut self, name: &str) -> Result<(), Error> {
+        if !is_in_claims(name) || name.contains(char::is_control) {
+            return Ok(());
+        }
+        let app = self.plan.app;
+        for section in &app.sections {
+            let Some(id) = (section.reserve_group)(&mut self.plan, name)? else { continue };
+            self.keys.insert_directory_group(name, &id);
+            let commands = self.plan.take_commands();
+            self.command.steps.push(DocumentStep { commands, ..DocumentStep::default() });
+            let (path, fields) = (format!("{}.{name}", Group::SECTION), vec!["source".into()]);
+            let change = Change { action: Action::Create, path, fields, skipped: false };
+            self.report(change, &Value::Null, Vec::new());
+            break;
         }
         Ok(())
     }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use janua_base::error::StorageError;
-use janua_base::ids::UserId;
+use janua_base::ids::{LdapConnectionId, UserId};
 use janua_state::frame::view::View;
 use janua_state::identity::groups::GroupId;
 use janua_state::identity::users::{Status, User};
@@ -34,6 +34,32 @@ pub struct Scan {
     pub findings: Findings,
 }
 
+impl Scan {
+    /// Replaces the ids of reserved groups by their stored ones. Returns the ids of all groups.
+    fn apply_reservations(
+        &mut self,
+        view: &View<'_>,
+        connection: LdapConnectionId,
+    ) -> Result<BTreeSet<GroupId>, StorageError> {
+        let (mut found, mut aliases) = (BTreeSet::new(), BTreeMap::new());
+        for (_, group) in &self.groups {
+            let (own, stored) = (group.group_id(connection), group.stored_id(view, connection)?);
+            // Of two entries with a reserved name, the first one receives the group.
+            if !found.insert(stored) {
+                found.insert(own);
+            } else if stored != own {
+                aliases.insert(own, stored);
+            }
+        }
+        let stored = |id: &GroupId| *aliases.get(id).unwrap_or(id);
+        self.incomplete_groups = self.incomplete_groups.iter().map(stored).collect();
+        for id in self.users.iter_mut().flat_map(|user| &mut user.groups) {
+            *id = stored(id);
+        }
+        Ok(found)
+    }
+}
+
 /// A user of a scan.
 pub struct ScannedUser {
     pub dn: String,
@@ -56,7 +82,8 @@ impl Plan {
     /// Compares a scan with the records.
     ///
     /// Invariant: a held absence or an unreadable group delays no other change.
-    pub fn new(view: &View<'_>, run: &Run, scan: Scan) -> Result<Self, StorageError> {
+    pub fn new(view: &View<'_>, run: &Run, mut scan: Scan) -> Result<Self, StorageError> {
+        let found = scan.apply_reservations(view, run.connection)?;
         let Scan {
             users,
             groups: scanned_groups,
@@ -168,8 +195,6 @@ impl Plan {
         // The list starts first and ends last, so that a new leader finds it.
         let unlisted = held.iter().filter(|subject| is_held && !listed.contains_key(subject));
         changes.extend(unlisted.copied().map(Change::List).map(unnamed));
-        let found: BTreeSet<_> =
-            scanned_groups.iter().map(|(_, group)| group.group_id(connection)).collect();
         let stored = groups::of_connection(view, connection)?.into_iter().map(|group| group.id);
         let (vanished_with_mfa, mut vanished): (Vec<_>, Vec<_>) = stored
             .filter(|id| has_groups && !found.contains(id))

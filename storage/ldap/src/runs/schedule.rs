@@ -13,6 +13,7 @@ use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
 use super::{Absence, Counts, Findings, FinishRun, Run, RunId, RunRef, RunResult, RunStatus};
+use crate::reservation::GroupAlias;
 use crate::{EntryAccount, LdapConnection, groups};
 
 /// The number of runs that a connection keeps, besides the one of which its administrators were notified.
@@ -55,6 +56,7 @@ impl Record for Schedule {
         }
         let mut keys = context.first_keys(&record::range::<Run>(tenant, id), STEP)?;
         keys.extend(context.first_keys(&record::range::<Absence>(tenant, id), STEP)?);
+        keys.extend(context.first_keys(&record::range::<GroupAlias>(tenant, id), STEP)?);
         let is_complete = keys.len() < STEP && groups::release(context, id)?;
         keys.into_iter().for_each(|key| context.delete_key(key));
         if is_complete {

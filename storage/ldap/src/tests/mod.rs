@@ -20,7 +20,7 @@ use crate::{
 };
 
 fn new_world() -> World {
-    World::with_extension(&CAPABILITY, &[401, 420, 421, 422])
+    World::with_extension(&CAPABILITY, &[401, 402, 420, 421, 422])
 }
 
 fn connect(world: &mut World, number: u64, trust_email: bool) -> LdapConnection {

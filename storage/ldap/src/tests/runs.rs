@@ -10,7 +10,7 @@ use janua_state::testing::{HOUR, World, user};
 use super::{accept, connect, entry, log_in, new_world};
 use crate::groups::GroupEntry;
 use crate::runs::*;
-use crate::{AcceptEntry, Delete, Entry};
+use crate::{AcceptEntry, Delete, Entry, ReserveGroup};
 
 fn numbered(number: u8) -> Entry {
     entry(number, &format!("u{number}"), number)
@@ -142,4 +142,21 @@ fn a_full_disk_stops_new_accounts_but_no_suspension() {
     assert_eq!((run.status, run.counts.created), (RunStatus::Failed, 0));
     assert_eq!(world.count_events("ldap.run_failed"), 1);
     assert_eq!(scheduled_run(world, 1).counts.suspended, 1);
+}
+
+#[test]
+fn the_first_entry_with_the_name_of_a_reserved_group_keeps_its_id() {
+    let world = &mut new_world();
+    let connection = connect(world, 1, false).id;
+    let reserve = ReserveGroup::of(&world.view(), "Staff").unwrap().expect("a command");
+    let id = reserve.id();
+    world.propose(reserve).expect("a group");
+    for users in [2, 3] {
+        scheduled_run(world, users);
+        let groups = world.list::<Group>(());
+        assert_eq!((groups.len(), groups[0].id), (1, id));
+        assert_eq!(groups[0].source, GroupSource::Ldap(connection));
+        assert_eq!(world.count::<GroupMember>(), usize::from(users));
+    }
+    assert_eq!(ReserveGroup::of(&world.view(), "other").unwrap(), None);
 }

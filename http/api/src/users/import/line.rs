@@ -31,7 +31,7 @@ const MAX_IDENTITIES: usize = 20;
 const MAX_ORGANIZATIONS: usize = 100;
 
 /// Fields whose loss would let the wrong person sign in. A line fails if one of them is invalid.
-const ESSENTIAL_FIELDS: [&str; 3] = ["email", "suspended", "totpSecret"];
+const ESSENTIAL_FIELDS: [&str; 4] = ["email", "ldapId", "suspended", "totpSecret"];
 
 /// Parses the user on a line. Invalid fields are left out and returned, unless they are essential.
 pub fn read(line: &Line) -> Result<(ImportedUser, Vec<Detail>), Error> {
@@ -97,6 +97,10 @@ fn parse(line: u64, fields: Map<String, Value>) -> Result<ImportedUser, Error> {
     if body.external_id.as_deref().is_some_and(User::reserves_external_id) {
         return Err(Error::invalid(vec![Detail::new("externalId", "must not begin with usr_")]));
     }
+    if body.ldap_id.is_some() && body.password_hash.value()?.is_some() {
+        let rule = "must be absent with ldapId; the directory verifies the password";
+        return Err(Error::invalid(vec![Detail::new("passwordHash", rule)]));
+    }
     let escape =
         |id: String| if User::reserves_external_id(&id) { format!("import:{id}") } else { id };
     let external_id = body.external_id.or(body.id.filter(|_| kept_id.is_none()).map(escape));
@@ -117,6 +121,7 @@ fn parse(line: u64, fields: Map<String, Value>) -> Result<ImportedUser, Error> {
         phone_verified: body.phone_verified,
         app_metadata: body.app_metadata.value()?,
         password: body.password_hash.value()?,
+        ldap_id: body.ldap_id,
         totp_seed: body.totp_secret.value()?,
         identities: identities.map(|identity| (identity.provider, identity.subject)).collect(),
         organizations: body.organization_ids.value()?.unwrap_or_default(),
@@ -184,6 +189,11 @@ pub struct ImportLine {
     /// the hash with Argon2id.
     #[garde(dive)]
     password_hash: Option<PasswordHash>,
+    /// Id of the LDAP entry to which a new account belongs, such as its `entryUUID` or `objectGUID`
+    /// as text. The user can sign in once an LDAP connection has the entry.
+    #[garde(length(bytes, min = 1, max = 255))]
+    #[schema(min_length = 1, max_length = 255, example = "7d1f6a52-3c0e-4b8a-9f65-2a1c5d7e8b90")]
+    ldap_id: Option<String>,
     /// Secret of an authenticator app (RFC 6238 with SHA-1, 6 digits and 30 seconds): Base32 of at least 80 bits.
     #[garde(dive)]
     totp_secret: Option<TotpSecret>,

@@ -12,9 +12,8 @@ use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::view::View;
-use crate::identity::reset;
 use crate::identity::sessions::{EndReason, Method};
-use crate::identity::{device_tokens, email_verification, passwords, proofs, sessions};
+use crate::identity::{device_tokens, email_verification, passwords, proofs, reset, sessions};
 
 /// The entry of a directory to which an account belongs.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,6 +24,12 @@ pub struct LdapIdentity {
 }
 
 impl LdapIdentity {
+    /// The identity of an imported account, until a connection finds the entry with this id. No connection has its id.
+    pub fn imported(id: &str) -> Self {
+        let connection = LdapConnectionId::from_bytes([0; 16]);
+        Self { connection, entry: id.to_ascii_lowercase().into() }
+    }
+
     /// The key of the entry's failed logins, with or without an account. No username or email address has this form.
     pub fn counter(&self) -> String {
         let prefix = format!("@{}/", self.connection);

@@ -1,14 +1,11 @@
 //! Organizations and groups of an imported account.
 
-use std::collections::BTreeSet;
-
 use janua_base::ids::OrganizationId;
 use serde_json::Value;
 
 use super::{ImportOutcome, ImportedUser};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::json;
 use crate::identity::groups::{Group, GroupId, Scope, TenantGroupIds, set_member};
 use crate::identity::organizations::{Member, Organization};
 use crate::identity::roles::{RoleId, SystemRole};
@@ -42,7 +39,7 @@ pub fn add(
     Ok(())
 }
 
-/// Keeps only the groups of this import, if `appMetadata.groups` shows that the user has left one in the other system.
+/// Keeps only the groups of this import, if its `appMetadata` has the list `groups` of the other system.
 ///
 /// Invariant: the account has not changed since its last import, so all its groups come from imports.
 pub fn remove_former_groups(
@@ -50,10 +47,8 @@ pub fn remove_former_groups(
     user: &User,
     imported: &ImportedUser,
 ) -> Result<(), ApplyError> {
-    let present = imported.app_metadata.as_deref().and_then(listed_groups);
-    let lists = listed_groups(&user.app_metadata).zip(present);
-    let has_left = lists.is_some_and(|(old, new)| !old.is_subset(&new));
-    if !has_left {
+    let metadata = imported.app_metadata.as_deref().unwrap_or_default();
+    if !serde_json::from_str::<Value>(metadata).is_ok_and(|all| all["groups"].is_array()) {
         return Ok(());
     }
     let ids = TenantGroupIds::read(&context.view(), user.profile.id)?;
@@ -61,11 +56,6 @@ pub fn remove_former_groups(
         set_member(context, id, user.profile.id, false)?;
     }
     Ok(())
-}
-
-fn listed_groups(app_metadata: &str) -> Option<BTreeSet<String>> {
-    let metadata: Value = serde_json::from_str(app_metadata).ok()?;
-    Some(metadata["groups"].as_array()?.iter().map(json::to_text).collect())
 }
 
 /// Adds a member. A rejection changes nothing.

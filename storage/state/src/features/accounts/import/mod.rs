@@ -27,8 +27,8 @@ use crate::frame::view::View;
 use crate::identity::groups::{GroupId, TenantGroupIds};
 use crate::identity::linked_accounts::Identity;
 use crate::identity::users::{
-    AccountSource, Changes, DeletedImport, NewUser, Passkey, Profile, Status, SuspendedBy, UPDATED,
-    User, reactivate, suspend,
+    AccountSource, Changes, DeletedImport, LdapIdentity, NewUser, Passkey, Profile, Status,
+    SuspendedBy, UPDATED, User, reactivate, suspend,
 };
 
 /// Imports accounts of another system.
@@ -60,6 +60,8 @@ pub struct ImportedUser {
     pub app_metadata: Option<String>,
     /// A password hash that nodes can verify.
     pub password: Option<String>,
+    /// Id of the LDAP entry to which a new account belongs, as text.
+    pub ldap_id: Option<String>,
     /// Seed of an authenticator app. The same seed has the same ciphertext in each import.
     pub totp_seed: Option<Encrypted>,
     /// Accounts at providers. The issuer is empty if it is not known yet.
@@ -91,6 +93,8 @@ pub enum ImportResult {
     UsernameTaken,
     /// The tenant allows no account without an address. Nothing has changed.
     EmailRequired,
+    /// Another account waits for the LDAP entry. Nothing has changed.
+    EntryTaken,
 }
 
 /// Reply for one account.
@@ -170,6 +174,7 @@ impl ImportedUser {
             phone_verified: None,
             app_metadata: None,
             password: None,
+            ldap_id: None,
             totp_seed: None,
             identities: Vec::new(),
             organizations: Vec::new(),
@@ -253,6 +258,12 @@ impl ImportedUser {
             }
             _ => {}
         }
+        let entry = self.ldap_id.as_deref().map(LdapIdentity::imported);
+        if let Some(entry) = &entry
+            && !context.await_ldap_entry(entry, id)?
+        {
+            return Ok(ImportOutcome::new(ImportResult::EntryTaken, None));
+        }
         let (profile, defaults) = (self.profile.clone(), NewUser::new(id));
         let new = NewUser {
             email: self.email.clone(),
@@ -274,7 +285,10 @@ impl ImportedUser {
             created: self.created,
             ..defaults
         };
-        let user = new.create(context, AccountSource::Server("import"))?;
+        let mut user = new.create(context, AccountSource::Server("import"))?;
+        if let Some(entry) = entry {
+            user.link_entry(context, entry);
+        }
         self.complete(context, user, ImportResult::Created)
     }
 
@@ -296,7 +310,10 @@ impl ImportedUser {
             phone_verified: self.phone_verified,
             external_id: None,
             app_metadata: self.app_metadata.clone(),
-            password: self.password.clone().filter(|hash| Some(hash) != present),
+            password: self
+                .password
+                .clone()
+                .filter(|hash| Some(hash) != present && user.ldap.is_none()),
             password_migration: None,
         };
         update.apply(context)?;
