@@ -130,7 +130,7 @@ async fn the_users_of_keycloak_sign_in_as_before() {
     assert_eq!(kept(&result), [1, 2, 1]);
     assert_eq!(codes(&result), ["service_account"]);
     assert_eq!(user(&node, "ada").await["appMetadata"]["realmRoles"][1], "editor");
-    let group = get(&node, "/groups").await["groups"][0].take();
+    let group = get(&node, "/groups?search=staff").await["groups"][0].take();
     assert_eq!(json!([group["name"], group["memberCount"]]), json!(["staff/support", 1]));
     let login = json!({ "username": "ada", "password": "lantern-ada-42" });
     node.api.post("/auth/login", login).await.expect_ok(200);

@@ -4,15 +4,17 @@ import html
 import json
 import os
 import re
+import time
 from contextlib import chdir
+from functools import cache
 from pathlib import Path
 
+import realms
 from browser import PASSWORD, Browser
 from run import run
 from site_under_test import REPOSITORY, free_port, responds, running, shell
 
 PROGRAMS = REPOSITORY / "target/migrations"
-SHOP = "https://shop.example.com"
 
 
 def install_keycloak():
@@ -58,10 +60,14 @@ def keycloak(site):
     url = f"https://localhost:{port}"
     os.environ.update(KC_BOOTSTRAP_ADMIN_USERNAME="admin", KC_BOOTSTRAP_ADMIN_PASSWORD=PASSWORD)
 
-    def administer(path, body=None):
+    @cache
+    def token(_half_minute):
         form = {"grant_type": "password", "client_id": "admin-cli", "username": "admin", "password": PASSWORD}
-        token = Browser().request(f"{url}/realms/master/protocol/openid-connect/token", form).json()["access_token"]
-        page = Browser().request(f"{url}/admin/realms{path}", body=body, headers={"Authorization": f"Bearer {token}"})
+        return Browser().request(f"{url}/realms/master/protocol/openid-connect/token", form).json()["access_token"]
+
+    def administer(path, body=None, method=None):
+        headers = {"Authorization": f"Bearer {token(time.monotonic() // 30)}"}
+        page = Browser().request(f"{url}/admin/realms{path}", body=body, headers=headers, method=method)
         assert page.status < 300, page
         return page
 
@@ -69,39 +75,26 @@ def keycloak(site):
         credentials = [{"type": "password", "value": PASSWORD}]
         return dict(username=username, enabled=True, firstName="Kim", lastName="Lee", credentials=credentials) | fields
 
-    users = [
-        person("kim", email="kim@works.example", emailVerified=True, groups=["/works/support"]),
-        person("shift-7", groups=["/works"]),
-        person("lou@works.example"),
-        person("former", email="former@works.example", enabled=False),
-    ]
-    groups = [{"name": "works", "subGroups": [{"name": "support"}]}]
     options = f"--https-port {port} --https-certificate-file {site.certificate} --https-certificate-key-file $PWD/key.pem"
     with running("keycloak", f"exec {program} start-dev --http-port {free_port()} {options}", responds(f"{url}/realms/master")):
-        administer("", {"realm": "works", "enabled": True, "groups": groups, "users": users})
-        shop = administer("/works/clients", {"clientId": "shop", "rootUrl": SHOP, "redirectUris": ["/callback", "/old/*"]})
-        secret = administer(shop.target.partition("/admin/realms")[2] + "/client-secret").json()["value"]
-        subject = administer("/works/users?username=kim").json()[0]["id"]
+        expected = realms.example_claims(administer, url)
+        administer("/works/users", person("shift-7"))
+        administer("/works/users", person("max@works.example"))
+        administer("/works/users", person("former", email="former@works.example", enabled=False))
         administer("", {"realm": "customer", "enabled": True, "users": [person("kim", email="kim@customer.example")]})
         sign_in_by_saml(site, url, administer)
 
-    shell(f"{program} export --realm works --file keycloak-realm.json")
-    allow_users_without_email(site)
-    import_users, write_configuration, apply = site.guide("import-from-keycloak")
-    summary = shell(import_users)
-    assert "clients: shop\n" in summary and "_lost" not in summary, summary
-    assert [login_status(site, username=name) for name in ("kim", "shift-7", "former")] == [200, 200, 403]
-    assert login_status(site, email="lou@works.example") == 200
-    sizes = {group["name"]: group["memberCount"] for group in data(site, "GET", "/groups?search=works")["groups"]}
-    assert sizes == {"works": 1, "works/support": 1}, sizes
-
-    summary = shell(write_configuration)
-    assert f"{SHOP}/old/*" in summary and secret not in summary, summary
+    export, import_realm, apply, *_ = site.guide("import-from-keycloak", {"kc.sh export --realm NAME": f"{program} export --realm works"})
+    shell(export)
+    report = shell(import_realm)
+    assert "https://app.example/*" in report and realms.SECRET not in report, report
     shell(apply)
-    tokens = Browser("kim@works.example").tokens(site.issuer, "shop", f"{SHOP}/callback", "openid", client_secret=secret)
-    headers = {"Authorization": f"Bearer {tokens['access_token']}"}
-    claims = Browser().request(f"{site.issuer}/oauth/userinfo", headers=headers).json()
-    assert (claims["sub"], claims["preferred_username"]) == (subject, "kim"), claims
+    assert [login_status(site, username=name) for name in ("kim", "shift-7", "former")] == [200, 200, 403]
+    assert login_status(site, email="max@works.example") == 200
+    realms.allow(site, "shop", realms.CALLBACK)
+    realms.allow(site, "page", "http://localhost:1/")
+    realms.compare(site, expected, report)
+    realms.check_applications(site)
 
 
 def sign_in_by_saml(site, url, administer):

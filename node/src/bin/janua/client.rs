@@ -1,5 +1,6 @@
 //! `janua client …`: the applications of a tenant.
 
+use std::collections::BTreeSet;
 use std::fmt::Display;
 
 use clap::builder::ArgPredicate;
@@ -214,13 +215,16 @@ pub struct ClientChanges {
     /// Admit the members of the organization with this slug or id; can be repeated
     #[arg(long, value_name = "ORGANIZATION")]
     allow_organization: Vec<String>,
+    /// Add a URI at the origin of one of the client's redirectPatterns; can be repeated
+    #[arg(long, value_name = "URI")]
+    add_redirect_uri: Vec<String>,
     /// A JSON file with a list of claims, in place of the stored ones
     #[arg(long, value_name = "FILE", value_parser = json_file)]
     claims: Option<Value>,
 }
 
 impl ClientChanges {
-    async fn to_patch(&self, node: &OperatorClient) -> Result<Value, Failure> {
+    async fn to_patch(&self, node: &OperatorClient, path: &str) -> Result<Value, Failure> {
         let (mut groups, mut users, mut organizations) = (Vec::new(), Vec::new(), Vec::new());
         for group in &self.allow_group {
             groups.push(lookup::group_id(node, group).await?);
@@ -236,6 +240,13 @@ impl ClientChanges {
             let value =
                 json!({ "groupIds": groups, "userIds": users, "organizationIds": organizations });
             changes.push(Change { key: "access.allow".into(), value });
+        }
+        if !self.add_redirect_uri.is_empty() {
+            let key = "allowedRedirectUris";
+            let client = node.call(Method::GET, path, None).await?;
+            let stored = client[key].as_array().into_iter().flatten().map(text);
+            let uris = BTreeSet::from_iter(stored.chain(self.add_redirect_uri.iter().cloned()));
+            changes.push(Change { key: key.into(), value: json!(uris) });
         }
         changes.extend(self.claims.clone().map(|value| Change { key: "claims".into(), value }));
         if changes.is_empty() {
@@ -265,10 +276,14 @@ pub fn run(command: &ClientCommand) -> Result<(), Failure> {
             Ok(table::of_list("clients", &clients, COLUMNS, empty))
         }),
         ClientCommand::Get { id, target } => target.run(async |node| {
-            node.call(Method::GET, &format!("/clients/{id}"), None).await.map(table::of_resource)
+            let client = node.call(Method::GET, &format!("/clients/{id}"), None).await?;
+            let advice = describe_refused(&client, target);
+            let (client, text) = table::of_resource(client);
+            Ok((client, text + advice.as_str()))
         }),
         ClientCommand::Update { id, changes, target } => target.run(async |node| {
-            let (path, patch) = (format!("/clients/{id}"), changes.to_patch(node).await?);
+            let path = format!("/clients/{id}");
+            let patch = changes.to_patch(node, &path).await?;
             node.call(Method::PATCH, &path, Some(patch)).await.map(table::of_resource)
         }),
         ClientCommand::Check { id, user, target } => target.run(async |node| {
@@ -308,6 +323,23 @@ async fn add_issuer(node: &OperatorClient, tenant: impl Display, created: &mut V
         let (issuer, id) = (text(&created["issuer"]), text(&created["clientId"]));
         created["forwardAuthUrl"] = format!("{issuer}/forward-auth/{id}").into();
     }
+}
+
+/// Lists the command that allows each refused redirect URI.
+fn describe_refused(client: &Value, target: &Target) -> String {
+    let (id, flags) = (text(&client["clientId"]), target.flags());
+    let uris = client["refusedRedirectUris"].as_array().into_iter().flatten().map(text);
+    let lines = uris.filter(|uri| !uri.contains('\''));
+    let lines =
+        lines.map(|uri| format!("  janua client update {id} --add-redirect-uri '{uri}'{flags}\n"));
+    let lines: String = lines.collect();
+    if lines.is_empty() {
+        return lines;
+    }
+    format!(
+        "\nJanua has recently refused these redirect URIs. Any visitor can add one to this list.\n\
+         Allow only a page of your application that redirects nowhere else:\n\n{lines}"
+    )
 }
 
 fn describe(client: &Value) -> String {

@@ -20,6 +20,9 @@ const TOKEN: &str = "JANUA_OPERATOR_TOKEN";
 /// Variable with a secret key, for the commands that accept one.
 const SECRET_KEY: &str = "JANUA_SECRET_KEY";
 
+/// The node of a command without `--url`.
+const DEFAULT_URL: &str = "http://127.0.0.1:3000";
+
 /// Timeout for connecting, and for each read.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -34,7 +37,7 @@ const MAX_PAGE_SIZE: usize = 100;
 #[command(next_help_heading = "Node")]
 pub struct Remote {
     /// URL of the node's API or admin listener
-    #[arg(long, value_name = "URL", env = "JANUA_URL", default_value = "http://127.0.0.1:3000")]
+    #[arg(long, value_name = "URL", env = "JANUA_URL", default_value = DEFAULT_URL)]
     url: String,
     /// PEM file of an additional trusted certificate authority
     #[arg(long, value_name = "FILE")]
@@ -59,6 +62,16 @@ impl Target {
     /// Creates a client whose requests name the tenant.
     pub fn node(&self) -> Result<OperatorClient, Failure> {
         Ok(self.remote.node()?.for_tenant(&self.tenant))
+    }
+
+    /// The flags with which another command reaches the same tenant, each after a space.
+    pub fn flags(&self) -> String {
+        let usual = std::env::var("JANUA_URL").unwrap_or_else(|_| DEFAULT_URL.into());
+        let url = Some(&self.remote.url).filter(|url| **url != usual);
+        let tenant = Some(&self.tenant).filter(|id| **id != TenantId::default_tenant());
+        let flags =
+            [tenant.map(|id| format!(" --tenant {id}")), url.map(|it| format!(" --url {it}"))];
+        flags.into_iter().flatten().collect()
     }
 
     /// Runs the requests of a command, and prints its result: a JSON object, or the text.

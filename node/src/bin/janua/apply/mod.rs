@@ -44,7 +44,7 @@ pub struct Apply {
     /// Fail unless the plan has this `etag` of a dry run
     #[arg(long, value_name = "ETAG")]
     if_match: Option<String>,
-    /// The tenant of a file without `tenant` [default: that of the secret key, or `default`]
+    /// The tenant's slug or id, for a file without `tenant` [default: that of the secret key, or `default`]
     #[arg(long, value_parser = tenant_name)]
     tenant: Option<TenantId>,
     /// Print one JSON object instead of text: changes, etag, secrets
@@ -73,11 +73,18 @@ impl Apply {
     /// Applies the file, and prints the plan.
     async fn apply(&self) -> Result<Value, Failure> {
         let document = Document::read(&self.file).map_err(Failure::Document)?;
-        let tenant = document.tenant.clone().or_else(|| self.tenant.clone());
-        if self.tenant.is_some() && self.tenant != tenant {
-            return Err(Failure::Document(vec![document.fault("tenant", "differs from --tenant")]));
-        }
+        let tenant = self.tenant.clone().or_else(|| document.tenant.clone());
         let node = self.remote.node_with_token_or_key(tenant)?;
+        if let Some(named) = document.tenant.as_ref().filter(|it| Some(*it) != node.tenant.as_ref())
+        {
+            // One of the two may be the slug, and the other the id.
+            let found = node.call(Method::GET, "/tenant", None).await.unwrap_or_default();
+            if found["id"] != named.as_str() && found["slug"] != named.as_str() {
+                return Err(Failure::Document(vec![
+                    document.fault("tenant", "differs from --tenant"),
+                ]));
+            }
+        }
         let (before, plan) = match missing_tenant(&node).await? {
             Some(tenant) => (Value::Null, self.create(&node, tenant, &document).await?),
             None => {

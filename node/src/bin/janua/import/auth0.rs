@@ -106,7 +106,7 @@ impl Source for Auth0 {
         })
     }
 
-    fn check(&self) -> Result<(), &'static str> {
+    fn finish(&mut self) -> Result<(), &'static str> {
         if self.has_users && self.has_hashes_as_users {
             return Err("beside the bulk export, name the export of hashes with --passwords");
         }

@@ -15,7 +15,9 @@ use crate::failure::Failure;
 #[serde(rename_all = "camelCase")]
 pub struct Configuration {
     pub source: &'static str,
+    pub settings: Value,
     pub groups: Map<String, Value>,
+    pub resource_servers: Map<String, Value>,
     pub clients: Map<String, Value>,
     pub ldap_connections: Map<String, Value>,
 }

@@ -19,9 +19,14 @@ pub trait Source {
     /// Reads one file.
     fn read(&mut self, input: Input, sink: &mut Sink<'_>) -> Result<(), FileError>;
 
-    /// Checks that the files belong together.
-    fn check(&self) -> Result<(), &'static str> {
+    /// Checks that the files belong together, after the last one.
+    fn finish(&mut self) -> Result<(), &'static str> {
         Ok(())
+    }
+
+    /// True if the import turns on `usernames.emailOptional`.
+    fn needs_optional_email(&self) -> bool {
+        false
     }
 
     /// Adds the values that other parts of the export have for a user.
@@ -71,7 +76,7 @@ impl Export {
         for path in files {
             read_file(path, |input| source.read(input, &mut sink))?;
         }
-        source.check().map_err(|problem| Failure::Usage(problem.into()))?;
+        source.finish().map_err(|problem| Failure::Usage(problem.into()))?;
         written.map_err(spool_failure)?;
         spool.flush().map_err(spool_failure)?;
         let (mut spool, _) = spool.into_parts();

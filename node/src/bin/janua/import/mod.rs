@@ -26,7 +26,6 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
-use reqwest::Method;
 
 use self::export::{Export, Source};
 use self::summary::Summary;
@@ -52,7 +51,7 @@ pub struct Import {
     /// Firebase's password hash parameters, as its console shows them
     #[arg(long, value_name = "FILE")]
     hash_config: Option<PathBuf>,
-    /// Also write Keycloak's clients, groups and LDAP providers as a document for `janua apply`; it contains secrets
+    /// Also write Keycloak's settings, clients, roles and LDAP providers as a document for `janua apply`; it contains secrets
     #[arg(long, value_name = "FILE")]
     configuration: Option<PathBuf>,
     /// The number of users that the source has reported; files with another number are rejected. Required for Firebase's CSV
@@ -94,13 +93,13 @@ pub fn run(command: &Import) -> Result<(), Failure> {
     let providers = BTreeMap::from_iter(command.providers.iter().cloned());
     let upload = Upload { node, is_dry_run: command.dry_run, providers };
     block_on(async {
+        let tenant = upload.read_tenant().await?;
         if let Some(path) = &command.configuration
             && let Some(configuration) = export.source.translate_configuration()
         {
-            let tenant = upload.send(Method::GET, "/tenant", |request| request).await?;
             configuration.write(&tenant["slug"], path)?;
         }
-        upload.run(export, &mut summary).await
+        upload.run(&tenant, export, &mut summary).await
     })?;
     summary.print(command.target.json)
 }

@@ -57,7 +57,7 @@ impl Source for Supabase {
         Ok(())
     }
 
-    fn check(&self) -> Result<(), &'static str> {
+    fn finish(&mut self) -> Result<(), &'static str> {
         if !self.tables.contains(USERS) {
             return Err("no file has the table auth.users");
         }

@@ -9,13 +9,16 @@ use janua_http::request::lines::MAX_LINE_BYTES;
 use janua_http::types::fields::{ExternalId, FieldValue};
 use janua_services::clock::{Clock, SystemClock};
 use reqwest::{Method, RequestBuilder};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::export::Export;
 use super::groups;
 use super::summary::{Outcome, Summary};
-use super::user::{Code, ExportedIdentity, ExportedUser, Identity, Problem, elements, text};
+use super::user::{
+    Code, ExportedIdentity, ExportedUser, Identity, ImportLine, Problem, elements, text,
+};
 use crate::failure::{Failure, failed};
+use crate::output::print_error;
 use crate::remote::OperatorClient;
 
 /// Limits of one request.
@@ -54,10 +57,18 @@ impl Claims {
 
 impl Upload {
     /// Imports all organizations, groups and users.
-    pub async fn run(&self, export: Export, summary: &mut Summary) -> Result<(), Failure> {
-        self.check_tenant().await?;
-        let tenant = self.send(Method::GET, "/tenant", |request| request).await?;
-        let is_email_optional = tenant["settings"]["usernames"]["emailOptional"] == true;
+    pub async fn run(
+        &self,
+        tenant: &Value,
+        export: Export,
+        summary: &mut Summary,
+    ) -> Result<(), Failure> {
+        let was_email_optional = tenant["settings"]["usernames"]["emailOptional"] == true;
+        let is_email_optional = was_email_optional || export.source.needs_optional_email();
+        if is_email_optional != was_email_optional {
+            self.allow_missing_email().await?;
+        }
+        let needs_placeholder = self.is_dry_run && !was_email_optional;
         summary.add_omissions(export.source.omissions());
         let groups = groups::import(export.source.groups(), self).await?;
         let mut organizations = HashMap::new();
@@ -73,7 +84,7 @@ impl Upload {
                 user.line.organization_ids =
                     ids(&user.organizations, &organizations, &mut user.problems);
                 user.line.group_ids = ids(&user.groups, &groups, &mut user.problems);
-                let line = serde_json::to_vec(&user.line).map_err(failed)?;
+                let line = encode(&mut user.line, needs_placeholder)?;
                 if line.len() <= MAX_LINE_BYTES {
                     body.extend(line);
                 } else {
@@ -104,17 +115,29 @@ impl Upload {
         self.node.data_with_retries(|| complete(self.node.request(method.clone(), path))).await
     }
 
-    /// Checks that the tenant exists, and has the providers of `--provider`.
-    async fn check_tenant(&self) -> Result<(), Failure> {
-        let list = self.send(Method::GET, "/auth/oauth/providers", |request| request).await;
-        let list = list.map_err(|failure| explain(failure, "Check --url and --tenant"))?;
+    /// Turns on `usernames.emailOptional`, and says so.
+    async fn allow_missing_email(&self) -> Result<(), Failure> {
+        let change = json!({ "settings": { "usernames": { "emailOptional": true } } });
+        if !self.is_dry_run {
+            self.send(Method::PATCH, "/tenant", |request| request.json(&change)).await?;
+        }
+        print_error(
+            "Some users have no valid email address, so the import turns on usernames.emailOptional.",
+        );
+        Ok(())
+    }
+
+    /// Reads the tenant, and checks that it has the providers of `--provider`.
+    pub async fn read_tenant(&self) -> Result<Value, Failure> {
+        let tenant = self.send(Method::GET, "/tenant", |request| request).await;
+        let tenant = tenant.map_err(|failure| explain(failure, "Check --url and --tenant"))?;
         let is_known =
-            |name: &&String| elements(&list["providers"]).iter().any(|one| one["id"] == **name);
+            |name: &&String| tenant["settings"]["oauth"][name.as_str()]["enabled"] == true;
         match self.providers.values().find(|name| !is_known(name)) {
             Some(name) => {
                 Err(Failure::Usage(format!("the tenant has no provider {name} (--provider)")))
             }
-            None => Ok(()),
+            None => Ok(tenant),
         }
     }
 
@@ -186,6 +209,19 @@ impl Upload {
         }
         Ok(())
     }
+}
+
+/// Encodes a line. A dry run changes no setting, so it may need a placeholder for a missing email address.
+fn encode(line: &mut ImportLine, needs_placeholder: bool) -> Result<Vec<u8>, Failure> {
+    let email = line.email.clone();
+    if needs_placeholder && email.is_none() {
+        let digest = SecretHash::of(&line.external_id).0;
+        let name = u128::from_be_bytes(std::array::from_fn(|index| digest[index]));
+        line.email = Some(format!("{name:x}@dry-run.example"));
+    }
+    let encoded = serde_json::to_vec(line).map_err(failed);
+    line.email = email;
+    encoded
 }
 
 /// Finds the problems for which a user is not sent to the node.

@@ -23,6 +23,8 @@ pub struct ExportedUser {
     pub organizations: Vec<String>,
     /// Names of the user's groups.
     pub groups: Vec<String>,
+    /// Values of the source that only other parts of the export explain, such as roles.
+    pub assignments: Value,
     pub problems: Vec<Problem>,
 }
 
@@ -41,6 +43,8 @@ pub struct ImportLine {
     pub avatar: Option<String>,
     pub created_at: Option<String>,
     pub password_hash: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ldap_id: Option<String>,
     pub totp_secret: Option<String>,
     pub suspended: Value,
     pub metadata: Value,
@@ -84,6 +88,7 @@ pub struct Problem {
 #[serde(rename_all = "snake_case")]
 pub enum Code {
     ServiceAccount,
+    DirectoryUser,
     Deleted,
     NoEmail,
     EmailAlreadyExists,

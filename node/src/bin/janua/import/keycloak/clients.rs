@@ -6,32 +6,22 @@ use janua_openid_actors::check_redirect_uri;
 use janua_openid_state::ClientId;
 use serde_json::{Value, json};
 
-use super::realm::{Notes, is_true, names, texts};
+use super::claims::{ClientClaims, Subjects};
+use super::mappers::Mappers;
+use super::realm::{Notes, Realm, is_true, texts};
+use super::scopes::ClientScope;
 use crate::import::user::{elements, text};
 
 const DEVICE_GRANT: &str = "urn:ietf:params:oauth:grant-type:device_code";
 
-/// The client scopes that every realm has.
-const BUILT_IN_SCOPES: [&str; 12] = [
-    "acr",
-    "address",
-    "basic",
-    "email",
-    "microprofile-jwt",
-    "offline_access",
-    "organization",
-    "phone",
-    "profile",
-    "roles",
-    "service_account",
-    "web-origins",
-];
+/// Maximum number of the default scopes of a client.
+const MAX_DEFAULT_SCOPES: usize = 20;
 
 /// Options without a translation: their description and their JSON pointer.
 const LOST_OPTIONS: [(&str, &str); 12] = [
     ("implicit flow", "/implicitFlowEnabled"),
     ("password grant (direct access grants)", "/directAccessGrantsEnabled"),
-    ("roles of the service account; add `resources`", "/serviceAccountsEnabled"),
+    ("lightweight access tokens", "/attributes/client.use.lightweight.access.token.enabled"),
     ("CIBA grant", "/attributes/oidc.ciba.grant.enabled"),
     ("token exchange; add `exchanges`", "/attributes/standard.token.exchange.enabled"),
     ("front-channel logout", "/attributes/frontchannel.logout.url"),
@@ -51,14 +41,19 @@ const ACCESS_RULES: [(&str, &str); 4] = [
     ("default ACR values", "/attributes/default.acr.values"),
 ];
 
+/// The step with the password, and the others of the built-in browser flow.
+const PASSWORD_STEP: &str = "auth-username-password-form";
+const USUAL_STEPS: &str = "auth-cookie auth-spnego identity-provider-redirector organization auth-otp-form \
+    webauthn-authenticator auth-recovery-authn-code-form conditional-user-configured conditional-credential";
+
 /// Returns the entry of a client, or the reason why it has none.
-pub fn translate(client: &Value, realm: &Value, notes: &mut Notes) -> Result<Value, &'static str> {
+pub fn translate(client: &Value, realm: &Realm, notes: &mut Notes) -> Result<Value, &'static str> {
     let id = client["clientId"].as_str().unwrap_or_default();
     if client["protocol"].as_str().is_some_and(|protocol| protocol != "openid-connect") {
         return Err("it uses SAML or another protocol than OpenID Connect");
     }
     if is_true(&client["bearerOnly"]) {
-        return Err("it is bearer-only; add it to `resourceServers`");
+        return Err("it is bearer-only; an API that verifies tokens needs no client");
     }
     if !ClientId::can_be_chosen(id) {
         return Err("its id must match [A-Za-z0-9._-]{3,64}");
@@ -69,13 +64,15 @@ pub fn translate(client: &Value, realm: &Value, notes: &mut Notes) -> Result<Val
         "firstParty": !is_true(&client["consentRequired"]),
         // The import stores Keycloak's id of a user there, so `sub` stays.
         "subject": "externalId",
+        "requireVerifiedEmail": is_true(&realm.fields["verifyEmail"]),
+        "accessTokenType": if is_true(&client["attributes"]["access.token.header.type.rfc9068"]) { "at+jwt" } else { "JWT" },
     });
-    let mut translation = Translation { client, realm, entry, notes };
+    let mut translation = Translation { client, realm: &realm.fields, entry, notes };
     translation.add_credentials()?;
     translation.add_grants();
     translation.add_urls();
     translation.add_token_options();
-    translation.add_claims();
+    translation.add_claims(realm);
     translation.add_access();
     translation.notes.extend(used(client, &LOST_OPTIONS).into_iter().map(String::from));
     Ok(translation.entry)
@@ -103,7 +100,7 @@ impl Translation<'_> {
 
     fn add_credentials(&mut self) -> Result<(), &'static str> {
         let is_usable =
-            |secret: &&str| (32..=256).contains(&secret.len()) && !secret.starts_with("${");
+            |secret: &&str| (32..=256).contains(&secret.len()) && !secret.contains("${");
         match self.client["clientAuthenticatorType"].as_str().unwrap_or("client-secret") {
             _ if self.is_public() => self.entry["authMethod"] = json!("none"),
             "client-secret" => match self.client["secret"].as_str().filter(is_usable) {
@@ -125,15 +122,10 @@ impl Translation<'_> {
     fn add_grants(&mut self) {
         let client = self.client;
         let mut grants = Vec::new();
-        if client["standardFlowEnabled"] != false {
-            let uris = self.urls("redirect URI", texts(&client["redirectUris"]));
-            if uris.is_empty() {
-                let note = "standard flow; add `redirectUris` and the grant types authorization_code and refresh_token";
-                self.notes.push(note.into());
-            } else {
-                grants.push("authorization_code");
-            }
-            self.entry["redirectUris"] = json!(uris);
+        if client["standardFlowEnabled"] != false && texts(&client["redirectUris"]).next().is_some()
+        {
+            self.add_redirect_uris();
+            grants.push("authorization_code");
         }
         if self.has("oauth2.device.authorization.grant.enabled") {
             grants.push(DEVICE_GRANT);
@@ -147,11 +139,38 @@ impl Translation<'_> {
         self.entry["grantTypes"] = json!(grants);
     }
 
+    /// Adds the valid redirect URIs. The others become patterns, which match nothing.
+    fn add_redirect_uris(&mut self) {
+        let (mut uris, mut patterns) = (Vec::new(), Vec::new());
+        for uri in
+            texts(&self.client["redirectUris"]).map(|uri| if uri == "*" { "/*" } else { uri })
+        {
+            let uri = self.resolve(uri);
+            let Err(rule) = check_uri(&uri) else {
+                uris.push(uri);
+                continue;
+            };
+            let id = self.client["clientId"].as_str().unwrap_or_default();
+            let advice = if uri.contains('*') && uri.contains("://") {
+                format!("open the application, then run `janua client get {id}`")
+            } else {
+                "add the exact URI to `redirectUris`".into()
+            };
+            self.notes.push(format!("redirect URI {uri} stays refused: {rule}; {advice}"));
+            patterns.push(if uri.is_empty() || uri.contains("${") { "*".into() } else { uri });
+        }
+        self.entry["redirectUris"] = json!(uris);
+        if !patterns.is_empty() {
+            self.entry["redirectPatterns"] = json!(patterns);
+        }
+    }
+
     fn add_urls(&mut self) {
-        if let Some(list) = self.attribute("post.logout.redirect.uris") {
+        if self.entry.get("redirectUris").is_some() {
             // `+` means the redirect URIs, and `-` none.
+            let list = self.attribute("post.logout.redirect.uris").unwrap_or_else(|| "+".into());
             let own = list.split("##").filter(|uri| !matches!(*uri, "+" | "-"));
-            let mut uris = self.urls("post-logout URI", own);
+            let mut uris = Vec::from_iter(own.filter_map(|uri| self.url("post-logout URI", uri)));
             if list.split("##").any(|uri| uri == "+") {
                 uris.extend(texts(&self.entry["redirectUris"]).map(String::from));
             }
@@ -167,15 +186,16 @@ impl Translation<'_> {
         }
     }
 
-    fn urls<'u>(&mut self, description: &str, all: impl Iterator<Item = &'u str>) -> Vec<String> {
-        all.filter_map(|url| self.url(description, url)).collect()
+    /// Resolves a URL against the root URL of the client.
+    fn resolve(&self, url: &str) -> String {
+        let root = self.client["rootUrl"].as_str().filter(|_| url.starts_with('/'));
+        format!("{}{url}", root.unwrap_or_default().trim_end_matches('/'))
     }
 
-    /// Resolves a URL against the root URL of the client. An invalid one becomes a note.
+    /// Resolves a URL. An invalid one becomes a note.
     fn url(&mut self, description: &str, url: &str) -> Option<String> {
-        let root = self.client["rootUrl"].as_str().filter(|_| url.starts_with('/'));
-        let url = format!("{}{url}", root.unwrap_or_default().trim_end_matches('/'));
-        if let Err(rule) = check_redirect_uri(&url) {
+        let url = self.resolve(url);
+        if let Err(rule) = check_uri(&url) {
             self.notes.push(format!("{description} {url}: {rule}"));
             return None;
         }
@@ -192,7 +212,7 @@ impl Translation<'_> {
                 self.entry[field] = json!(true);
             }
         }
-        if !self.is_public() && self.realm["revokeRefreshToken"] == false {
+        if !self.is_public() && !is_true(&self.realm["revokeRefreshToken"]) {
             self.entry["rotatesRefreshTokens"] = json!(false);
         }
         let lifespan = self.attribute("access.token.lifespan");
@@ -215,35 +235,46 @@ impl Translation<'_> {
         }
     }
 
-    fn add_claims(&mut self) {
-        let (client, realm) = (self.client, self.realm);
-        let id = client["clientId"].as_str().unwrap_or_default();
-        let defaults = &client["defaultClientScopes"];
-        let mut scopes: Vec<_> =
-            texts(defaults).filter(|scope| matches!(*scope, "profile" | "email")).collect();
-        let mut mappers = Vec::new();
-        for mapper in elements(&client["protocolMappers"]) {
-            let config = &mapper["config"];
-            match mapper["protocolMapper"].as_str() {
-                Some("oidc-audience-mapper") if config["included.client.audience"] == id => {
-                    self.entry["audienceIncludesClient"] = json!(true);
-                }
-                Some("oidc-group-membership-mapper") if config["claim.name"] == "groups" => {
-                    scopes.push("groups");
-                    self.notes.push("format of the claim groups: /a/b is now a/b".into());
-                }
-                _ => mappers.extend(mapper["name"].as_str()),
-            }
+    fn add_claims(&mut self, realm: &Realm) {
+        let client = self.client;
+        let client_id = client["clientId"].as_str().unwrap_or_default();
+        let grants = Vec::from_iter(texts(&self.entry["grantTypes"]));
+        let subjects = match grants[..] {
+            ["client_credentials"] => Subjects::Service,
+            [.., "client_credentials"] => Subjects::Both,
+            _ => Subjects::Users,
+        };
+        let scopes = ClientScope::of(client, self.realm, self.notes);
+        let names = |keep: fn(&ClientScope<'_>) -> bool| {
+            Vec::from_iter(scopes.iter().filter(|it| keep(it)).map(|scope| scope.name))
+        };
+        let mut defaults = names(|scope| scope.is_default && scope.is_granted());
+        let lost = defaults.split_off(MAX_DEFAULT_SCOPES.min(defaults.len()));
+        self.notes.extend(super::realm::names("default scopes, which are now optional", lost));
+        self.entry["defaultScopes"] = json!(defaults);
+        let own = names(|scope| scope.is_of_resource());
+        if !own.is_empty() {
+            let name = self.realm["realm"].as_str().unwrap_or_default();
+            let identifier = format!(
+                "urn:keycloak:{}",
+                name.replace(|it: char| !it.is_ascii_alphanumeric(), "-")
+            );
+            self.entry["resources"] = json!([{ "identifier": identifier, "scopes": own }]);
         }
-        self.entry["defaultScopes"] = json!(scopes);
-        let scopes = texts(defaults).chain(texts(&client["optionalClientScopes"]));
-        let roles = elements(&realm["roles"]["client"][id]).iter();
-        let lost = [
-            names("mappers", mappers),
-            names("client scopes", scopes.filter(|scope| !BUILT_IN_SCOPES.contains(scope))),
-            names("roles", roles.filter_map(|role| role["name"].as_str())),
-        ];
-        self.notes.extend(lost.into_iter().flatten());
+        if subjects != Subjects::Users {
+            let optional = names(|scope| scope.is_of_resource() && !scope.is_default);
+            let description =
+                "optional scopes, which a service account without `scope` now receives";
+            self.notes.extend(super::realm::names(description, optional));
+        }
+        let role_scope = realm.hierarchy.scope_of(client, self.realm);
+        let service = realm.service_account(client_id);
+        let mappers = Mappers { realm, client_id, role_scope, service: &service };
+        ClientClaims::new(mappers, subjects, self.notes).write(client, &scopes, &mut self.entry);
+        if service["enabled"] == false && subjects != Subjects::Users {
+            self.entry["enabled"] = json!(false);
+            self.notes.push("its service account is disabled, and so is the client".into());
+        }
     }
 
     fn add_access(&mut self) {
@@ -254,6 +285,8 @@ impl Translation<'_> {
         let mut rules = used(self.client, &ACCESS_RULES);
         if realm["browserFlow"].as_str().is_some_and(|flow| flow != "browser") {
             rules.push("the custom browser flow of the realm");
+        } else if has_changed_browser_flow(realm) {
+            rules.push("the changed browser flow of the realm");
         }
         for rule in rules {
             self.entry["access"]["allow"] = json!({ "groups": [] });
@@ -269,6 +302,15 @@ impl Translation<'_> {
     }
 }
 
+/// Checks a URI of a client. Keycloak replaces `${NAME}` when it imports a realm.
+fn check_uri(uri: &str) -> Result<(), &'static str> {
+    match uri {
+        _ if uri.contains("${") => Err("has a placeholder"),
+        _ if uri.contains('*') => Err("has a wildcard"),
+        _ => check_redirect_uri(uri),
+    }
+}
+
 /// Returns the descriptions of the options that a client uses.
 fn used(client: &Value, options: &[(&'static str, &str)]) -> Vec<&'static str> {
     let is_on = |value: &Value| {
@@ -279,12 +321,38 @@ fn used(client: &Value, options: &[(&'static str, &str)]) -> Vec<&'static str> {
     used.map(|(description, _)| *description).collect()
 }
 
+/// True if the built-in browser flow accepts no password, or has a step that may deny a user.
+fn has_changed_browser_flow(realm: &Value) -> bool {
+    let mut flows = Vec::from_iter(elements(&realm["authenticationFlows"]));
+    let (mut open, mut steps) = (vec!["browser"], Vec::new());
+    let is_defined = flows.iter().any(|flow| flow["alias"] == "browser");
+    while let Some(alias) = open.pop() {
+        let found = flows.extract_if(.., |flow| flow["alias"] == alias);
+        for step in found.flat_map(|flow| elements(&flow["authenticationExecutions"])) {
+            match (step["flowAlias"].as_str(), step["requirement"].as_str()) {
+                (_, Some("DISABLED")) => {}
+                (Some(alias), _) => open.push(alias),
+                (None, requirement) => {
+                    steps.push((step["authenticator"].as_str().unwrap_or_default(), requirement))
+                }
+            }
+        }
+    }
+    let is_usual = |(name, requirement): &(&str, Option<&str>)| match *name {
+        PASSWORD_STEP => true,
+        "auth-spnego" | "identity-provider-redirector" if *requirement == Some("REQUIRED") => false,
+        name => USUAL_STEPS.split(' ').any(|usual| usual == name),
+    };
+    is_defined
+        && !(steps.iter().all(is_usual) && steps.iter().any(|(name, _)| *name == PASSWORD_STEP))
+}
+
 /// True if the built-in browser flow requires another step beside the password.
 fn has_second_factor(realm: &Value) -> bool {
     elements(&realm["authenticationFlows"])
         .iter()
         .filter(|flow| flow["alias"] == "forms")
         .flat_map(|flow| elements(&flow["authenticationExecutions"]))
-        .filter(|step| step["authenticator"] != "auth-username-password-form")
+        .filter(|step| step["authenticator"] != PASSWORD_STEP)
         .any(|step| step["requirement"] == "REQUIRED")
 }

@@ -1,8 +1,11 @@
 //! A user federation of Keycloak as an entry of the section `ldapConnections`.
 
+use janua_ldap_actors::PERMANENT_IDS;
+use janua_ldap_state::Preset;
 use serde_json::{Value, json};
 
-use super::realm::{Notes, names};
+use super::realm::{Notes, Realm, names};
+use super::roles::group_name;
 use crate::import::user::{elements, text};
 
 const MAPPERS: &str = "org.keycloak.storage.ldap.mappers.LDAPStorageMapper";
@@ -22,7 +25,7 @@ const LOST_SETTINGS: [(&str, &str, &str); 4] = [
 /// Returns the entry of a provider, or the reason why it has none.
 pub fn translate(
     provider: &Value,
-    realm: &Value,
+    realm: &Realm,
     notes: &mut Notes,
 ) -> Result<Value, &'static str> {
     if provider["providerId"] != "ldap" {
@@ -34,44 +37,77 @@ pub fn translate(
     let bind_dn = get("bindDn").ok_or("it binds anonymously, and Janua needs a service account")?;
     let users = search(provider, "usersDn", "userObjectClasses", "customUserSearchFilter");
     let users = users.ok_or("it has no users DN")?;
-    let preset = match get("vendor").as_deref() {
-        Some("ad") => "activeDirectory",
-        Some("rhds") => "freeIpa",
-        _ => "openLdap",
-    };
     let mut entry = json!({
-        "preset": preset,
+        "preset": preset(provider),
         "urls": Vec::from_iter(urls.split_whitespace()),
         "bindDn": bind_dn,
         "bindPassword": bind_password(provider, notes),
         "users": users,
     });
-    for (field, name) in [("id", "uuidLDAPAttribute"), ("username", "usernameLDAPAttribute")] {
-        if let Some(attribute) = get(name) {
-            entry["attributes"][field] = json!(attribute);
-        }
+    if let Some(attribute) = get("usernameLDAPAttribute") {
+        entry["attributes"]["username"] = json!(attribute);
+    }
+    match get("uuidLDAPAttribute") {
+        Some(name) if has_permanent_ids(provider) => entry["attributes"]["id"] = json!(name),
+        Some(name) => notes
+            .push(format!("id attribute {name}: is not permanent; its users receive a new sub")),
+        None => {}
     }
     // Janua searches the whole subtree, which may have more users.
     let is_wider = !is("searchScope", "2");
     if is_wider {
         notes.push(
-            "search of one level; the connection is disabled until you have checked the subtree"
+            "search of one level; the connection is disabled until you have checked the subtree, and set `enabled: true` in the file"
                 .into(),
         );
     }
-    if is_wider || is("enabled", "false") || realm["enabled"] == false {
+    if is_wider || is("enabled", "false") || realm.fields["enabled"] == false {
         entry["enabled"] = json!(false);
     }
     if urls.contains("ldap://") && !is("startTls", "true") {
         notes.push("LDAP without TLS; Janua uses StartTLS, except on loopback".into());
     }
-    if !is("importEnabled", "false") {
-        notes.push("links of its users; Keycloak's copies become local accounts, which the directory does not control".into());
+    if is("importEnabled", "false") {
+        notes.push("Keycloak has no copies of its users; they receive a new sub".into());
     }
     let lost = LOST_SETTINGS.into_iter().filter(|(name, value, _)| is(name, value));
     notes.extend(lost.map(|(_, _, note)| note.to_owned()));
     add_mappers(&mut entry, elements(&provider["subComponents"][MAPPERS]), notes);
     Ok(entry)
+}
+
+fn preset(provider: &Value) -> Preset {
+    match setting(provider, "vendor").as_deref() {
+        Some("ad") => Preset::ActiveDirectory,
+        Some("rhds") => Preset::FreeIpa,
+        _ => Preset::OpenLdap,
+    }
+}
+
+/// True if `LDAP_ID` of the provider's users is an id by which Janua knows entries.
+pub fn has_permanent_ids(provider: &Value) -> bool {
+    setting(provider, "uuidLDAPAttribute")
+        .is_none_or(|name| PERMANENT_IDS.iter().any(|known| known.eq_ignore_ascii_case(&name)))
+}
+
+/// The keys of `appMetadata` that a provider writes, each with true for a list.
+pub fn attributes(provider: &Value) -> Vec<(String, bool)> {
+    let mut entry = Value::Null;
+    add_mappers(&mut entry, elements(&provider["subComponents"][MAPPERS]), &mut Notes::new());
+    let mapping = entry["attributes"]["appMetadata"].as_object().into_iter().flatten();
+    let is_list =
+        |name: &Value| preset(provider).is_multi_valued(name.as_str().unwrap_or_default());
+    mapping.map(|(key, name)| (key.clone(), is_list(name))).collect()
+}
+
+/// True if a group is at the place where Keycloak keeps its copies of the provider's groups.
+pub fn may_supply_group(provider: &Value, name: &str) -> bool {
+    let mappers = elements(&provider["subComponents"][MAPPERS]).iter();
+    mappers.filter(|mapper| mapper["providerId"] == "group-ldap-mapper").any(|mapper| {
+        let path = setting(mapper, "groups.path").unwrap_or_default();
+        let parent = group_name(&path).trim_end_matches('/');
+        parent.is_empty() || name.strip_prefix(parent).is_some_and(|rest| rest.starts_with('/'))
+    })
 }
 
 fn setting(component: &Value, name: &str) -> Option<String> {
@@ -81,7 +117,7 @@ fn setting(component: &Value, name: &str) -> Option<String> {
 /// The password, or a reference to a variable if the export hides it.
 fn bind_password(provider: &Value, notes: &mut Notes) -> Value {
     let password = provider["config"]["bindCredential"][0].as_str().unwrap_or_default();
-    if !password.trim_matches('*').is_empty() && !password.starts_with("${") {
+    if !password.trim_matches('*').is_empty() && !password.contains("${") {
         return json!(password);
     }
     let name = provider["name"].as_str().unwrap_or_default().to_ascii_uppercase();
@@ -110,8 +146,6 @@ fn add_mappers(entry: &mut Value, mappers: &[Value], notes: &mut Notes) {
     for mapper in mappers {
         let (field, attribute) =
             (setting(mapper, "user.model.attribute"), setting(mapper, "ldap.attribute"));
-        let reads_member =
-            setting(mapper, "membership.ldap.attribute").is_none_or(|name| name == "member");
         match (mapper["providerId"].as_str().unwrap_or_default(), field.zip(attribute)) {
             ("user-attribute-ldap-mapper", Some((field, attribute))) => match field.as_str() {
                 "createTimestamp" | "modifyTimestamp" => {}
@@ -124,12 +158,16 @@ fn add_mappers(entry: &mut Value, mappers: &[Value], notes: &mut Notes) {
                 }
                 _ => entry["attributes"]["appMetadata"][&field] = json!(attribute),
             },
-            ("group-ldap-mapper", _) if reads_member && entry.get("groups").is_none() => {
+            ("group-ldap-mapper", _) if entry.get("groups").is_none() => {
                 let groups =
                     search(mapper, "groups.dn", "group.object.classes", "groups.ldap.filter");
                 entry["groups"] = json!(groups);
-                notes.push("options of the group mapper; nested groups count, and Keycloak's copies of the groups must be deleted".into());
+                notes.push("options of the group mapper; nested groups count, and a name has no path".into());
             }
+            ("role-ldap-mapper", _) => notes.push(format!(
+                "role mapper {}: users keep their present roles, and the directory no longer adds or removes one",
+                mapper["name"].as_str().unwrap_or_default()
+            )),
             // The preset reads the state of an account.
             ("msad-user-account-control-mapper", _) if entry["preset"] == "activeDirectory" => {}
             _ => lost.extend(mapper["name"].as_str()),

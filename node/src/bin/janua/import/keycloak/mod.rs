@@ -1,17 +1,22 @@
 //! Keycloak: the realm file and the user files of `kc.sh export`.
 
+mod claims;
 mod clients;
 mod ldap;
+mod mappers;
 mod realm;
+mod roles;
+mod scopes;
+mod settings;
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 use janua_base::email::EmailAddress;
 use janua_base::username::Username;
 use janua_identity::mfa::Seed;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
-use self::realm::{group_name, group_names, omissions};
+use self::realm::{Realm, is_role_group, omissions, texts};
 use super::configuration::Configuration;
 use super::export::{Sink, Source};
 use super::input::{FileError, Input, Item, read_json};
@@ -22,21 +27,17 @@ use super::user::{
 };
 
 /// The fields of a user that become `appMetadata`. Those that the user has written come last, and displace no others.
-const APP_METADATA: [&str; 5] = ["realmRoles", "clientRoles", "groups", "username", "attributes"];
+const APP_METADATA: [&str; 5] = ["groups", "realmRoles", "clientRoles", "username", "attributes"];
 
 const NO_USERS: &str = "no file has `users`; add the files …-users-N.json of `kc.sh export`";
 
 #[derive(Default)]
 pub struct Keycloak {
     needs_users: bool,
-    realm: Option<String>,
-    /// The fields of all files, without the users.
-    fields: Map<String, Value>,
-    has_users: bool,
+    realm: Realm,
     organizations: Vec<ExportedOrganization>,
     /// Ids of organizations, by their members.
     memberships: HashMap<Member, Vec<String>>,
-    groups: BTreeSet<String>,
     omissions: Vec<String>,
     /// The email addresses of all users, and their usernames without `@` as they are written.
     login_names: HashSet<String>,
@@ -53,10 +54,7 @@ impl Source for Keycloak {
     fn read(&mut self, input: Input, sink: &mut Sink<'_>) -> Result<(), FileError> {
         read_json(input, &["users", "federatedUsers"], |item| match item {
             Item::Element(record) => {
-                let user = user(&record);
-                self.groups.extend(user.groups.iter().cloned());
-                self.login_names.extend(user.line.email.as_deref().and_then(email_address));
-                self.login_names.extend(user.username.clone().filter(|name| !name.contains('@')));
+                let user = self.add_user(normalize(record));
                 sink(user);
                 Ok(())
             }
@@ -64,8 +62,16 @@ impl Source for Keycloak {
         })
     }
 
-    fn check(&self) -> Result<(), &'static str> {
-        if self.has_users || !self.needs_users { Ok(()) } else { Err(NO_USERS) }
+    fn finish(&mut self) -> Result<(), &'static str> {
+        self.realm.resolve();
+        self.omissions.extend(self.realm.lost_groups.iter().cloned());
+        if self.realm.users.has_records || !self.needs_users { Ok(()) } else { Err(NO_USERS) }
+    }
+
+    fn needs_optional_email(&self) -> bool {
+        // The configuration has the setting, but is applied after the import.
+        let users = &self.realm.users;
+        users.has_invalid_email || (users.has_missing_email && !self.needs_users)
     }
 
     fn complete(&self, user: &mut ExportedUser) {
@@ -78,6 +84,26 @@ impl Source for Keycloak {
         user.organizations =
             keys.filter_map(|key| self.memberships.get(&key)).next().cloned().unwrap_or_default();
         self.assign_username(user);
+        let copies =
+            user.groups.extract_if(.., |name| self.realm.directory_groups.contains_key(name));
+        let copies = Vec::from_iter(copies);
+        if user.line.ldap_id.is_none() && !copies.is_empty() {
+            let message =
+                format!("groups: the directory decides the members of {}", copies.join(", "));
+            user.add_problem(Code::FieldLost, message);
+        }
+        let own = roles::assigned(&user.assignments);
+        let roles = self.realm.hierarchy.effective(own, user.groups.iter().map(String::as_str));
+        user.groups.retain(|name| !is_role_group(name));
+        user.groups.extend(roles.iter().map(roles::Role::group));
+        user.remove_unusable_values();
+        let provider = user.assignments["federationLink"].as_str().unwrap_or_default();
+        if user.line.ldap_id.is_some() && !self.realm.can_link_entries(provider) {
+            user.add_problem(
+                Code::DirectoryUser,
+                "The directory creates the account, with a new sub",
+            );
+        }
     }
 
     fn organizations(&self) -> &[ExportedOrganization] {
@@ -85,7 +111,7 @@ impl Source for Keycloak {
     }
 
     fn groups(&self) -> BTreeSet<&str> {
-        self.groups.iter().map(String::as_str).collect()
+        self.realm.groups.iter().map(String::as_str).collect()
     }
 
     fn omissions(&self) -> &[String] {
@@ -93,12 +119,11 @@ impl Source for Keycloak {
     }
 
     fn translate_configuration(&mut self) -> Option<Configuration> {
-        let fields = Value::Object(std::mem::take(&mut self.fields));
-        self.omissions.clear();
-        if !self.has_users {
+        self.omissions.clone_from(&self.realm.lost_groups);
+        if !self.realm.users.has_records {
             self.omissions.push(NO_USERS.into());
         }
-        Some(realm::translate(&fields, &self.groups, &mut self.omissions))
+        Some(realm::translate(&self.realm, &mut self.omissions))
     }
 }
 
@@ -106,6 +131,37 @@ impl Keycloak {
     /// Creates a reader. With `needs_users`, it rejects an export that has only the configuration.
     pub fn new(needs_users: bool) -> Self {
         Self { needs_users, ..Self::default() }
+    }
+
+    /// Converts a user, and adds it to the facts of the realm.
+    fn add_user(&mut self, record: Value) -> ExportedUser {
+        let (mut user, facts) = (user(&record), &mut self.realm.users);
+        facts.roles.extend(roles::assigned(&record));
+        facts.groups.extend(user.groups.iter().cloned());
+        if user.line.ldap_id.is_some() {
+            facts.groups_of_ldap_users.extend(user.groups.iter().cloned());
+        }
+        let attributes = record["attributes"].as_object().into_iter().flatten();
+        facts.attributes.extend(attributes.map(|(name, _)| name.clone()));
+        if let Some(client) = text(&record["serviceAccountClientId"]) {
+            facts.services.insert(client, record);
+            return user;
+        }
+        let name = user.username.clone().unwrap_or_default();
+        let has_other_name = name.parse::<Username>().is_ok() || email_address(&name).is_some();
+        if user.line.email.take_if(|it| has_other_name && email_address(it).is_none()).is_some() {
+            user.line.email_verified = Value::Null;
+            user.add_problem(Code::FieldLost, "email: is not a valid email address");
+            facts.has_invalid_email = true;
+        }
+        let email = user.line.email.as_deref().and_then(email_address);
+        let is_email =
+            email_address(&name).is_some_and(|it| email.as_ref().is_none_or(|own| *own == it));
+        facts.has_missing_email |= email.is_none() && !is_email;
+        facts.has_lost_username |= !is_email && name.parse::<Username>().is_err();
+        self.login_names.extend(email);
+        self.login_names.extend(Some(name).filter(|name| !name.contains('@')));
+        user
     }
 
     /// Makes Keycloak's username the username of the account, or its missing email address.
@@ -135,14 +191,15 @@ impl Keycloak {
         let name = text(&realm["realm"]);
         let name =
             name.ok_or_else(|| FileError::new("is not an export of Keycloak: it has no `realm`"))?;
-        if *self.realm.get_or_insert_with(|| name.clone()) != name {
+        if text(&self.realm.fields["realm"]).is_some_and(|first| first != name) {
             return Err(FileError::new(
                 "has a second realm; import each realm into a tenant of its own",
             ));
         }
-        self.fields.extend(realm.as_object().cloned().unwrap_or_default());
-        self.has_users |= realm["users"].is_array();
-        self.groups.extend(group_names(&realm["groups"]));
+        for (name, value) in realm.as_object().into_iter().flatten() {
+            self.realm.fields[name] = value.clone();
+        }
+        self.realm.users.has_records |= realm["users"].is_array();
         self.omissions.extend(omissions(realm));
         for organization in elements(&realm["organizations"]) {
             let name = text(&organization["name"]).unwrap_or_default();
@@ -172,6 +229,23 @@ fn email_address(text: &str) -> Option<String> {
     text.parse::<EmailAddress>().ok().map(|address| address.as_str().into())
 }
 
+/// Gives a user that was written by hand the form of an export: with `groups`, and a list for each attribute.
+fn normalize(mut record: Value) -> Value {
+    let Value::Object(fields) = &mut record else { return record };
+    fields.entry("groups").or_insert(json!([]));
+    let attributes = fields.get_mut("attributes").and_then(Value::as_object_mut);
+    for value in attributes.into_iter().flat_map(|all| all.values_mut()).filter(|it| !it.is_array())
+    {
+        *value = text(value).into_iter().collect();
+    }
+    record
+}
+
+/// The names of the groups of a user.
+fn groups_of(record: &Value) -> impl Iterator<Item = &str> {
+    texts(&record["groups"]).map(roles::group_name)
+}
+
 fn user(record: &Value) -> ExportedUser {
     let mut user = ExportedUser::from(ImportLine {
         external_id: text(&record["id"]).or_else(|| exact_username(record)).unwrap_or_default(),
@@ -188,18 +262,30 @@ fn user(record: &Value) -> ExportedUser {
         ..ImportLine::default()
     });
     user.username = exact_username(record);
-    user.groups = elements(&record["groups"]).iter().filter_map(group_name).collect();
+    user.groups = groups_of(record).map(String::from).collect();
+    for field in ["realmRoles", "clientRoles", "federationLink"] {
+        user.assignments[field] = record[field].clone();
+    }
     add_app_metadata(&mut user, record);
     if text(&record["serviceAccountClientId"]).is_some() {
         user.add_problem(Code::ServiceAccount, "The user is the service account of a client");
     }
-    let must_change =
-        elements(&record["requiredActions"]).iter().any(|one| one == "UPDATE_PASSWORD");
+    let (to_password, others): (Vec<_>, Vec<_>) =
+        texts(&record["requiredActions"]).partition(|action| *action == "UPDATE_PASSWORD");
+    let must_change = !to_password.is_empty();
+    if let Some(note) = realm::names("requiredActions: Janua does not ask for", others) {
+        user.add_problem(Code::FieldLost, note);
+    }
     for credential in elements(&record["credentials"]) {
         add_credential(&mut user, &Credential::of(credential), must_change);
     }
-    if text(&record["federationLink"]).is_some() && user.line.password_hash.is_none() {
-        user.add_problem(Code::PasswordLost, "The password is in LDAP or another user federation");
+    if text(&record["federationLink"]).is_some() {
+        user.line.ldap_id = text(&record["attributes"]["LDAP_ID"][0]);
+        if user.line.ldap_id.is_some() {
+            user.line.password_hash = None;
+        } else if user.line.password_hash.is_none() {
+            user.add_problem(Code::PasswordLost, "The password is in a user federation");
+        }
     }
     for account in elements(&record["federatedIdentities"]) {
         let provider = text(&account["identityProvider"]).unwrap_or_default();

@@ -1,0 +1,327 @@
+//! The protocol mappers of Keycloak, as expressions.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::{Value, json};
+
+use super::realm::{Realm, is_true};
+use super::roles::{self, Role, RoleSet};
+use crate::import::user::{elements, text};
+
+/// The part of a claim's name that Keycloak replaces by each client.
+const EACH_CLIENT: &str = "${client_id}";
+
+/// The value of one claim, or of one field in it.
+#[derive(Clone, Default)]
+pub struct Part {
+    /// The name of the claim, and those of the nested fields.
+    pub path: Vec<String>,
+    /// The expression for a user.
+    pub expression: String,
+    /// An expression that also finds roles that are created later. It costs much more.
+    pub open_expression: Option<String>,
+    /// The value for the client's service account.
+    pub of_service: Value,
+    pub is_list: bool,
+}
+
+/// Writes a JSON value as an expression.
+pub fn literal(value: &Value) -> String {
+    match value {
+        Value::String(text) => quote(text),
+        Value::Array(items) => {
+            format!("[{}]", Vec::from_iter(items.iter().map(literal)).join(", "))
+        }
+        Value::Object(fields) => object(fields.iter().map(|(name, it)| (&**name, literal(it)))),
+        other => other.to_string(),
+    }
+}
+
+/// Writes a map from its keys and expressions.
+pub fn object<'a>(fields: impl Iterator<Item = (&'a str, String)>) -> String {
+    let fields = fields.map(|(name, expression)| format!("{}: {expression}", quote(name)));
+    format!("{{{}}}", Vec::from_iter(fields).join(", "))
+}
+
+/// Writes a text as an expression.
+pub fn quote(text: &str) -> String {
+    let is_plain = !text.contains(|letter: char| "'\\".contains(letter) || letter.is_control());
+    if is_plain { format!("'{text}'") } else { Value::from(text).to_string() }
+}
+
+/// Splits the name of a claim at the dots that no backslash precedes.
+fn path_of(name: &str) -> Vec<String> {
+    name.replace("\\.", "\0").split('.').map(|step| step.replace('\0', ".")).collect()
+}
+
+/// The mappers of one client.
+pub struct Mappers<'a> {
+    pub realm: &'a Realm,
+    pub client_id: &'a str,
+    /// The roles that its tokens may have; `None` for all.
+    pub role_scope: Option<RoleSet>,
+    /// The user of its service account, or null.
+    pub service: &'a Value,
+}
+
+impl Mappers<'_> {
+    /// Translates a mapper that writes claims. The error is the reason why it has no translation.
+    pub fn translate(&self, mapper: &Value) -> Result<Vec<Part>, &'static str> {
+        let config = &mapper["config"];
+        let part = match mapper["protocolMapper"].as_str().unwrap_or_default() {
+            "oidc-usermodel-realm-role-mapper" => return self.roles(config, false),
+            "oidc-usermodel-client-role-mapper" => return self.roles(config, true),
+            "oidc-usermodel-attribute-mapper" | "oidc-usermodel-property-mapper" => {
+                self.attribute(config)?
+            }
+            "oidc-group-membership-mapper" => self.groups(config),
+            "oidc-hardcoded-claim-mapper" => {
+                let value = convert(config["claim.value"].as_str().unwrap_or_default(), config);
+                let of_service = value.ok_or("the value does not have its type")?;
+                Part { expression: literal(&of_service), of_service, ..Part::default() }
+            }
+            "oidc-full-name-mapper" => {
+                let names = "[user.firstName, user.lastName].filter(n, n != null && n != '')";
+                let expression = format!("{names}.size() > 0 ? {names}.join(' ') : null");
+                return Ok(vec![Part { path: vec!["name".into()], expression, ..Part::default() }]);
+            }
+            _ => return Err("its type has no translation"),
+        };
+        let name = text(&config["claim.name"]).ok_or("it names no claim")?;
+        Ok(vec![Part { path: path_of(&name), ..part }])
+    }
+
+    fn attribute(&self, config: &Value) -> Result<Part, &'static str> {
+        let name = config["user.attribute"].as_str().unwrap_or_default();
+        let field = match name {
+            // Janua has no username with `@`, so anybody can register one as an email address.
+            "username" if self.realm.users.has_lost_username => {
+                "has(user.appMetadata.username) ? user.appMetadata.username : \
+                 user.username.contains('@') ? user.id : user.username"
+                    .into()
+            }
+            "username" | "email" | "emailVerified" | "firstName" | "lastName" => {
+                format!("user.{name}")
+            }
+            "id" => "has(user.externalId) ? user.externalId : user.id".into(),
+            "createdTimestamp" | "enabled" => return Err("expressions cannot read this property"),
+            _ => return self.stored_attribute(name, config),
+        };
+        let of_service = self.service[name].clone();
+        Ok(Part { expression: field, of_service, ..Part::default() })
+    }
+
+    fn stored_attribute(&self, name: &str, config: &Value) -> Result<Part, &'static str> {
+        if self.realm.hierarchy.group_attributes.contains(name) {
+            return Err("groups have this attribute too");
+        }
+        let cast = |value: &str| match config["jsonType.label"].as_str() {
+            Some("long" | "int") => Ok(format!("int({value})")),
+            Some("boolean") => Ok(format!("{value}.lowerAscii() == 'true'")),
+            Some("JSON") => Err("expressions cannot parse JSON"),
+            _ => Ok(value.to_owned()),
+        };
+        let (is_list, key) = (is_true(&config["multivalued"]), quote(name));
+        let read = |values: String| match (is_list, cast("v")?) {
+            (false, _) => cast(&format!("{values}[0]")),
+            (true, plain) if plain == "v" => Ok(values),
+            (true, cast) => Ok(format!("{values}.map(v, {cast})")),
+        };
+        let (all, none) = ("user.appMetadata.attributes", if is_list { "[]" } else { "null" });
+        let imported = read(format!("{all}[{key}]"))?;
+        let mut expression = format!("has({all}) && {key} in {all} ? {imported} : {none}");
+        if let Some(is_multi_valued) = self.realm.ldap_attributes.get(name) {
+            let value = format!("user.appMetadata[{key}]");
+            let synchronized = read(if *is_multi_valued { value } else { format!("[{value}]") })?;
+            // The imported value of a directory's user is stale.
+            expression = format!(
+                "{key} in user.appMetadata ? {synchronized} : {all_ldap} ? {none} : {expression}",
+                all_ldap = format_args!("has({all}) && 'LDAP_ID' in {all}"),
+            );
+        }
+        let values = elements(&self.service["attributes"][name]).iter();
+        let mut values = values.filter_map(|value| convert(value.as_str()?, config));
+        let of_service = if is_list { values.collect() } else { values.next().unwrap_or_default() };
+        Ok(Part { expression, of_service, is_list, ..Part::default() })
+    }
+
+    fn groups(&self, config: &Value) -> Part {
+        let Realm { hierarchy, has_directory, .. } = self.realm;
+        let (has_path, subgroups) = (is_true(&config["full.path"]), &hierarchy.subgroups);
+        let is_own = format!("!g.startsWith({})", quote(roles::PREFIX));
+        let own = format!("user.groups.filter(g, {is_own})");
+        let of_service = super::groups_of(self.service).map(|name| {
+            if has_path { format!("/{name}") } else { hierarchy.own_name(name).into() }
+        });
+        let part = Part { of_service: of_service.collect(), is_list: true, ..Part::default() };
+        if has_path {
+            return Part { expression: format!("{own}.map(g, '/' + g)"), ..part };
+        } else if subgroups.is_empty() {
+            return Part { expression: own, ..part };
+        }
+        let paths = literal(&subgroups.keys().map(String::as_str).collect());
+        let names = literal(&subgroups.iter().map(|pair| json!(pair)).collect());
+        let expression = format!(
+            "user.groups.filter(g, {is_own} && !(g in {paths})) + \
+             {names}.filter(s, s[0] in user.groups).map(s, s[1])"
+        );
+        // The group `guests/root` must not pass for `root`.
+        let has_slash = hierarchy.groups.keys().any(|name| hierarchy.own_name(name).contains('/'));
+        let open = format!("{own}.map(g, g.split('/')[g.split('/').size() - 1])");
+        Part { expression, open_expression: (!has_slash && !has_directory).then_some(open), ..part }
+    }
+
+    /// True if tokens have every role, also one that an administrator creates later.
+    ///
+    /// Invariant: a directory creates no role by the name of a group.
+    fn has_open_roles(&self) -> bool {
+        self.role_scope.is_none() && !self.realm.has_directory
+    }
+
+    /// The conditions under which a user has a role by a group of the directory.
+    fn by_directory(&self, role: &Role) -> Vec<String> {
+        let groups = self.realm.directory_groups_with(role);
+        groups.map(|name| format!("{} in user.groups", quote(name))).collect()
+    }
+
+    /// The roles that tokens may have, by their client.
+    fn visible_roles(&self) -> BTreeMap<Option<&str>, Vec<&Role>> {
+        let mut all = BTreeMap::<_, Vec<_>>::new();
+        for role in &self.realm.roles {
+            if self.role_scope.as_ref().is_none_or(|scope| scope.contains(role)) {
+                all.entry(role.client.as_deref()).or_default().push(role);
+            }
+        }
+        all
+    }
+
+    fn service_roles(&self) -> RoleSet {
+        self.realm
+            .hierarchy
+            .effective(roles::assigned(self.service), super::groups_of(self.service))
+    }
+
+    fn roles(&self, config: &Value, of_clients: bool) -> Result<Vec<Part>, &'static str> {
+        if !is_true(&config["multivalued"]) {
+            return Err("it writes the roles as one text");
+        }
+        let name = text(&config["claim.name"]).ok_or("it names no claim")?;
+        let kind = if of_clients { "clientRoleMapping" } else { "realmRoleMapping" };
+        let option = |name: &str| text(&config[format!("usermodel.{kind}.{name}")]);
+        let (only, start) = (option("clientId"), option("rolePrefix").unwrap_or_default());
+        let mut lists = Vec::from_iter(self.visible_roles());
+        lists.retain(|(client, _)| {
+            client.is_some() == of_clients && only.as_deref().is_none_or(|id| *client == Some(id))
+        });
+        // The last parts are the first to be left out of a long expression.
+        lists.sort_by_key(|(client, roles)| {
+            (*client != Some(self.client_id), roles[0].is_built_in(), usize::MAX - roles.len())
+        });
+        let parts = lists.into_iter().map(|(client, roles)| {
+            let replace = |text: &str| text.replace(EACH_CLIENT, client.unwrap_or_default());
+            let path = path_of(&name).iter().map(|step| replace(step)).collect();
+            Part { path, ..self.role_list(client, &roles, &replace(&start)) }
+        });
+        Ok(parts.collect())
+    }
+
+    /// Lists the roles of one client that a user has, each after the text `start`.
+    fn role_list(&self, client: Option<&str>, roles: &[&Role], start: &str) -> Part {
+        let prefix = roles::prefix(client);
+        let names = |keep: &dyn Fn(&Role) -> bool| -> Value {
+            roles
+                .iter()
+                .filter(|role| keep(role))
+                .map(|role| format!("{start}{}", role.name))
+                .collect()
+        };
+        let before = if start.is_empty() { String::new() } else { format!("{} + ", quote(start)) };
+        let (plain, of_directory): (Vec<_>, Vec<_>) =
+            roles.iter().copied().partition(|role| self.by_directory(role).is_empty());
+        let mut closed = format!("{}.filter(r, {})", role_names(&plain), has_role(&prefix));
+        if !start.is_empty() {
+            closed += &format!(".map(r, {before}r)");
+        }
+        for role in of_directory {
+            let (group, name) = (quote(&role.group()), literal(&names(&|other| other == role)));
+            let others = self.by_directory(role).join(" || ");
+            closed += &format!(" + ({group} in user.groups || {others} ? {name} : [])");
+        }
+        let (length, prefix) = (prefix.chars().count(), quote(&prefix));
+        let open = format!(
+            "user.groups.filter(g, g.startsWith({prefix})).map(g, {before}g.substring({length}))"
+        );
+        let of_new = of_new_user(&names(&|role| self.realm.hierarchy.defaults.contains(role)));
+        let of_service = self.service_roles();
+        Part {
+            expression: closed + of_new.as_str(),
+            open_expression: self.has_open_roles().then(|| open + of_new.as_str()),
+            of_service: names(&|role| of_service.contains(role)),
+            is_list: true,
+            ..Part::default()
+        }
+    }
+
+    /// Lists the other clients of which a user has a role. Keycloak adds them to `aud`.
+    pub fn resolved_audiences(&self) -> Part {
+        let mut lists = self.visible_roles();
+        lists.retain(|client, _| client.is_some_and(|id| id != self.client_id));
+        let clients_of = |held: &RoleSet| -> Value {
+            let lists =
+                lists.iter().filter(|(_, roles)| roles.iter().any(|role| held.contains(*role)));
+            lists.filter_map(|(client, _)| *client).collect()
+        };
+        let terms = lists.iter().map(|(client, roles)| {
+            let (names, has_role) = (role_names(roles), has_role(&roles::prefix(*client)));
+            let others = BTreeSet::from_iter(roles.iter().flat_map(|role| self.by_directory(role)));
+            let others: String = others.iter().flat_map(|condition| [" || ", condition]).collect();
+            format!("({names}.exists(r, {has_role}){others} ? {} : [])", literal(&json!([client])))
+        });
+        let expression = Vec::from_iter(terms).join(" + ");
+        let of_new = of_new_user(&clients_of(&self.realm.hierarchy.defaults));
+        let (any, own) = (quote(roles::CLIENT_PREFIX), quote(&roles::prefix(Some(self.client_id))));
+        let open = format!(
+            "user.groups.filter(g, g.startsWith({any}) && !g.startsWith({own})).map(g, g.split(':')[2])"
+        );
+        let has_plain_ids = lists.keys().flatten().all(|id| !id.contains([':', '%']));
+        Part {
+            expression: if expression.is_empty() {
+                "[]".into()
+            } else {
+                expression + of_new.as_str()
+            },
+            open_expression: (self.has_open_roles() && has_plain_ids)
+                .then(|| open + of_new.as_str()),
+            of_service: clients_of(&self.service_roles()),
+            is_list: true,
+            ..Part::default()
+        }
+    }
+}
+
+/// The end of a list that adds some values for a new user, to whom Keycloak would have assigned the default roles.
+fn of_new_user(values: &Value) -> String {
+    if elements(values).is_empty() {
+        return String::new();
+    }
+    format!(" + (has(user.externalId) ? [] : {})", literal(values))
+}
+
+fn role_names(roles: &[&Role]) -> String {
+    literal(&roles.iter().map(|role| role.name.as_str()).collect())
+}
+
+/// The condition that a user has the role `r` of the realm or of a client.
+fn has_role(prefix: &str) -> String {
+    format!("{} + r in user.groups", quote(prefix))
+}
+
+/// Converts a text to the type of a mapper.
+fn convert(text: &str, config: &Value) -> Option<Value> {
+    match config["jsonType.label"].as_str() {
+        Some("long" | "int") => text.parse::<i64>().ok().map(Value::from),
+        Some("boolean") => Some(text.eq_ignore_ascii_case("true").into()),
+        Some("JSON") => serde_json::from_str(text).ok(),
+        _ => Some(text.into()),
+    }
+}

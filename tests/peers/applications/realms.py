@@ -1,0 +1,137 @@
+"""Moves a realm from a real Keycloak, and compares the claims of both servers for every client and user."""
+
+import base64
+import json
+import re
+import shutil
+from pathlib import Path
+from urllib.parse import urlencode
+
+from browser import PASSWORD, Browser
+from site_under_test import REPOSITORY, free_port, responds, running, shell
+
+CALLBACK = "https://app.example/callback"
+SECRET = "Zk3mP9aQEAGUZ8KqW2xv7NdR5tYb1LcH"
+PROJECTS = Path(__file__).with_name("moved")
+
+# The claims that belong to one token, whichever server has issued it.
+OF_ONE_TOKEN = {"exp", "iat", "at_hash"}
+
+
+def payload(token):
+    return json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "=="))
+
+
+def unordered(value):
+    if isinstance(value, dict):
+        return {name: unordered(field) for name, field in value.items()}
+    return sorted(map(json.dumps, value)) if isinstance(value, list) else value
+
+
+def build_realm(administer):
+    """Creates the sample of the tests, and adds what only Keycloak's API can add to its defaults."""
+    realm = json.loads((REPOSITORY / "tests/api/users/exports/keycloak-roles.json").read_text())
+    for user in realm["users"]:
+        if "serviceAccountClientId" not in user:
+            user["credentials"] = [{"type": "password", "value": PASSWORD}]
+    administer("", realm)
+    clients = {client["clientId"]: client["id"] for client in administer("/works/clients").json()}
+    administer("/works/roles/default-roles-works/composites", [administer("/works/roles/user").json()])
+    for name, kind in ("orders:read", "default"), ("orders:write", "optional"):
+        config = {"claim.name": name.replace(":", "_"), "claim.value": "true", "jsonType.label": "boolean"}
+        mapper = {"name": name, "protocol": "openid-connect", "protocolMapper": "oidc-hardcoded-claim-mapper"}
+        mapper["config"] = {**config, "access.token.claim": "true"}
+        scope = {"name": name, "protocol": "openid-connect", "protocolMappers": [mapper]}
+        scope_id = administer("/works/client-scopes", scope).target.rpartition("/")[2]
+        administer(f"/works/clients/{clients['shop']}/{kind}-client-scopes/{scope_id}", method="PUT")
+    return clients
+
+
+def example_claims(administer, url):
+    """Returns Keycloak's claims by client, user, scope and kind of token."""
+    clients, claims = build_realm(administer), {}
+    for user in administer("/works/users").json():
+        for client, scope in ("shop", "openid"), ("shop", "openid orders:write"), ("limited", "openid"), ("page", "openid"):
+            for kind in "access-token", "id-token", "userinfo":
+                query = urlencode({"userId": user["id"], "scope": scope})
+                example = administer(f"/works/clients/{clients[client]}/evaluate-scopes/generate-example-{kind}?{query}")
+                claims[client, user["username"], scope, kind] = example.json()
+    form = {"grant_type": "client_credentials", "client_id": "reports", "client_secret": SECRET}
+    token = Browser().request(f"{url}/realms/works/protocol/openid-connect/token", form).json()["access_token"]
+    claims["reports", None, None, "access-token"] = payload(token)
+    return claims
+
+
+def login_name(username):
+    """A username with @ cannot move, so that user signs in with the email address."""
+    return "l.ray@works.example" if "@" in username else username
+
+
+def tokens(site, client, username, scope):
+    if username is None:
+        form = {"grant_type": "client_credentials", "client_id": client, "client_secret": SECRET}
+        return Browser().request(f"{site.issuer}/oauth/token", form).json()
+    if client == "page":
+        return Browser(login_name(username)).tokens(site.issuer, client, "http://localhost:1/", scope)
+    return Browser(login_name(username)).tokens(site.issuer, client, CALLBACK, scope, client_secret=SECRET)
+
+
+def allow(site, client, uri):
+    """Follows the guide: a refused request, then the line that the command prints."""
+    query = urlencode({"client_id": client, "redirect_uri": uri, "response_type": "code"})
+    assert Browser().request(f"{site.issuer}/oauth/authorize?{query}").status == 400
+    shell(re.search(r"janua client update .*", shell(f"janua client get {client}"))[0])
+
+
+def compare(site, expected, report):
+    """Fails on a difference that the report omits."""
+    omitted, equal, reported = [], 0, set()
+    for (client, username, scope, kind), theirs in expected.items():
+        issued = tokens(site, client, username, scope)
+        if kind == "userinfo":
+            ours = Browser().request(f"{site.issuer}/oauth/userinfo", headers={"Authorization": f"Bearer {issued['access_token']}"}).json()
+        else:
+            ours = payload(issued[kind.replace("-", "_")])
+        if kind == "access-token":
+            # The report names only the first audience as a difference.
+            ours["aud"] = ours["aud"][1:] if isinstance(ours["aud"], list) else []
+            theirs = {**theirs, "aud": [theirs["aud"]] if isinstance(theirs.get("aud"), str) else theirs.get("aud", [])}
+        of_subject = f"field_lost: {theirs.get('sub')}" if username else "tokens of service accounts:"
+        starts = "all tokens:", f"clients: {client}:", of_subject
+        notes = " ".join(line for line in map(str.strip, report.splitlines()) if line.startswith(starts))
+        # In a sentence, these words would excuse the claim of the same name.
+        notes = notes.replace("email address", "")
+        for name in (set(ours) | set(theirs)) - OF_ONE_TOKEN:
+            if unordered(ours.get(name)) == unordered(theirs.get(name)):
+                equal += 1
+            elif name == "email_verified" and "email" not in ours:
+                reported.add(name)
+            elif name not in ("aud", "email_verified") and re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", notes):
+                reported.add(name)
+            else:
+                omitted.append(f"{client} {username} {scope} {kind} {name}: {theirs.get(name)} became {ours.get(name)}")
+    assert not omitted, "\n".join([report, *omitted])
+    print(f"{len(expected)} tokens: {equal} equal claims; the report lists {', '.join(sorted(reported))}", flush=True)
+
+
+def check_api(site, name, start):
+    """Runs an API that was written for Keycloak. Only its issuer changes."""
+    port = free_port()
+    shutil.copytree(PROJECTS / name, name)
+    shell(f"cd {name}; mvn --quiet --batch-mode package")
+    java = f"exec $JAVA_HOME/bin/java -Djavax.net.ssl.trustStore=trusted.p12 -Djavax.net.ssl.trustStorePassword=trusted"
+
+    def status(token):
+        return Browser().request(f"http://127.0.0.1:{port}/admin", headers={"Authorization": f"Bearer {token}"}).status
+
+    with running(name, f"PORT={port} ISSUER={site.issuer} {java} -jar {name}/target/{start}", lambda: status("none") == 401):
+        assert [status(tokens(site, "shop", user, "openid")["access_token"]) for user in ("admin", "kim")] == [200, 403]
+    print(f"PASS {name}", flush=True)
+
+
+def check_applications(site):
+    shell(f"$JAVA_HOME/bin/keytool -importcert -noprompt -file {site.certificate} -keystore trusted.p12 -storepass trusted")
+    check_api(site, "quarkus", "quarkus-app/quarkus-run.jar")
+    check_api(site, "spring", "api.jar")
+    shutil.copytree(PROJECTS / "page", "page")
+    print(shell(f"cd page; npm install --ignore-scripts --silent; node page.mjs {site.issuer} kim '{PASSWORD}'"), end="")
