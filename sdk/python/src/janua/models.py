@@ -231,6 +231,8 @@ class ClientExchange(Model):
 class ClientForwardAuth(Model):
     """An application behind a reverse proxy. In a change, absent fields stay."""
 
+    access_keys: bool | None = Field(None, alias="accessKeys")
+    """True if scripts may send a personal access key as bearer token; false by default."""
     headers: dict[str, str] | None = None
     """Further identity headers, each with its expression."""
     origin: str | None = None
@@ -390,6 +392,11 @@ class CustomClaim(Model):
     last_failure: ClaimFailure | None = Field(None, alias="lastFailure")
     name: str
     """Name of the claim in tokens."""
+    omit_empty: bool | None = Field(None, alias="omitEmpty")
+    """
+    True if `null`, empty lists and empty objects are left out, at any depth. The claim is absent
+    if nothing remains.
+    """
     scope: str | None = None
     """The scope without which the claim is absent."""
     user_input: bool | None = Field(None, alias="userInput")
@@ -2077,6 +2084,13 @@ class UpdatedProfile(Model):
     """Username, unique in the tenant. Absent if the user has none."""
 
 
+class UploadedLogo(Model):
+    """An uploaded logo."""
+
+    url: str
+    """Public address of the image. Set it as `branding.logoUrl` or `branding.darkLogoUrl`."""
+
+
 class UserApplication(Model):
     """An application, with the rules by which it refuses a user."""
 
@@ -2896,8 +2910,14 @@ class OAuthClient(Model):
     """Rule for the users who may sign in to the client."""
     access_token_algorithm: Literal["RS256", "ES256"] | str = Field(..., alias="accessTokenAlgorithm")
     """Signature algorithm of access tokens, unless the resource server sets one."""
+    access_token_type: Literal["at+jwt", "JWT"] | str = Field(..., alias="accessTokenType")
+    """The header `typ` of access tokens."""
     access_ttl: int | None = Field(..., alias="accessTtl")
     """Lifetime of access tokens in seconds; `null` for that of the tenant."""
+    additional_audiences: str | None = Field(..., alias="additionalAudiences")
+    """A CEL expression whose list of texts is added to that `aud`; `null` if there is none."""
+    allowed_redirect_uris: list[str] = Field(..., alias="allowedRedirectUris")
+    """Further URIs for logins and logouts, at the origins of `redirectPatterns`."""
     audience_includes_client: bool = Field(..., alias="audienceIncludesClient")
     """True if the `aud` of access tokens also names the client."""
     auth_method: (
@@ -2956,10 +2976,17 @@ class OAuthClient(Model):
     """Id of the only organization whose members may use the client; `null` for no such limit."""
     post_logout_redirect_uris: list[str] = Field(..., alias="postLogoutRedirectUris")
     """URIs to which Janua may redirect the browser after a logout."""
+    redirect_patterns: list[str] = Field(..., alias="redirectPatterns")
+    """Redirect URIs with `*` from a former server. They match no request."""
     redirect_uris: list[str] = Field(..., alias="redirectUris")
     """
     URIs to which Janua may send authorization responses. They must match exactly, except for a
     loopback port.
+    """
+    refused_redirect_uris: list[str] | None = Field(None, alias="refusedRedirectUris")
+    """
+    Up to ten URIs at those origins that Janua has recently refused, the newest first. Any visitor
+    can add one. Only the response for one client has them, and a restart or failover clears them.
     """
     require_dpop: bool = Field(..., alias="requireDpop")
     """True if the client must bind its tokens to a key with DPoP (RFC 9449)."""
@@ -3317,6 +3344,8 @@ class CurrentTenant(Tenant):
     """Identity providers that the tenant can use, enabled or not."""
     public_url: str = Field(..., alias="publicUrl")
     """Base URL of the API and of the hosted pages."""
+    smtp_server: str | None = Field(..., alias="smtpServer")
+    """The setting `mail.smtpUrl` without its password; `null` if the tenant has none."""
 
 
 class Deliveries(PageInfo):

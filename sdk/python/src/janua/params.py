@@ -250,6 +250,8 @@ class ClientExchange(TypedDict):
 class ClientForwardAuth(TypedDict):
     """An application behind a reverse proxy. In a change, absent fields stay."""
 
+    access_keys: NotRequired[bool | None]
+    """True if scripts may send a personal access key as bearer token; false by default."""
     headers: NotRequired[dict[str, str] | None]
     """Further identity headers, each with its expression."""
     origin: NotRequired[str | None]
@@ -699,6 +701,11 @@ class CustomClaim(TypedDict):
     last_failure: NotRequired[ClaimFailure | None]
     name: str
     """Name of the claim in tokens."""
+    omit_empty: NotRequired[bool]
+    """
+    True if `null`, empty lists and empty objects are left out, at any depth. The claim is absent
+    if nothing remains.
+    """
     scope: NotRequired[str | None]
     """The scope without which the claim is absent."""
     user_input: NotRequired[bool]
@@ -1923,6 +1930,13 @@ class UpdateWebhookRequest(TypedDict):
     """URL of the endpoint. Another URL removes the headers, unless the request contains them."""
 
 
+class UploadLogoRequest(TypedDict):
+    """A logo."""
+
+    image: str
+    """A PNG, JPEG or WebP file of at most 128 KiB, in Base64."""
+
+
 class VerifyAccessKeyRequest(TypedDict):
     """A key that your API has received."""
 
@@ -2493,6 +2507,8 @@ class UsersQuery(TypedDict):
     """Id in another system."""
     limit: NotRequired[int]
     """Maximum number of items; 50 by default."""
+    locked: NotRequired[bool]
+    """True for users whom failed logins have locked, false for all others."""
     offset: NotRequired[int]
     """Number of items to skip."""
     order: NotRequired[Literal["newest", "oldest"] | str]
@@ -2656,8 +2672,20 @@ class ClientRequest(TypedDict):
     Signature algorithm of access tokens, unless the resource server sets one; `RS256` by
     default.
     """
+    access_token_type: NotRequired[Literal["at+jwt", "JWT"] | str | None]
+    """
+    The header `typ` of access tokens; `at+jwt` by default. Choose `JWT` for libraries that reject
+    it, such as the default decoder of Spring Security.
+    """
     access_ttl: NotRequired[int | None]
     """Lifetime of access tokens in seconds; `null` for that of the tenant."""
+    additional_audiences: NotRequired[str | None]
+    """A CEL expression whose list of texts is added to the `aud` of access tokens."""
+    allowed_redirect_uris: NotRequired[list[str] | None]
+    """
+    Further URIs for logins and logouts, at the origins of `redirectPatterns`. You can change them
+    also while a document manages the client.
+    """
     audience_includes_client: NotRequired[bool | None]
     """True if the `aud` of access tokens also names the client."""
     auth_method: NotRequired[
@@ -2716,6 +2744,11 @@ class ClientRequest(TypedDict):
     """The only organization whose members may use the client."""
     post_logout_redirect_uris: NotRequired[list[str] | None]
     """URIs to which Janua may redirect the browser after a logout."""
+    redirect_patterns: NotRequired[list[str] | None]
+    """
+    Redirect URIs with `*` from a former server. They match no request. Janua lists the refused
+    URIs at their origins, so that you can allow them.
+    """
     redirect_uris: NotRequired[list[str] | None]
     """URIs with `https`, with `http` on loopback, or with the private scheme of an application."""
     require_dpop: NotRequired[bool | None]
@@ -2866,6 +2899,11 @@ class ImportLine(TypedDict):
     """Accounts at providers with which the user signs in; at most one for each provider."""
     last_name: NotRequired[str | None]
     """Family name of the user."""
+    ldap_id: NotRequired[str | None]
+    """
+    Id of the LDAP entry to which a new account belongs, such as its `entryUUID` or `objectGUID`
+    as text. The user can sign in once an LDAP connection has the entry.
+    """
     locale: NotRequired[str | None]
     """Language of the user's emails, as a BCP 47 tag such as `pt-BR`."""
     metadata: NotRequired[dict[str, Any] | None]

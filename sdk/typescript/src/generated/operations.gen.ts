@@ -34,6 +34,7 @@ export interface Operations {
   'DELETE /scim/v2/Users/{userId}': { input: types.DeleteScimV2UsersUserIdData; output: types.DeleteScimV2UsersUserIdResponse };
   'DELETE /sessions': { input: types.DeleteSessionsData; output: types.DeleteSessionsResponse };
   'DELETE /sessions/{sessionId}': { input: types.DeleteSessionsSessionIdData; output: types.DeleteSessionsSessionIdResponse };
+  'DELETE /tenant/logos/{scheme}': { input: types.DeleteTenantLogosSchemeData; output: types.DeleteTenantLogosSchemeResponse };
   'DELETE /tenant/texts/{language}': { input: types.DeleteTenantTextsLanguageData; output: types.DeleteTenantTextsLanguageResponse };
   'DELETE /trusted-issuers/{issuerId}': { input: types.DeleteTrustedIssuersIssuerIdData; output: types.DeleteTrustedIssuersIssuerIdResponse };
   'DELETE /users/me': { input: types.DeleteUsersMeData; output: types.DeleteUsersMeResponse };
@@ -136,6 +137,7 @@ export interface Operations {
   'GET /tenant/texts': { input: types.GetTenantTextsData; output: types.GetTenantTextsResponse };
   'GET /tenant/texts/{language}': { input: types.GetTenantTextsLanguageData; output: types.GetTenantTextsLanguageResponse };
   'GET /tenants/{tenantId}/.well-known/jwks.json': { input: types.GetTenantsTenantIdWellKnownJwksJsonData; output: types.GetTenantsTenantIdWellKnownJwksJsonResponse };
+  'GET /tenants/{tenantId}/logos/{scheme}': { input: types.GetTenantsTenantIdLogosSchemeData; output: types.GetTenantsTenantIdLogosSchemeResponse };
   'GET /trusted-issuers': { input: types.GetTrustedIssuersData; output: types.GetTrustedIssuersResponse };
   'GET /trusted-issuers/{issuerId}': { input: types.GetTrustedIssuersIssuerIdData; output: types.GetTrustedIssuersIssuerIdResponse };
   'GET /users': { input: types.GetUsersData; output: types.GetUsersResponse };
@@ -308,6 +310,7 @@ export interface Operations {
   'PUT /scim/v2/Groups/{groupId}': { input: types.PutScimV2GroupsGroupIdData; output: types.PutScimV2GroupsGroupIdResponse };
   'PUT /scim/v2/Users/{userId}': { input: types.PutScimV2UsersUserIdData; output: types.PutScimV2UsersUserIdResponse };
   'PUT /tenant/configuration': { input: types.PutTenantConfigurationData; output: types.PutTenantConfigurationResponse };
+  'PUT /tenant/logos/{scheme}': { input: types.PutTenantLogosSchemeData; output: types.PutTenantLogosSchemeResponse };
   'PUT /tenant/texts/{language}': { input: types.PutTenantTextsLanguageData; output: types.PutTenantTextsLanguageResponse };
   'PUT /users/me': { input: types.PutUsersMeData; output: types.PutUsersMeResponse };
   'PUT /webhooks/{webhookId}': { input: types.PutWebhooksWebhookIdData; output: types.PutWebhooksWebhookIdResponse };

@@ -1001,6 +1001,11 @@ export type ClientAccess = {
 };
 
 /**
+ * The header `typ` of access tokens.
+ */
+export type ClientAccessTokenType = 'at+jwt' | 'JWT';
+
+/**
  * One match admits. A missing list is empty, and empty lists admit nobody.
  */
 export type ClientAllowList = {
@@ -1045,6 +1050,10 @@ export type ClientExchange = {
  * An application behind a reverse proxy. In a change, absent fields stay.
  */
 export type ClientForwardAuth = {
+    /**
+     * True if scripts may send a personal access key as bearer token; false by default.
+     */
+    accessKeys?: boolean | null;
     /**
      * Further identity headers, each with its expression.
      */
@@ -1114,9 +1123,23 @@ export type ClientRequest = {
      */
     accessTokenAlgorithm?: 'RS256' | 'ES256' | null;
     /**
+     * The header `typ` of access tokens; `at+jwt` by default. Choose `JWT` for libraries that reject
+     * it, such as the default decoder of Spring Security.
+     */
+    accessTokenType?: 'at+jwt' | 'JWT' | null;
+    /**
      * Lifetime of access tokens in seconds; `null` for that of the tenant.
      */
     accessTtl?: number | null;
+    /**
+     * A CEL expression whose list of texts is added to the `aud` of access tokens.
+     */
+    additionalAudiences?: string | null;
+    /**
+     * Further URIs for logins and logouts, at the origins of `redirectPatterns`. You can change them
+     * also while a document manages the client.
+     */
+    allowedRedirectUris?: Array<string> | null;
     /**
      * True if the `aud` of access tokens also names the client.
      */
@@ -1163,6 +1186,10 @@ export type ClientRequest = {
      * makes the client first-party.
      */
     forwardAuth?: {
+        /**
+         * True if scripts may send a personal access key as bearer token; false by default.
+         */
+        accessKeys?: boolean | null;
         /**
          * Further identity headers, each with its expression.
          */
@@ -1216,6 +1243,11 @@ export type ClientRequest = {
      * URIs to which Janua may redirect the browser after a logout.
      */
     postLogoutRedirectUris?: Array<string> | null;
+    /**
+     * Redirect URIs with `*` from a former server. They match no request. Janua lists the refused
+     * URIs at their origins, so that you can allow them.
+     */
+    redirectPatterns?: Array<string> | null;
     /**
      * URIs with `https`, with `http` on loopback, or with the private scheme of an application.
      */
@@ -3692,6 +3724,10 @@ export type CurrentTenant = Tenant & {
      * Base URL of the API and of the hosted pages.
      */
     publicUrl: string;
+    /**
+     * The setting `mail.smtpUrl` without its password; `null` if the tenant has none.
+     */
+    smtpServer: string | null;
 };
 
 /**
@@ -3719,6 +3755,11 @@ export type CustomClaim = {
      * Name of the claim in tokens.
      */
     name: string;
+    /**
+     * True if `null`, empty lists and empty objects are left out, at any depth. The claim is absent
+     * if nothing remains.
+     */
+    omitEmpty?: boolean;
     /**
      * The scope without which the claim is absent.
      */
@@ -4887,6 +4928,11 @@ export type ImportLine = {
      * Family name of the user.
      */
     lastName?: string | null;
+    /**
+     * Id of the LDAP entry to which a new account belongs, such as its `entryUUID` or `objectGUID`
+     * as text. The user can sign in once an LDAP connection has the entry.
+     */
+    ldapId?: string | null;
     /**
      * Language of the user's emails, as a BCP 47 tag such as `pt-BR`.
      */
@@ -6218,9 +6264,21 @@ export type OAuthClient = {
      */
     accessTokenAlgorithm: TokenAlgorithm;
     /**
+     * The header `typ` of access tokens.
+     */
+    accessTokenType: ClientAccessTokenType;
+    /**
      * Lifetime of access tokens in seconds; `null` for that of the tenant.
      */
     accessTtl: number | null;
+    /**
+     * A CEL expression whose list of texts is added to that `aud`; `null` if there is none.
+     */
+    additionalAudiences: string | null;
+    /**
+     * Further URIs for logins and logouts, at the origins of `redirectPatterns`.
+     */
+    allowedRedirectUris: Array<string>;
     /**
      * True if the `aud` of access tokens also names the client.
      */
@@ -6269,6 +6327,10 @@ export type OAuthClient = {
      * Forward authentication for an application behind a reverse proxy; `null` if it is off.
      */
     forwardAuth: {
+        /**
+         * True if scripts may send a personal access key as bearer token; false by default.
+         */
+        accessKeys?: boolean | null;
         /**
          * Further identity headers, each with its expression.
          */
@@ -6331,10 +6393,19 @@ export type OAuthClient = {
      */
     postLogoutRedirectUris: Array<string>;
     /**
+     * Redirect URIs with `*` from a former server. They match no request.
+     */
+    redirectPatterns: Array<string>;
+    /**
      * URIs to which Janua may send authorization responses. They must match exactly, except for a
      * loopback port.
      */
     redirectUris: Array<string>;
+    /**
+     * Up to ten URIs at those origins that Janua has recently refused, the newest first. Any visitor
+     * can add one. Only the response for one client has them, and a restart or failover clears them.
+     */
+    refusedRedirectUris?: Array<string>;
     /**
      * True if the client must bind its tokens to a key with DPoP (RFC 9449).
      */
@@ -9463,6 +9534,26 @@ export type UpdatedProfile = {
      * Username, unique in the tenant. Absent if the user has none.
      */
     username?: string;
+};
+
+/**
+ * A logo.
+ */
+export type UploadLogoRequest = {
+    /**
+     * A PNG, JPEG or WebP file of at most 128 KiB, in Base64.
+     */
+    image: string;
+};
+
+/**
+ * An uploaded logo.
+ */
+export type UploadedLogo = {
+    /**
+     * Public address of the image. Set it as `branding.logoUrl` or `branding.darkLogoUrl`.
+     */
+    url: string;
 };
 
 /**
@@ -16201,6 +16292,57 @@ export type PutTenantConfigurationResponses = {
 
 export type PutTenantConfigurationResponse = PutTenantConfigurationResponses[keyof PutTenantConfigurationResponses];
 
+export type DeleteTenantLogosSchemeData = {
+    body?: never;
+    path: {
+        scheme: string;
+    };
+    query?: never;
+    url: '/tenant/logos/{scheme}';
+};
+
+export type DeleteTenantLogosSchemeResponses = {
+    /**
+     * Success
+     */
+    200: {
+        /**
+         * Summary of the outcome, as readable text.
+         */
+        message: string;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type DeleteTenantLogosSchemeResponse = DeleteTenantLogosSchemeResponses[keyof DeleteTenantLogosSchemeResponses];
+
+export type PutTenantLogosSchemeData = {
+    body: UploadLogoRequest;
+    path: {
+        scheme: string;
+    };
+    query?: never;
+    url: '/tenant/logos/{scheme}';
+};
+
+export type PutTenantLogosSchemeResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: UploadedLogo;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PutTenantLogosSchemeResponse = PutTenantLogosSchemeResponses[keyof PutTenantLogosSchemeResponses];
+
 export type PostTenantMailTestData = {
     body: TestMailRequest;
     path?: never;
@@ -16409,6 +16551,25 @@ export type GetTenantsTenantIdWellKnownJwksJsonResponses = {
 
 export type GetTenantsTenantIdWellKnownJwksJsonResponse = GetTenantsTenantIdWellKnownJwksJsonResponses[keyof GetTenantsTenantIdWellKnownJwksJsonResponses];
 
+export type GetTenantsTenantIdLogosSchemeData = {
+    body?: never;
+    path: {
+        tenantId: string;
+        scheme: string;
+    };
+    query?: never;
+    url: '/tenants/{tenantId}/logos/{scheme}';
+};
+
+export type GetTenantsTenantIdLogosSchemeResponses = {
+    /**
+     * The image.
+     */
+    200: Blob | File;
+};
+
+export type GetTenantsTenantIdLogosSchemeResponse = GetTenantsTenantIdLogosSchemeResponses[keyof GetTenantsTenantIdLogosSchemeResponses];
+
 export type GetTrustedIssuersData = {
     body?: never;
     path?: never;
@@ -16575,6 +16736,10 @@ export type GetUsersData = {
          * Maximum number of items; 50 by default.
          */
         limit?: number;
+        /**
+         * True for users whom failed logins have locked, false for all others.
+         */
+        locked?: boolean;
         /**
          * Number of items to skip.
          */

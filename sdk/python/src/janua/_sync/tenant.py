@@ -69,6 +69,15 @@ class CurrentTenant(Resource):
         """Remove the tenant's own texts in a language."""
         self._run("DELETE", f"/tenant/texts/{segment(language)}")
 
+    def upload_logo(self, scheme: str, **fields: Unpack[params.UploadLogoRequest]) -> models.UploadedLogo:
+        """Upload the logo for `light` or `dark`. Set the returned `url` in the settings of the branding."""
+        body = encode(params.UploadLogoRequest, fields)
+        return self._call(models.UploadedLogo, "PUT", f"/tenant/logos/{segment(scheme)}", body)
+
+    def delete_logo(self, scheme: str) -> None:
+        """Remove an uploaded logo."""
+        self._run("DELETE", f"/tenant/logos/{segment(scheme)}")
+
     def send_test_mail(self, **fields: Unpack[params.TestMailRequest]) -> models.TestMailResult:
         """Send a test mail by the tenant's own mail server or webhook."""
         body = encode(params.TestMailRequest, fields)

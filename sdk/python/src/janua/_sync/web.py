@@ -340,7 +340,10 @@ class WebAuth:
         name = LOGIN + request.parameter("state")
         login = cookies.get(name, PendingLogin)
         if login is None or not login.is_pending:
-            return reject(request, 400, "invalid_state", "The login has expired, or was not started in this browser")
+            reply = reject(request, 400, "invalid_state", "The login has expired, or was not started in this browser")
+            # A link in an email can outlive its login. The browser then starts a new one.
+            reply.headers["Refresh"] = "0; url=login"
+            return reply
         cookies.delete(name)
         if not (code := request.parameter("code")):
             error = request.parameter("error")

@@ -1,6 +1,7 @@
 """Requests to Janua about the sessions of the visitors of a web application."""
 
 import ipaddress
+import logging
 import secrets
 import time
 from contextlib import suppress
@@ -58,7 +59,14 @@ class WebSessions:
 
     def start(self, code: str, code_verifier: str, address: str | None) -> CookieSession:
         """Exchanges the code of a login."""
-        tokens = (self._server_for(address).auth.oauth.exchange(code=code, code_verifier=code_verifier)).session
+        try:
+            login = self._server_for(address).auth.oauth.exchange(code=code, code_verifier=code_verifier)
+        except InvalidTokenError:
+            logging.getLogger("janua").warning(
+                "Janua has rejected a login. If that repeats, check that JANUA_SECRET_KEY is this application's key."
+            )
+            raise
+        tokens = login.session
         # The owner of another tenant chooses its addresses and permissions.
         if tokens is None or claims_of(tokens.access_token).get("tid") != self._settings.tenant_id:
             raise InvalidTokenError("The code is not from a login of this tenant")
