@@ -78,7 +78,8 @@ async fn an_uploaded_logo_appears_on_the_pages_and_in_no_event() {
     let served = node.api.get(path).await;
     assert_eq!(served.headers["content-type"], "image/webp");
     assert_eq!(served.text.as_bytes(), webp);
-    let events = answer(node.server(Method::GET, "/audit/events")).await.expect_ok(200);
+    let events =
+        answer(node.server(Method::POST, "/audit/events").json(&json!({}))).await.expect_ok(200);
     assert!(events.text.contains("logos.light") && events.text.len() < 20_000);
     answer(node.server(Method::DELETE, "/tenant/logos/light")).await.expect_ok(200);
     assert_eq!(node.api.get(path).await.status, 404);

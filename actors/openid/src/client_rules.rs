@@ -212,6 +212,13 @@ impl Provider {
             "defaultScopes",
             require(are_known, "must be standard scopes, or those of resources"),
         );
+        let may_deny = |name: &String| {
+            name != scopes::OPENID
+                && scopes::STANDARD.contains(&name.as_str())
+                && !settings.default_scopes.contains(name)
+        };
+        let rule = "must be standard scopes other than openid and defaultScopes";
+        check("deniedScopes", require(settings.denied_scopes.iter().all(may_deny), rule));
         let is_offered = matches!(settings.id_token_algorithm, Algorithm::RS256 | Algorithm::ES256);
         check("idTokenAlgorithm", require(is_offered, "must be RS256 or ES256"));
         if let Some(expression) = &settings.additional_audiences

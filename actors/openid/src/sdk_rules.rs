@@ -66,6 +66,7 @@ fn protocol_fields(own: &ClientSettings) -> impl Iterator<Item = &'static str> {
         "jwksUri" = jwks_uri,
         "federation" = federation,
         "defaultScopes" = default_scopes,
+        "deniedScopes" = denied_scopes,
         "subject" = subject,
         "audienceIncludesClient" = audience_includes_client,
         "additionalAudiences" = additional_audiences,

@@ -29,6 +29,9 @@ use crate::{ErrorCode, OAuthError, Provider, jwt};
 /// The `typ` of ID tokens.
 pub(crate) const ID_TOKEN: &str = "JWT";
 
+/// The end of a public client's refresh token: `{}` in the place of a JWT's claims. keycloak-js fails without them.
+const EMPTY_CLAIMS: &str = ".e30";
+
 /// Number of random bytes at the end of a `jti`.
 pub(crate) const RANDOM_ID_BYTES: usize = 12;
 
@@ -123,7 +126,9 @@ impl Provider {
         };
         let mut tokens = self.user_tokens(request, *issuance).await?;
         if request.client.allows(GrantType::RefreshToken) {
-            tokens.refresh_token = Some(refresh_token.text_as(Purpose::ClientRefreshToken));
+            let text = refresh_token.text_as(Purpose::ClientRefreshToken);
+            let end = if request.client.is_public() { EMPTY_CLAIMS } else { "" };
+            tokens.refresh_token = Some(Secret::given(&[text.expose(), end].concat()));
         }
         Ok(tokens)
     }
@@ -169,7 +174,8 @@ impl Provider {
 
     /// Parses a refresh token of this provider.
     pub(crate) fn parse_refresh_token(&self, text: &str) -> Option<RefreshToken> {
-        let token = RefreshToken::parse_as(Purpose::ClientRefreshToken, &Secret::given(text));
+        let text = Secret::given(text.strip_suffix(EMPTY_CLAIMS).unwrap_or(text));
+        let token = RefreshToken::parse_as(Purpose::ClientRefreshToken, &text);
         token.filter(|token| token.tenant == self.tenant.number())
     }
 

@@ -96,8 +96,7 @@ impl Document {
         for (key, child) in location::children(value) {
             // The items of a list, and the headers of a webhook, belong to their field.
             let field = if value.is_array() || field == "headers" { field } else { &key };
-            let depth = path.matches('.').count();
-            if !matches!((depth, key.as_str()), (0, "texts") | (2.., "claims")) {
+            if !path.is_empty() || key != "texts" {
                 self.placeholders(child, &format!("{path}.{key}"), field, faults);
             }
         }

@@ -120,7 +120,7 @@ impl EntryProblem {
                 "The entry has no unique id or no valid DN, or its attributes exceed 256 KiB. Check attributes.id, and that bindDn may read it."
             }
             Self::InvalidGroupName => {
-                "The cn of the group is missing, exceeds 256 bytes, or begins with org_. Rename the group."
+                "The cn of the group is missing, exceeds 256 bytes, or begins with org_ or role:. Rename the group."
             }
             Self::GroupNameTaken => "Another group has this name. Rename or delete one of them.",
             Self::TooManyGroups => {

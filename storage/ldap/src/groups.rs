@@ -24,6 +24,9 @@ use crate::EntryProblem;
 /// The number of records that one step of a release changes.
 const STEP: usize = 200;
 
+/// The start of the names of groups that stand for roles. Claims trust it, so no group of a directory has it.
+pub const ROLE_PREFIX: &str = "role:";
+
 /// A group's entry after the mapping of its attributes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupEntry {
@@ -77,7 +80,10 @@ pub(crate) fn save_name(
     if before.as_ref().is_some_and(|group| group.name == name) {
         return Ok(None);
     }
-    if name.is_empty() || name.to_lowercase().parse().is_ok_and(|other: GroupId| other != id) {
+    if name.is_empty()
+        || name.starts_with(ROLE_PREFIX)
+        || name.to_lowercase().parse().is_ok_and(|other: GroupId| other != id)
+    {
         return Ok(Some(EntryProblem::InvalidGroupName));
     }
     if !context.has_space() {

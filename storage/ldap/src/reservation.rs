@@ -26,7 +26,7 @@ impl Record for GroupAlias {
 }
 
 fn reserved_id(connection: LdapConnectionId, name: &str) -> GroupId {
-    let id = format!("\0reserved {}", name.to_lowercase()).into_bytes();
+    let id = format!("\0reserved {name}").into_bytes();
     GroupEntry { id, name: String::new() }.group_id(connection)
 }
 

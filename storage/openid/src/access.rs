@@ -191,6 +191,8 @@ impl Client {
         let standard = scopes::STANDARD.into_iter().filter(|scope| {
             *scope != scopes::OFFLINE_ACCESS || self.allows(GrantType::RefreshToken)
         });
+        let is_denied = |scope: &str| self.settings.denied_scopes.iter().any(|name| name == scope);
+        let standard = standard.filter(|scope| !is_denied(scope));
         let of_server = server.and_then(|server| self.scopes_at(server)).unwrap_or_default();
         standard.map(String::from).chain(of_server).collect()
     }

@@ -83,6 +83,8 @@ pub struct ClientSettings {
     pub access: AccessRule,
     /// Scopes that are added to every request.
     pub default_scopes: Vec<String>,
+    /// Standard scopes that no request receives.
+    pub denied_scopes: Vec<String>,
     pub subject: SubjectSource,
     pub claims: Vec<ClaimDefinition>,
     /// True if the `aud` of access tokens also names the client.
@@ -132,6 +134,7 @@ impl Default for ClientSettings {
             home_url: None,
             access: AccessRule::OPEN,
             default_scopes: Vec::new(),
+            denied_scopes: Vec::new(),
             subject: SubjectSource::Id,
             claims: Vec::new(),
             audience_includes_client: false,

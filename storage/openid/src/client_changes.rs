@@ -326,6 +326,7 @@ impl Client {
             .with("homeUrl", &settings.home_url)
             .with("access", settings.access.to_json())
             .with("defaultScopes", &settings.default_scopes)
+            .with("deniedScopes", &settings.denied_scopes)
             .with("subject", settings.subject.name())
             .with("claims", &settings.claims)
             .with("audienceIncludesClient", settings.audience_includes_client)

@@ -136,7 +136,7 @@ async fn an_exchange_needs_a_rule_and_the_bearer_token_of_a_user() {
         ("scope", "openid", "invalid_scope"),
         ("resource", MCP, "invalid_target"),
         ("resource", "", "invalid_target"),
-        ("subject_token_type", "urn:ietf:params:oauth:token-type:jwt", "read"),
+        ("subject_token_type", "urn:ietf:params:oauth:token-type:jwt", "read write"),
         ("subject_token", "", "invalid_request"),
         ("subject_token", &subject[..subject.len() - 4], "invalid_request"),
         ("subject_token", bound.member("access_token"), "invalid_request"),

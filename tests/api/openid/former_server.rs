@@ -47,6 +47,26 @@ async fn a_page_receives_its_code_in_the_fragment_and_may_send_credentials() {
 }
 
 #[tokio::test]
+async fn the_refresh_token_of_a_public_client_can_be_decoded_like_a_jwt() {
+    let node = Node::start().await;
+    let client = OAuthClient::create(&node, json!({ "authMethod": "none" })).await;
+    let mut browser = node.signed_in(&node.register("ada").await).await;
+    // The example of RFC 7636, appendix B.
+    let challenge = ("code_challenge", "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM");
+    let verifier = ("code_verifier", "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk");
+    let code = client.code(&mut browser, &[challenge, ("code_challenge_method", "S256")]).await;
+    let fields = [
+        ("grant_type", "authorization_code"),
+        ("code", &code),
+        ("redirect_uri", CALLBACK),
+        verifier,
+    ];
+    let tokens = client.post("token", &fields).await;
+    assert_eq!(part(tokens.member("refresh_token"), 1), json!({}));
+    client.refresh(tokens.member("refresh_token")).await.expect_http(200);
+}
+
+#[tokio::test]
 async fn an_access_token_of_the_type_jwt_and_an_id_token_do_not_pass_for_each_other() {
     let node = Node::start().await;
     let client = OAuthClient::create(&node, json!({ "accessTokenType": "JWT" })).await;

@@ -13,21 +13,24 @@ async fn a_client_has_defaults_and_its_secret_is_shown_once() {
     assert!(id.starts_with("cli_") && secret.starts_with("jcs_"));
     let path = format!("/clients/{id}");
     let shown = node.manage(Method::GET, &path, Value::Null).await.expect_ok(200);
-    let expected = json!({
+    let mut expected = json!({
         "id": id, "name": "App", "source": "api", "authMethod": "client_secret_basic",
         "grantTypes": ["authorization_code", "refresh_token"], "redirectUris": [CALLBACK],
-        "postLogoutRedirectUris": [], "backchannelLogoutUri": null, "jwks": null, "jwksUri": null,
-        "forwardAuth": null, "sdk": null, "exchanges": [], "federation": [],
-        "logoUrl": null, "firstParty": false, "organizationId": null, "resources": [],
-        "introspects": [], "requirePkce": false, "requirePar": false, "requireDpop": false,
+        "backchannelLogoutUri": null, "jwks": null, "jwksUri": null, "forwardAuth": null,
+        "sdk": null, "logoUrl": null, "firstParty": false, "organizationId": null,
+        "requirePkce": false, "requirePar": false, "requireDpop": false,
         "requireVerifiedEmail": true, "username": "username", "idTokenAlgorithm": "RS256",
-        "claims": [], "accessTokenAlgorithm": "RS256",
-        "clientId": id, "homeUrl": null, "defaultScopes": [], "subject": "id",
+        "accessTokenAlgorithm": "RS256", "clientId": id, "homeUrl": null, "subject": "id",
         "access": { "allow": null, "mfa": "optional", "allowedIpRanges": [], "impersonation": false },
-        "redirectPatterns": [], "allowedRedirectUris": [], "additionalAudiences": null,
-        "accessTokenType": "at+jwt", "audienceIncludesClient": false, "rotatesRefreshTokens": true,
-        "accessTtl": null, "enabled": true, "createdAt": created.data()["createdAt"],
+        "additionalAudiences": null, "accessTokenType": "at+jwt", "audienceIncludesClient": false,
+        "rotatesRefreshTokens": true, "accessTtl": null, "enabled": true,
+        "createdAt": created.data()["createdAt"],
     });
+    let empty_lists = "allowedRedirectUris claims defaultScopes deniedScopes exchanges federation \
+                       introspects postLogoutRedirectUris redirectPatterns resources";
+    for field in empty_lists.split(' ') {
+        expected[field] = json!([]);
+    }
     assert_eq!(shown.data(), &expected);
     assert_eq!(
         node.manage(Method::GET, "/clients", Value::Null).await.data()["clients"][0],

@@ -142,11 +142,15 @@ async fn the_tokens_of_a_moved_realm_have_its_roles() {
     assert!(token["preferred_username"] == "admin" && token["plan"] == "gold", "{token}");
 
     let limited = part(
-        client("limited").tokens(&mut browser, "openid groups").await.member("access_token"),
+        client("limited")
+            .tokens(&mut browser, "openid groups organization")
+            .await
+            .member("access_token"),
         1,
     );
     assert_eq!(limited["resource_access"], json!({ "api": { "roles": ["read"] } }));
     assert!(limited["realm_access"].is_null() && limited["groups"].is_null(), "{limited}");
+    assert_eq!(limited["scope"], "openid profile email");
     let own = client("reports").post("token", &[("grant_type", "client_credentials")]).await;
     let own = part(own.member("access_token"), 1);
     assert_eq!(own["resource_access"], json!({ "api": { "roles": ["read"] } }));
@@ -172,8 +176,11 @@ async fn the_groups_of_a_directory_keep_their_roles_and_follow_its_changes() {
         "federationLink": "corp", "attributes": { "LDAP_ID": ["00616461-0000-0000-0000-000000000000"] },
     });
     let realm = json!({
-        "realm": "works", "users": [ada], "roles": { "realm": [{ "name": "employee" }] },
-        "groups": [{ "name": "staff", "realmRoles": ["employee"] }],
+        "realm": "works", "users": [ada], "roles": { "realm": [{ "name": "employee" }, { "name": "payer" }] },
+        "groups": [
+            { "name": "staff", "realmRoles": ["employee"] },
+            { "name": "finance", "subGroups": [{ "name": "staff", "realmRoles": ["payer"] }] },
+        ],
         "clients": [{ "clientId": "shop", "secret": SECRET, "redirectUris": [CALLBACK] }],
         "components": { "org.keycloak.storage.UserStorageProvider": [provider] },
     });

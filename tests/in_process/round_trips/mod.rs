@@ -31,7 +31,9 @@ const SECTIONS: [(&str, &str); 11] = [
 ];
 
 /// Paths below which resources belong to the operator, to users or to organizations.
-const OTHER_PATHS: [&str; 8] = [
+/// A logo is a file, and the document holds only its URL.
+const OTHER_PATHS: [&str; 9] = [
+    "/tenant/logos/",
     "/admin/",
     "/users/",
     "/passkeys/",

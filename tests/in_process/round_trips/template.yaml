@@ -126,6 +126,7 @@ clients~:
     claims~: [{name: plan, value: "'%'", in~: [idToken, accessToken], scope~: profile, omitEmpty~: BOOLEAN}]
     subject~: {oneOf: [id, externalId]}
     username~: {oneOf: [username, email, id]}
+    deniedScopes~: [phone]
     accessTokenType~: {oneOf: [at+jwt, JWT]}
     additionalAudiences~: "['api%']"
     redirectPatterns~: ["https://a.example.com/%/*"]

@@ -169,7 +169,8 @@ async fn a_document_describes_an_application_and_may_give_its_key() {
     let rotated = manage(&server, "POST /clients/shop/rotate-secret", Value::Null).await;
     data(&apply(&server, client.clone()).await);
     assert!(accepts_key(&server, &text(&rotated["secretKey"])).await);
-    manage(&server, "DELETE /clients/shop", Value::Null).await;
+    let empty = json!({ "source": "git" });
+    manage(&server, "PUT /tenant/configuration?allowDelete=true", empty).await;
     expect_invalid(&apply(&server, client.clone()).await, "clients.shop.secretKey");
 
     // Nor does the key return as the previous one of another client.

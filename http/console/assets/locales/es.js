@@ -15,6 +15,7 @@ export default {
   'PNG, JPEG or WebP, up to 128 KiB.': 'PNG, JPEG o WebP, hasta 128 KiB.',
   'Refused, sent by a visitor': 'Rechazada, enviada por un visitante',
   'Replace 127.0.0.1:8080 with your application. Only the proxy may be able to reach it. If Janua is behind a proxy too, let the check call a node directly.': 'Sustituye 127.0.0.1:8080 por tu aplicación. Solo el proxy debe poder llegar a ella. Si Janua también está detrás de un proxy, haz que la comprobación llame directamente a un nodo.',
+  'Scopes dropped from every request': 'Scopes que se descartan de cada solicitud',
   'Sends through your email provider. The password is stored encrypted and not shown again.': 'Envía con tu proveedor de correo. La contraseña se guarda cifrada y no se vuelve a mostrar.',
   'Type of access tokens': 'Tipo de los tokens de acceso',
   'Upload logo': 'Subir logotipo',

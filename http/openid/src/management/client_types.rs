@@ -113,6 +113,10 @@ pub struct ClientRequest {
     #[garde(length(max = 20))]
     #[schema(max_items = 20, example = json!(["groups"]))]
     default_scopes: Option<Vec<String>>,
+    /// Standard scopes that Janua drops from every request.
+    #[garde(length(max = 6))]
+    #[schema(max_items = 6, example = json!(["organization"]))]
+    denied_scopes: Option<Vec<String>>,
     /// Source of the claim `sub`; `id` by default. With `externalId`, users without one keep their
     /// id.
     subject: Option<ClientSubject>,
@@ -244,6 +248,7 @@ impl ClientRequest {
             }
             set(&mut client.claims, &self.claims);
             set(&mut client.default_scopes, &self.default_scopes);
+            set(&mut client.denied_scopes, &self.denied_scopes);
             set(&mut client.subject, &self.subject.map(Into::into));
             set(&mut client.audience_includes_client, &self.audience_includes_client);
             set(&mut client.additional_audiences, &self.additional_audiences);
@@ -365,6 +370,9 @@ pub struct Client {
     /// Scopes that Janua adds to every authorization request.
     #[schema(example = json!(["groups"]))]
     default_scopes: Vec<String>,
+    /// Standard scopes that Janua drops from every request.
+    #[schema(example = json!(["organization"]))]
+    denied_scopes: Vec<String>,
     /// Source of the claim `sub`. With `externalId`, users without one keep their id.
     subject: ClientSubject,
     /// Custom claims of the client's tokens.
@@ -453,6 +461,7 @@ impl From<records::Client> for Client {
             home_url: settings.home_url,
             access: settings.access.to_json(),
             default_scopes: settings.default_scopes,
+            denied_scopes: settings.denied_scopes,
             subject: settings.subject.into(),
             claims: settings.claims,
             audience_includes_client: settings.audience_includes_client,

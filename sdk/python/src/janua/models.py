@@ -2934,6 +2934,8 @@ class OAuthClient(Model):
     """Time at which the client was created."""
     default_scopes: list[str] = Field(..., alias="defaultScopes")
     """Scopes that Janua adds to every authorization request."""
+    denied_scopes: list[str] = Field(..., alias="deniedScopes")
+    """Standard scopes that Janua drops from every request."""
     enabled: bool
     """True if the client can obtain tokens. Disabling it revokes its codes and tokens."""
     exchanges: list[ClientExchange]

@@ -2703,6 +2703,8 @@ class ClientRequest(TypedDict):
     """The `client_id` of a new client; `id` by default."""
     default_scopes: NotRequired[list[str] | None]
     """Scopes that are added to every request."""
+    denied_scopes: NotRequired[list[str] | None]
+    """Standard scopes that Janua drops from every request."""
     enabled: NotRequired[bool | None]
     """True by default. Disabling a client ends all its tokens and sessions."""
     exchanges: NotRequired[list[ClientExchange] | None]

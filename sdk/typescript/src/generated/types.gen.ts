@@ -1166,6 +1166,10 @@ export type ClientRequest = {
      */
     defaultScopes?: Array<string> | null;
     /**
+     * Standard scopes that Janua drops from every request.
+     */
+    deniedScopes?: Array<string> | null;
+    /**
      * True by default. Disabling a client ends all its tokens and sessions.
      */
     enabled?: boolean | null;
@@ -6307,6 +6311,10 @@ export type OAuthClient = {
      * Scopes that Janua adds to every authorization request.
      */
     defaultScopes: Array<string>;
+    /**
+     * Standard scopes that Janua drops from every request.
+     */
+    deniedScopes: Array<string>;
     /**
      * True if the client can obtain tokens. Disabling it revokes its codes and tokens.
      */

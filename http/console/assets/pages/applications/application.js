@@ -291,6 +291,13 @@ const PROTOCOL = [
     isHalf: true,
   },
   {
+    name: 'deniedScopes',
+    label: t('Scopes dropped from every request'),
+    type: 'lines',
+    hint: t('One per line.'),
+    isHalf: true,
+  },
+  {
     name: 'additionalAudiences',
     label: t('Further audiences of access tokens'),
     placeholder: "['billing']",

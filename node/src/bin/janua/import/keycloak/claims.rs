@@ -7,7 +7,7 @@ use janua_expressions::Expression;
 use serde_json::{Value, json};
 
 use super::mappers::{Mappers, Part, literal, object, quote};
-use super::realm::{Notes, is_true, texts};
+use super::realm::{Notes, is_true};
 use super::scopes::ClientScope;
 use crate::import::user::{elements, text};
 
@@ -69,7 +69,7 @@ impl<'a> ClientClaims<'a> {
         let mut claims = Vec::new();
         for Claim { name, targets, scope, parts } in std::mem::take(&mut self.claims) {
             let omits_empty = parts.iter().any(|part| part.is_list || part.path.len() > 1);
-            if claims.len() == MAX_CLAIMS - 1 {
+            if claims.len() == MAX_CLAIMS {
                 self.notes.push(format!("claim {name}: a client has at most {MAX_CLAIMS} claims"));
             } else if let Some(value) = self.fit(&name, parts) {
                 let options =
@@ -84,29 +84,12 @@ impl<'a> ClientClaims<'a> {
         if claims.iter().any(|claim| claim["name"] == "email") {
             self.notes.push("claim email_verified: a mapper replaces email".into());
         }
-        self.hide_groups(&mut claims);
         entry["claims"] = claims.into();
         // Constants come first, so they stay if the expression is too long.
         self.audiences.sort_by_key(|part| part.expression.contains("user.groups"));
         let audiences = std::mem::take(&mut self.audiences);
         if let Some(value) = self.fit("aud", audiences).filter(|value| value != "[]") {
             entry["additionalAudiences"] = value.into();
-        }
-    }
-
-    /// Replaces Janua's own claim `groups`, which any user can request. Quarkus would read its names as roles.
-    fn hide_groups(&mut self, claims: &mut Vec<Value>) {
-        let Some(claim) = claims.iter_mut().find(|claim| claim["name"] == "groups") else {
-            claims.push(json!({ "name": "groups", "value": "null" }));
-            return;
-        };
-        if !texts(&claim["in"]).any(|target| target == "accessToken")
-            || text(&claim["scope"]).is_some_and(|it| it != "groups")
-        {
-            self.notes.push(
-                "claim groups: with the scope groups, an access token lists all groups of its user"
-                    .into(),
-            );
         }
     }
 

@@ -2,14 +2,17 @@
 //!
 //! Invariant: a client with an access rule that Janua cannot translate admits no user.
 
+use std::collections::BTreeSet;
+
 use janua_openid_actors::check_redirect_uri;
 use janua_openid_state::ClientId;
 use serde_json::{Value, json};
 
 use super::claims::{ClientClaims, Subjects};
+use super::flows;
 use super::mappers::Mappers;
 use super::realm::{Notes, Realm, is_true, texts};
-use super::scopes::ClientScope;
+use super::scopes::{self, ClientScope};
 use crate::import::user::{elements, text};
 
 const DEVICE_GRANT: &str = "urn:ietf:params:oauth:grant-type:device_code";
@@ -40,11 +43,6 @@ const ACCESS_RULES: [(&str, &str); 4] = [
     ("minimum ACR value", "/attributes/minimum.acr.value"),
     ("default ACR values", "/attributes/default.acr.values"),
 ];
-
-/// The step with the password, and the others of the built-in browser flow.
-const PASSWORD_STEP: &str = "auth-username-password-form";
-const USUAL_STEPS: &str = "auth-cookie auth-spnego identity-provider-redirector organization auth-otp-form \
-    webauthn-authenticator auth-recovery-authn-code-form conditional-user-configured conditional-credential";
 
 /// Returns the entry of a client, or the reason why it has none.
 pub fn translate(client: &Value, realm: &Realm, notes: &mut Notes) -> Result<Value, &'static str> {
@@ -170,6 +168,10 @@ impl Translation<'_> {
             // `+` means the redirect URIs, and `-` none.
             let list = self.attribute("post.logout.redirect.uris").unwrap_or_else(|| "+".into());
             let own = list.split("##").filter(|uri| !matches!(*uri, "+" | "-"));
+            let known = texts(&self.entry["redirectPatterns"]).map(String::from);
+            let patterns = own.clone().map(|uri| self.resolve(uri));
+            let patterns = patterns.filter(|uri| uri.contains('*') && !uri.contains("${"));
+            self.entry["redirectPatterns"] = json!(BTreeSet::from_iter(known.chain(patterns)));
             let mut uris = Vec::from_iter(own.filter_map(|uri| self.url("post-logout URI", uri)));
             if list.split("##").any(|uri| uri == "+") {
                 uris.extend(texts(&self.entry["redirectUris"]).map(String::from));
@@ -251,7 +253,6 @@ impl Translation<'_> {
         let mut defaults = names(|scope| scope.is_default && scope.is_granted());
         let lost = defaults.split_off(MAX_DEFAULT_SCOPES.min(defaults.len()));
         self.notes.extend(super::realm::names("default scopes, which are now optional", lost));
-        self.entry["defaultScopes"] = json!(defaults);
         let own = names(|scope| scope.is_of_resource());
         if !own.is_empty() {
             let name = self.realm["realm"].as_str().unwrap_or_default();
@@ -271,6 +272,13 @@ impl Translation<'_> {
         let service = realm.service_account(client_id);
         let mappers = Mappers { realm, client_id, role_scope, service: &service };
         ClientClaims::new(mappers, subjects, self.notes).write(client, &scopes, &mut self.entry);
+        let denied = scopes::denied(client, self.realm, &self.entry["claims"]);
+        let lost =
+            names(|scope| scope.name == "groups").into_iter().filter(|it| denied.contains(it));
+        self.notes.extend(super::realm::names("scope, unless its claim is in every token", lost));
+        defaults.retain(|name| !denied.contains(name));
+        self.entry["defaultScopes"] = json!(defaults);
+        self.entry["deniedScopes"] = json!(denied);
         if service["enabled"] == false && subjects != Subjects::Users {
             self.entry["enabled"] = json!(false);
             self.notes.push("its service account is disabled, and so is the client".into());
@@ -285,7 +293,7 @@ impl Translation<'_> {
         let mut rules = used(self.client, &ACCESS_RULES);
         if realm["browserFlow"].as_str().is_some_and(|flow| flow != "browser") {
             rules.push("the custom browser flow of the realm");
-        } else if has_changed_browser_flow(realm) {
+        } else if flows::is_changed(realm) {
             rules.push("the changed browser flow of the realm");
         }
         for rule in rules {
@@ -295,7 +303,8 @@ impl Translation<'_> {
         let demands_totp = |action: &Value| {
             action["alias"] == "CONFIGURE_TOTP" && is_true(&action["defaultAction"])
         };
-        if has_second_factor(realm) || elements(&realm["requiredActions"]).iter().any(demands_totp)
+        if flows::has_second_factor(realm)
+            || elements(&realm["requiredActions"]).iter().any(demands_totp)
         {
             self.entry["access"]["mfa"] = json!("required");
         }
@@ -319,40 +328,4 @@ fn used(client: &Value, options: &[(&'static str, &str)]) -> Vec<&'static str> {
     };
     let used = options.iter().filter(|(_, pointer)| client.pointer(pointer).is_some_and(is_on));
     used.map(|(description, _)| *description).collect()
-}
-
-/// True if the built-in browser flow accepts no password, or has a step that may deny a user.
-fn has_changed_browser_flow(realm: &Value) -> bool {
-    let mut flows = Vec::from_iter(elements(&realm["authenticationFlows"]));
-    let (mut open, mut steps) = (vec!["browser"], Vec::new());
-    let is_defined = flows.iter().any(|flow| flow["alias"] == "browser");
-    while let Some(alias) = open.pop() {
-        let found = flows.extract_if(.., |flow| flow["alias"] == alias);
-        for step in found.flat_map(|flow| elements(&flow["authenticationExecutions"])) {
-            match (step["flowAlias"].as_str(), step["requirement"].as_str()) {
-                (_, Some("DISABLED")) => {}
-                (Some(alias), _) => open.push(alias),
-                (None, requirement) => {
-                    steps.push((step["authenticator"].as_str().unwrap_or_default(), requirement))
-                }
-            }
-        }
-    }
-    let is_usual = |(name, requirement): &(&str, Option<&str>)| match *name {
-        PASSWORD_STEP => true,
-        "auth-spnego" | "identity-provider-redirector" if *requirement == Some("REQUIRED") => false,
-        name => USUAL_STEPS.split(' ').any(|usual| usual == name),
-    };
-    is_defined
-        && !(steps.iter().all(is_usual) && steps.iter().any(|(name, _)| *name == PASSWORD_STEP))
-}
-
-/// True if the built-in browser flow requires another step beside the password.
-fn has_second_factor(realm: &Value) -> bool {
-    elements(&realm["authenticationFlows"])
-        .iter()
-        .filter(|flow| flow["alias"] == "forms")
-        .flat_map(|flow| elements(&flow["authenticationExecutions"]))
-        .filter(|step| step["authenticator"] != PASSWORD_STEP)
-        .any(|step| step["requirement"] == "REQUIRED")
 }

@@ -100,13 +100,15 @@ pub fn attributes(provider: &Value) -> Vec<(String, bool)> {
     mapping.map(|(key, name)| (key.clone(), is_list(name))).collect()
 }
 
-/// True if a group is at the place where Keycloak keeps its copies of the provider's groups.
-pub fn may_supply_group(provider: &Value, name: &str) -> bool {
+/// The path of a group below the place where Keycloak keeps its copies of the provider's groups, if it is there.
+pub fn place_of_group<'a>(provider: &Value, name: &'a str) -> Option<&'a str> {
     let mappers = elements(&provider["subComponents"][MAPPERS]).iter();
-    mappers.filter(|mapper| mapper["providerId"] == "group-ldap-mapper").any(|mapper| {
+    mappers.filter(|mapper| mapper["providerId"] == "group-ldap-mapper").find_map(|mapper| {
         let path = setting(mapper, "groups.path").unwrap_or_default();
-        let parent = group_name(&path).trim_end_matches('/');
-        parent.is_empty() || name.strip_prefix(parent).is_some_and(|rest| rest.starts_with('/'))
+        match group_name(&path).trim_end_matches('/') {
+            "" => Some(name),
+            parent => name.strip_prefix(parent)?.strip_prefix('/'),
+        }
     })
 }
 

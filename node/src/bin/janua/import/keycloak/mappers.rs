@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use janua_ldap_state::groups::ROLE_PREFIX;
 use serde_json::{Value, json};
 
 use super::realm::{Realm, is_true};
@@ -95,7 +96,7 @@ impl Mappers<'_> {
         let name = config["user.attribute"].as_str().unwrap_or_default();
         let field = match name {
             // Janua has no username with `@`, so anybody can register one as an email address.
-            "username" if self.realm.users.has_lost_username => {
+            "username" if self.realm.keeps_former_usernames() => {
                 "has(user.appMetadata.username) ? user.appMetadata.username : \
                  user.username.contains('@') ? user.id : user.username"
                     .into()
@@ -148,7 +149,7 @@ impl Mappers<'_> {
     fn groups(&self, config: &Value) -> Part {
         let Realm { hierarchy, has_directory, .. } = self.realm;
         let (has_path, subgroups) = (is_true(&config["full.path"]), &hierarchy.subgroups);
-        let is_own = format!("!g.startsWith({})", quote(roles::PREFIX));
+        let is_own = format!("!g.startsWith({})", quote(ROLE_PREFIX));
         let own = format!("user.groups.filter(g, {is_own})");
         let of_service = super::groups_of(self.service).map(|name| {
             if has_path { format!("/{name}") } else { hierarchy.own_name(name).into() }
@@ -172,10 +173,8 @@ impl Mappers<'_> {
     }
 
     /// True if tokens have every role, also one that an administrator creates later.
-    ///
-    /// Invariant: a directory creates no role by the name of a group.
     fn has_open_roles(&self) -> bool {
-        self.role_scope.is_none() && !self.realm.has_directory
+        self.role_scope.is_none() && self.realm.directory_groups.values().all(RoleSet::is_empty)
     }
 
     /// The conditions under which a user has a role by a group of the directory.

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use janua_ldap_state::groups::ROLE_PREFIX;
 use serde_json::{Map, Value, json};
 
-use super::roles::{self, Hierarchy, Role, RoleSet};
+use super::roles::{Hierarchy, Role, RoleSet};
 use super::{clients, ldap, settings};
 use crate::import::configuration::Configuration;
 use crate::import::groups::is_valid_name;
@@ -51,7 +52,7 @@ const TOKEN_NOTES: [&str; 3] = [
      without an email address, there is no email_verified",
     "tokens of service accounts: sub is the client id; email_verified, clientHost and clientAddress are missing",
     "built-in scopes: the claims of address, phone, organization and the optional microprofile-jwt are not \
-     translated; every client may request profile, email and offline_access",
+     translated",
 ];
 
 /// A realm, with the facts about its users that the translation needs.
@@ -90,7 +91,7 @@ pub struct UserFacts {
     pub services: BTreeMap<String, Value>,
     pub has_missing_email: bool,
     pub has_invalid_email: bool,
-    /// True if a username is neither valid in Janua nor the email address of its user.
+    /// True if a username is not valid in Janua.
     pub has_lost_username: bool,
 }
 
@@ -108,17 +109,30 @@ impl Realm {
         self.has_directory = !providers.is_empty();
         for name in BTreeSet::from_iter(hierarchy.groups.keys().chain(&users.groups)) {
             // An export does not mark the copies of a directory's groups.
-            let is_copy = (users.groups_of_ldap_users.contains(name)
-                || !users.groups.contains(name))
-                && providers.iter().any(|provider| ldap::may_supply_group(provider, name));
-            if is_role_group(name) {
-                self.lost_groups
-                    .push(format!("groups: {name}: the name begins like that of a role"));
-            } else if is_copy {
-                self.directory_groups
-                    .insert(name.clone(), hierarchy.effective(RoleSet::new(), [&**name]));
-            } else {
-                self.groups.insert(name.clone());
+            let may_be_copy =
+                users.groups_of_ldap_users.contains(name) || !users.groups.contains(name);
+            let place = providers.iter().find_map(|provider| ldap::place_of_group(provider, name));
+            match place.filter(|_| may_be_copy) {
+                _ if is_role_group(name) => {
+                    self.lost_groups
+                        .push(format!("groups: {name}: the name begins like that of a role"));
+                }
+                Some(place) => {
+                    let mut roles = hierarchy.effective(RoleSet::new(), [&**name]);
+                    // The directory's group with the name of a subgroup may be another one.
+                    let is_same = place == hierarchy.own_name(name) && !place.contains('/');
+                    let fate = if is_same {
+                        "go to the directory's group with this name"
+                    } else {
+                        "are lost"
+                    };
+                    let description = format!("groups: {name}: its roles {fate}");
+                    self.lost_groups
+                        .extend(names(&description, roles.iter().map(|role| &*role.name)));
+                    roles.retain(|_| is_same);
+                    self.directory_groups.insert(name.clone(), roles);
+                }
+                None => drop(self.groups.insert(name.clone())),
             }
         }
         let copies = self.directory_groups.keys().map(String::as_str);
@@ -149,6 +163,11 @@ impl Realm {
         })
     }
 
+    /// True if tokens need the imported usernames. With "Email as username", a username follows the address anyway.
+    pub fn keeps_former_usernames(&self) -> bool {
+        self.users.has_lost_username && !is_true(&self.fields["registrationEmailAsUsername"])
+    }
+
     /// True for the name of an attribute that no user has.
     pub fn is_unused_attribute(&self, name: &str) -> bool {
         !matches!(name, "" | "id" | "username" | "email" | "firstName" | "lastName")
@@ -166,7 +185,7 @@ impl Realm {
 
 /// True if the name of a group could pass for that of a role.
 pub fn is_role_group(name: &str) -> bool {
-    name.to_lowercase().starts_with(roles::PREFIX)
+    name.to_lowercase().starts_with(ROLE_PREFIX)
 }
 
 /// The translation of an entry of a realm.
@@ -197,7 +216,7 @@ pub fn translate(realm: &Realm, notes: &mut Notes) -> Configuration {
             notes.push(format!("groups: {name}: the name is invalid, or differs only in case"));
         }
     }
-    if realm.users.has_lost_username {
+    if realm.keeps_former_usernames() {
         notes.push("usernames with @: tokens keep them, so a new user without a username has the user id as preferred_username".into());
     }
     if !configuration.clients.is_empty() {

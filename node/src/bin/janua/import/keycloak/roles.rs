@@ -9,9 +9,6 @@ use serde_json::{Value, json};
 use super::realm::{BUILT_IN, is_true, texts};
 use crate::import::user::elements;
 
-/// The start of the names of all these groups.
-pub const PREFIX: &str = "role:";
-
 /// The start of the groups of client roles.
 pub const CLIENT_PREFIX: &str = "role:client:";
 

@@ -3,7 +3,8 @@
 use std::sync::LazyLock;
 
 use janua_actors::custom_claims::is_name;
-use janua_openid_state::scopes::STANDARD;
+use janua_openid_state::scopes::{GROUPS, OPENID, ORGANIZATION, STANDARD};
+use janua_state::identity::tenants::claims::ClaimTarget;
 use serde_json::Value;
 
 use super::realm::{Notes, texts};
@@ -23,6 +24,41 @@ const BUILT_IN: [&str; 7] =
 const WITHOUT_CLAIMS: [&str; 7] =
     ["acr", "address", "basic", "organization", "phone", "service_account", "web-origins"];
 
+/// The names of a client's scopes, each with true for a default one.
+fn assigned<'a>(client: &'a Value, realm: &'a Value) -> Vec<(&'a str, bool)> {
+    let own = [&client["defaultClientScopes"], &client["optionalClientScopes"]];
+    let inherited = [&realm["defaultDefaultClientScopes"], &realm["defaultOptionalClientScopes"]];
+    let has_own = own.iter().any(|list| list.is_array());
+    let lists = if has_own { own } else { inherited };
+    let [mut defaults, mut optional] = lists.map(|list| Vec::from_iter(texts(list)));
+    if !has_own && !realm["clientScopes"].is_array() {
+        defaults.extend(["profile", "email", "roles"]);
+        optional.extend(["phone", "offline_access"]);
+    }
+    let defaults = defaults.into_iter().map(|name| (name, true));
+    defaults.chain(optional.into_iter().map(|name| (name, false))).collect()
+}
+
+/// The standard scopes that a client must not receive. `claims` are its translated ones.
+///
+/// Invariant: any user can add a scope to a request. Janua's own claims `groups` and `roles` would then pass for the
+/// realm's, so `organization` is always denied, and `groups` unless a mapper replaces its claim in every token.
+pub fn denied(client: &Value, realm: &Value, claims: &Value) -> Vec<&'static str> {
+    let assigned = assigned(client, realm);
+    let replaces_groups = elements(claims).iter().any(|claim| {
+        claim["name"] == GROUPS
+            && elements(&claim["in"]).len() == ClaimTarget::all().len()
+            && claim["scope"].as_str().is_none_or(|scope| scope == GROUPS)
+    });
+    let is_allowed = |scope: &str| match scope {
+        OPENID => true,
+        ORGANIZATION => false,
+        GROUPS if !replaces_groups => false,
+        _ => assigned.iter().any(|(name, _)| *name == scope),
+    };
+    STANDARD.into_iter().filter(|scope| !is_allowed(scope)).collect()
+}
+
 /// A client scope of one client.
 pub struct ClientScope<'a> {
     pub name: &'a str,
@@ -33,19 +69,10 @@ pub struct ClientScope<'a> {
 impl<'a> ClientScope<'a> {
     /// Resolves the scopes of a client, the default ones first.
     pub fn of(client: &'a Value, realm: &'a Value, notes: &mut Notes) -> Vec<Self> {
-        let has_definitions = realm["clientScopes"].is_array();
-        let definitions = if has_definitions { &realm["clientScopes"] } else { &*DEFINITIONS };
-        let own = [&client["defaultClientScopes"], &client["optionalClientScopes"]];
-        let inherited =
-            [&realm["defaultDefaultClientScopes"], &realm["defaultOptionalClientScopes"]];
-        let lists = if own.iter().any(|list| list.is_array()) { own } else { inherited };
-        let [mut defaults, optional] = lists.map(|list| Vec::from_iter(texts(list)));
-        if !has_definitions && !own.iter().any(|list| list.is_array()) {
-            defaults.extend(["profile", "email", "roles"]);
-        }
-        let defaults = defaults.into_iter().map(|name| (name, true));
+        let own = &realm["clientScopes"];
+        let definitions = if own.is_array() { own } else { &*DEFINITIONS };
         let mut all: Vec<Self> = Vec::new();
-        for (name, is_default) in defaults.chain(optional.into_iter().map(|name| (name, false))) {
+        for (name, is_default) in assigned(client, realm) {
             let is_ignored = WITHOUT_CLAIMS.contains(&name)
                 || (!is_default && BUILT_IN.contains(&name))
                 || all.iter().any(|other| other.name == name);
