@@ -75,7 +75,8 @@ async fn an_uploaded_logo_appears_on_the_pages_and_in_no_event() {
     assert!(node.api.get("/ui/sign-in").await.text.contains(&format!("<img src=\"{url}\"")));
 
     let path = &url[url.find("/tenants/").unwrap()..];
-    let served = node.api.get(path).await;
+    let served =
+        answer(node.api.request(Method::GET, path).header("Sec-Fetch-Dest", "image")).await;
     assert_eq!(served.headers["content-type"], "image/webp");
     assert_eq!(served.text.as_bytes(), webp);
     let events =

@@ -25,6 +25,7 @@ WITHOUT_METHOD = {
     "DELETE /admin/me/sessions/{sessionId}",
     "GET /docs",
     "GET /docs/{file}",
+    "GET /tenants/{tenantId}/logos/{scheme}",
     "POST /auth/saml/{tenantId}/{connectionId}/acs",
     "PUT /organizations/{orgId}",
     "PUT /webhooks/{webhookId}",

@@ -106,3 +106,20 @@ test('an export is changed and applied, with exactly the plan that was shown', a
   await visitor.button('Apply').click();
   await until('the application is deleted', async () => (await api('GET /clients')).totalCount === 0);
 });
+
+test('a button allows a redirect URI that a former pattern covers', async () => {
+  const { id, api } = await node.createTenant('moved', 'Moved');
+  const shop = { name: 'Shop', redirectUris: ['https://shop.example.com/'], redirectPatterns: ['https://shop.example.com/*'] };
+  await api('PUT /tenant/configuration', { source: 'git', clients: { shop } });
+  const uri = 'https://shop.example.com/cart';
+  const query = new URLSearchParams({ client_id: 'shop', response_type: 'code', scope: 'openid', redirect_uri: uri });
+  const authorize = async () => (await fetch(`${node.url}/tenants/${id}/oauth/authorize?${query}`, { redirect: 'manual' })).status;
+  assert.equal(await authorize(), 400);
+
+  await visitor.open(`${id}/applications/${(await api('GET /clients')).clients[0].id}`);
+  await visitor.row(uri).getByText('Refused, sent by a visitor').waitFor();
+  await visitor.check('refused-redirect-uris');
+  await perform('Allow', visitor.row(uri));
+  await visitor.row(uri).getByText('Allowed').waitFor();
+  assert.equal(await authorize(), 303);
+});

@@ -54,6 +54,8 @@ export const OMISSIONS = {
   'The move from a former server writes the patterns. A button allows a URI that a visitor has sent.': [
     'PATCH /clients/{clientId} redirectPatterns',
     'PATCH /clients/{clientId} allowedRedirectUris',
+    'POST /clients redirectPatterns',
+    'POST /clients allowedRedirectUris',
   ],
   'An import sets it for the users of a former server.': [
     'POST /users passwordMigration',

@@ -30,7 +30,8 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         delete(PATH, WRITE, Limit::Api, remove)
             .describes("Remove an uploaded logo")
             .errors(&[Code::ResourceNotFound]),
-        get("/tenants/{tenantId}/logos/{scheme}", Access::Service, Limit::Api, show)
+        // Pages and mails of any origin show the image, often through one proxy for many readers.
+        get("/tenants/{tenantId}/logos/{scheme}", Access::Service, Limit::Free, show)
             .describes("Get an uploaded logo of a tenant")
             .sends(StatusCode::OK, "image/*", file)
             .errors(&[Code::ResourceNotFound, Code::TenantSuspended]),
