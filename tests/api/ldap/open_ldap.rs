@@ -51,8 +51,6 @@ async fn slapd_is_followed_through_changes_and_failures() {
         (&start_tls, trusted, service, "null"),
         (&tls, trusted, service, "null"),
         (&start_tls, None, service, "caCertificate"),
-        // The certificate does not name this host, but it is the trusted one itself.
-        (&tls.replace("localhost", "127.0.0.1"), trusted, service, "null"),
         (&tls, trusted, (eve.as_str(), PASSWORD), "code 4 "),
     ] {
         let change = json!({ "urls": ["ldap://127.0.0.1:1", url], "caCertificate": authority, "bindDn": dn, "bindPassword": password });

@@ -44,8 +44,8 @@ impl Slapd {
     pub async fn start() -> Self {
         require(Requirement::Slapd);
         let directory = tempfile::tempdir().expect("a temporary directory");
-        let made = rcgen::generate_simple_self_signed(["localhost".into(), "0.0.0.0".into()])
-            .expect("a certificate");
+        // Like many directories, it has a certificate without a subject alternative name.
+        let made = rcgen::generate_simple_self_signed(Vec::new()).expect("a certificate");
         let (certificate, key) = (made.cert.pem(), made.signing_key.serialize_pem());
         let configuration = include_str!("../../peers/directories/slapd.conf")
             .replace("ROOT", &root().to_string_lossy());
