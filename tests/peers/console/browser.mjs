@@ -68,9 +68,10 @@ export class Visitor {
     browser,
     node,
     { name = 'Olivia Park', email = 'olivia@example.com', grants = [{ role: 'operator' }] } = {},
+    options,
   ) {
     const { link } = await node.api('POST /admin/administrators', { name, email, grants });
-    const visitor = await Visitor.create(browser, node);
+    const visitor = await Visitor.create(browser, node, options);
     await visitor.page.goto(link.url);
     await visitor.page.getByRole('button', { name: 'passkey' }).click();
     await visitor.page.locator('.shell').waitFor();
