@@ -15,15 +15,17 @@ concurrency: site
 jobs:
   build:
     runs-on: ubuntu-24.04
-    timeout-minutes: 20
+    timeout-minutes: 60
+    container: rust:1.95-trixie
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: docs/build
+      - uses: Swatinem/rust-cache@v2
+      - run: cargo run --locked -- docs target/site
       - uses: actions/upload-pages-artifact@v4
         with:
-          path: target/site/html
+          path: target/site
 
   publish:
     needs: build

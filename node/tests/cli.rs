@@ -137,6 +137,17 @@ fn an_unknown_command_ends_with_code_2() {
 }
 
 #[test]
+fn the_documentation_is_written_as_a_static_site() {
+    let directory = tempfile::tempdir().unwrap();
+    assert!(janua(&["docs", directory.path().to_str().unwrap()]).status.success());
+    let page = directory.path().join("guides/mfa.html");
+    assert!(std::fs::read_to_string(&page).unwrap().contains(r#"href="../assets/style.css""#));
+    let refused = janua(&["docs", page.to_str().unwrap()]);
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("cannot be written"));
+    assert_eq!(refused.status.code(), Some(1));
+}
+
+#[test]
 fn every_command_gets_a_manual_page() {
     let directory = tempfile::tempdir().unwrap();
     assert!(janua(&["manual", directory.path().to_str().unwrap()]).status.success());

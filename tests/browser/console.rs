@@ -23,6 +23,18 @@ fn a_newcomer_reaches_a_working_login() {
 
 #[test]
 #[ignore = "needs Chromium and Node.js"]
+fn the_documentation_is_searchable_and_accessible() {
+    pass("documentation.test.mjs");
+}
+
+#[test]
+#[ignore = "needs Node.js"]
+fn the_search_of_the_documentation_answers_questions() {
+    script::pass("console", "search.test.mjs");
+}
+
+#[test]
+#[ignore = "needs Chromium and Node.js"]
 fn a_trial_opens_signed_in() {
     pass("trial.test.mjs");
 }

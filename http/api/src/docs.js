@@ -36,6 +36,8 @@ fetch("openapi.json")
       spec: moveOptionalExamples(spec),
       dom_id: "#docs",
       deepLinking: true,
+      docExpansion: "none",
+      defaultModelsExpandDepth: 0,
       filter: true,
       validatorUrl: null,
       presets: [SwaggerUIBundle.presets.apis],

@@ -175,6 +175,10 @@ const PAGE: &str = r#"<!doctype html>
 <link rel="stylesheet" href="docs/swagger-ui.css">
 </head>
 <body>
+<nav class="swagger-ui"><p class="wrapper">
+<a href="console/docs/">Documentation</a> ·
+<a href="console/docs/reference/rest/index.html">REST reference with search</a>
+</p></nav>
 <div id="docs"></div>
 <script src="docs/swagger-ui-bundle.js"></script>
 <script src="docs/start.js"></script>

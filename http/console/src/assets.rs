@@ -159,10 +159,13 @@ fn directory(hash: &str) -> String {
     format!("assets/{hash}")
 }
 
-fn media_type(path: &str) -> &'static str {
+/// Returns the media type of a file, by its extension.
+pub fn media_type(path: &str) -> &'static str {
     match path.rsplit_once('.').map(|(_, extension)| extension) {
         Some("js" | "mjs") => "text/javascript; charset=utf-8",
         Some("css") => "text/css; charset=utf-8",
+        Some("html") => "text/html; charset=utf-8",
+        Some("png") => "image/png",
         Some("svg") => "image/svg+xml",
         Some("json") => "application/json",
         _ => "text/plain; charset=utf-8",

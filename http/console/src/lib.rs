@@ -6,7 +6,7 @@
 
 pub mod administrators;
 mod assets;
-mod documentation;
+pub mod documentation;
 mod modules;
 mod page;
 mod passkeys;

@@ -23,7 +23,7 @@ function run(tool, ...flags) {
 test('the types agree with those of the SDK', () => run('tsc'));
 
 test('the scripts are formatted', () =>
-  run('prettier', '--check', join(ASSETS, '**/*.js'), `!${join(ASSETS, 'vendor')}/**`));
+  run('prettier', '--check', join(ASSETS, '**/*.js'), join(ASSETS, '../documentation/*.js'), `!${join(ASSETS, 'vendor')}/**`));
 
 test('no module is too long', () => {
   const own = files().filter((path) => !/^(vendor|locales)\//.test(path));

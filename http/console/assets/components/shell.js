@@ -77,7 +77,7 @@ export function Shell({ navigation, tenant, children }) {
         <button class="plain find" aria-haspopup="dialog" aria-keyshortcuts="/ Control+K" onClick=${search}>
           <${Icon} name="search" /><span>${t('Search')}</span><kbd aria-hidden="true">Ctrl K</kbd>
         </button>
-        <${ExternalLink} href=${`docs/${help}.md`}>${t('Help')}<//>
+        <${ExternalLink} href=${`docs/${help}.html`}>${t('Help')}<//>
       </header>
       <${Sidebar} groups=${groups} current=${page} onClick=${() => setMenuOpen(false)} />
       <main ref=${main} tabindex="-1">
@@ -173,7 +173,7 @@ function useShortcut(search) {
 
 function TrialBanner() {
   if (!session.administrator?.trial) return null;
-  const guide = html`<${ExternalLink} href="docs/guides/trial.md" kind="plain small">${t('About the trial')}<//>`;
+  const guide = html`<${ExternalLink} href="docs/guides/trial.html" kind="plain small">${t('About the trial')}<//>`;
   return html`
     <div class="trial">
       <${Notice} tone="warn" action=${guide}>

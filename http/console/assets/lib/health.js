@@ -5,7 +5,7 @@ import { formatList } from './format.js';
 import { t } from './i18n.js';
 import { Store } from './store.js';
 
-export const RECOVERY_GUIDE = 'docs/operations/recovery.md#recovery-from-a-lost-quorum';
+export const RECOVERY_GUIDE = 'docs/operations/recovery.html#recovery-from-a-lost-quorum';
 
 const INTERVAL_MS = 2000;
 const TIMEOUT_MS = 5000;

@@ -115,6 +115,13 @@ pub enum Command {
     Config(ConfigCommand),
     /// Check that one node is ready for requests; needs no token
     Health(Remote),
+    /// Write the documentation to a directory, as a static site
+    #[command(after_help = "Any web server can serve the site, below any path.\n\
+        A running node serves the same pages at /console/docs/.")]
+    Docs {
+        /// The directory; created if it is missing. Files of the same name are replaced
+        directory: PathBuf,
+    },
     /// Write the manual pages to a directory
     Manual {
         /// The directory; created if it is missing

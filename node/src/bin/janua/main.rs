@@ -14,6 +14,7 @@ mod collector;
 mod config_check;
 mod demo;
 mod descriptors;
+mod docs;
 mod export;
 mod failure;
 mod first_link;
@@ -103,6 +104,7 @@ fn main() -> ExitCode {
             config_check::run(&settings, json)
         }
         Command::Health(remote) => health::run(&remote),
+        Command::Docs { directory } => docs::run(&directory),
         Command::Manual { directory } => manual::run(&directory),
         Command::Completions { shell } => {
             let mut script = Vec::new();

@@ -1,0 +1,129 @@
+//! The files of the documentation, as a browser receives them.
+//!
+//! Invariant: all addresses are relative, so the site works below any path.
+
+use std::collections::BTreeMap;
+
+use askama::Template;
+use serde_json::json;
+
+use super::contents::{self, Entry, Page, Part};
+use super::markdown::{self, Section};
+use super::sources::{self, Assets, Docs, resolve, site_path};
+
+/// The server of a site.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Host {
+    /// A node. The pages link to its console and to its other paths, such as `/docs`.
+    Node,
+    /// Any server of static files.
+    Static,
+}
+
+/// The documentation. It renders each file on demand.
+pub struct Site {
+    host: Host,
+    parts: Vec<Part>,
+    files: BTreeMap<String, File>,
+}
+
+enum File {
+    /// A page, by its position in the table of contents.
+    Page(usize),
+    /// An unchanged copy of this source.
+    Copy(String),
+    SearchIndex,
+}
+
+#[derive(Template)]
+#[template(path = "console/documentation.html")]
+struct Article<'a> {
+    page: &'a Page,
+    parts: &'a [Part],
+    /// Relative URL of the site.
+    root: &'a str,
+    is_on_node: bool,
+    title: &'a str,
+    content: &'a str,
+    outline: Vec<&'a Section>,
+    previous: Option<&'a Page>,
+    next: Option<&'a Page>,
+}
+
+impl Site {
+    /// Lists the files for a host.
+    pub fn new(host: Host) -> Self {
+        let mut site = Self { host, parts: contents::read(), files: BTreeMap::new() };
+        let pages = site.pages().enumerate();
+        let mut files: BTreeMap<_, _> =
+            pages.map(|(position, page)| (page.path.clone(), File::Page(position))).collect();
+        let images = Docs::iter().filter(|path| path.ends_with(".png") || path.ends_with(".svg"));
+        files.extend(images.map(|source| (site_path(&source), File::Copy(source.into()))));
+        files.extend(Assets::iter().map(|path| (path.to_string(), File::Copy(path.into()))));
+        files.insert("assets/icon.svg".into(), File::Copy("http/console/assets/icon.svg".into()));
+        files.insert("assets/search-index.json".into(), File::SearchIndex);
+        site.files = files;
+        site
+    }
+
+    /// Returns the relative paths of all files.
+    pub fn paths(&self) -> impl Iterator<Item = &str> {
+        self.files.keys().map(String::as_str)
+    }
+
+    /// Returns the content of a file, or `None` if the file or its source does not exist.
+    pub fn file(&self, path: &str) -> Option<Vec<u8>> {
+        match self.files.get(path)? {
+            File::Page(position) => self.render(*position).map(String::into_bytes),
+            File::Copy(source) => sources::read(source),
+            File::SearchIndex => self.search_index(),
+        }
+    }
+
+    fn pages(&self) -> impl Iterator<Item = &Page> {
+        self.parts.iter().flat_map(|part| &part.entries).flat_map(Entry::pages)
+    }
+
+    fn render(&self, position: usize) -> Option<String> {
+        let page = self.pages().nth(position)?;
+        let text = sources::read_text(&page.source)?;
+        let root = "../".repeat(page.path.matches('/').count());
+        let sections = markdown::sections(&text);
+        let article = Article {
+            page,
+            parts: &self.parts,
+            root: &root,
+            is_on_node: self.host == Host::Node,
+            title: &sections.first()?.heading,
+            content: &markdown::to_html(&text, &sections, |link| self.locate(page, &root, link)),
+            outline: sections.iter().filter(|section| section.level == 2).collect(),
+            previous: position.checked_sub(1).and_then(|previous| self.pages().nth(previous)),
+            next: self.pages().nth(position + 1),
+        };
+        article.render().ok()
+    }
+
+    /// Returns the URL for a link of a page. Source code has none, and the paths of a node have one only there.
+    fn locate(&self, page: &Page, root: &str, link: &str) -> Option<String> {
+        let (file, anchor) = link.split_at(link.find('#').unwrap_or(link.len()));
+        if file.is_empty() || file.contains(':') {
+            return Some(link.into());
+        }
+        if file.starts_with('/') {
+            return (self.host == Host::Node).then(|| format!("{root}../..{link}"));
+        }
+        let source = resolve(&page.source, file);
+        let paths = [site_path(&source), site_path(&format!("{source}/README.md"))];
+        let path = paths.iter().find(|path| self.files.contains_key(*path))?;
+        Some(format!("{root}{path}{anchor}"))
+    }
+
+    /// Returns the text of all pages. The browser builds the index from it.
+    fn search_index(&self) -> Option<Vec<u8>> {
+        let pages = self.pages().filter_map(|page| {
+            let sections = markdown::sections(&sources::read_text(&page.source)?);
+            Some(json!({ "path": page.path, "part": page.part, "label": page.title, "sections": sections }))
+        });
+        serde_json::to_vec(&pages.collect::<Vec<_>>()).ok()
+    }
+}
