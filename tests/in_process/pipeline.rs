@@ -301,6 +301,14 @@ async fn administration_moves_to_the_admin_listener() {
 }
 
 #[tokio::test]
+async fn the_interactive_reference_links_to_the_documentation_only_where_it_is_served() {
+    for is_separate in [false, true] {
+        let app = test_app(|settings| settings.separate_admin = is_separate);
+        assert_eq!(send(&app, get("/docs"), "").await.body.contains("console/docs/"), !is_separate);
+    }
+}
+
+#[tokio::test]
 async fn the_documents_describe_what_is_declared() {
     let app = test_app(|_| {});
     let answer = send(&app, get("/openapi.json"), "").await;

@@ -140,7 +140,9 @@ async fn postman(call: Call, _: Empty) -> Result<Raw, Error> {
 }
 
 async fn docs(call: Call, _: Empty) -> Result<Raw, Error> {
-    let mut response = swagger_ui().await?.page.respond(&call.headers);
+    let files = swagger_ui().await?;
+    let page = if call.app.settings.separate_admin { &files.page } else { &files.page_with_links };
+    let mut response = page.respond(&call.headers);
     response
         .headers_mut()
         .insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(PAGE_SECURITY_POLICY));
@@ -175,10 +177,6 @@ const PAGE: &str = r#"<!doctype html>
 <link rel="stylesheet" href="docs/swagger-ui.css">
 </head>
 <body>
-<nav class="swagger-ui"><p class="wrapper">
-<a href="console/docs/">Documentation</a> ·
-<a href="console/docs/reference/rest/index.html">REST reference with search</a>
-</p></nav>
 <div id="docs"></div>
 <script src="docs/swagger-ui-bundle.js"></script>
 <script src="docs/start.js"></script>
@@ -186,11 +184,19 @@ const PAGE: &str = r#"<!doctype html>
 </html>
 "#;
 
+/// Links to the documentation. Only a listener that serves the console has it.
+const LINKS: &str = r#"<body>
+<nav class="swagger-ui"><p class="wrapper">
+<a href="console/docs/">Documentation</a> ·
+<a href="console/docs/reference/rest/index.html">REST reference with search</a>
+</p></nav>"#;
+
 const START: &str = include_str!("docs.js");
 
 /// The files of the interactive documentation.
 struct SwaggerUi {
     page: Document,
+    page_with_links: Document,
     start: Document,
     style: Document,
     script: Document,
@@ -208,6 +214,10 @@ impl SwaggerUi {
     fn new() -> Self {
         Self {
             page: Document::new("text/html; charset=utf-8", Bytes::from_static(PAGE.as_bytes())),
+            page_with_links: Document::new(
+                "text/html; charset=utf-8",
+                PAGE.replace("<body>", LINKS).into(),
+            ),
             start: Document::new("text/javascript", Bytes::from_static(START.as_bytes())),
             style: Document::new("text/css", asset("swagger-ui.css")),
             script: Document::new("text/javascript", asset("swagger-ui-bundle.js")),

@@ -131,7 +131,8 @@ impl Output {
                 let admin = admin.unwrap_or_default();
                 format!(
                     "janua serves {public_url} (listening on {api})\nconsole at {console_url}/console/\n\
-                     sign-in page at {public_url}/ui/sign-in\nAPI documentation at {public_url}/docs\n{admin}"
+                     sign-in page at {public_url}/ui/sign-in\ndocumentation at {console_url}/console/docs/\n\
+                     API documentation at {public_url}/docs\n{admin}"
                 )
             }
             Format::Json => line(&json!({
