@@ -1,9 +1,10 @@
 //! Threads that run Raft.
 
+use std::cell::Cell;
 use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Barrier};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use tokio::runtime::{Builder, Handle, Runtime};
 
@@ -16,6 +17,11 @@ const URGENT: i32 = -5;
 const NICE_INCREMENT: i32 = 10;
 /// Only Linux has a nice value for each thread. Elsewhere a change would affect the whole process.
 const HAS_THREAD_PRIORITIES: bool = cfg!(target_os = "linux");
+
+/// Time for which background work may keep a core before it gives way.
+const TURN: Duration = Duration::from_micros(100);
+/// Wait for the core that shows that it is busy. Frequent yields would then starve the work, so its next turn is long.
+const BUSY_WAIT: Duration = Duration::from_millis(5);
 
 /// Runtime for the tasks of a node's shards. Dropping it stops the threads without waiting, which is
 /// also possible in a cancelled task.
@@ -86,6 +92,20 @@ impl Drop for Threads {
 pub fn raise_priority() {
     if HAS_THREAD_PRIORITIES {
         let _ = rustix::process::nice(URGENT);
+    }
+}
+
+/// Lets waiting threads use the core, if this thread has had its turn. Background work calls it often, and without a lock.
+///
+/// Decision: a low priority is not enough. The scheduler lets a running thread finish its slice of some milliseconds,
+/// while a request waits for that core.
+pub fn give_way() {
+    thread_local!(static END_OF_TURN: Cell<Instant> = Cell::new(Instant::now()));
+    let start = Instant::now();
+    if start >= END_OF_TURN.get() {
+        std::thread::yield_now();
+        let wait = start.elapsed();
+        END_OF_TURN.set(Instant::now() + if wait < BUSY_WAIT { TURN } else { 4 * wait });
     }
 }
 

@@ -11,6 +11,7 @@ use xxhash_rust::xxh3::Xxh3;
 
 use crate::files::DiskFile;
 use crate::raft::{LogId, Membership, SnapshotMeta};
+use crate::threads::give_way;
 use crate::tree::{Meta, Record};
 
 const MAGIC: &[u8; 8] = b"JANUASNP";
@@ -138,26 +139,37 @@ impl<'a> Reader<'a> {
     /// matches.
     pub fn next_run(&mut self) -> Result<Vec<Record>, StorageError> {
         let mut records = Vec::with_capacity(RUN);
-        while !self.ended && records.len() < RUN {
+        self.visit_run(|key, value| {
+            records.push((key.to_vec(), value.to_vec()));
+            give_way();
+        })?;
+        Ok(records)
+    }
+
+    /// Visits the next records without copying them. Returns false if the end was reached before them, and the
+    /// checksum matches.
+    pub fn visit_run(&mut self, mut visit: impl FnMut(&[u8], &[u8])) -> Result<bool, StorageError> {
+        let first = self.count;
+        while !self.ended && self.count - first < RUN as u64 {
             let key = self.source.number()?;
             if key == END {
-                self.end(self.count + records.len() as u64)?;
+                self.end()?;
                 break;
             }
             let key = bounded(key)?;
             let value = self.source.length()?;
-            let bytes = self.source.take(key + value)?;
-            records.push((bytes[..key].to_vec(), bytes[key..].to_vec()));
+            let (key, value) = self.source.take(key + value)?.split_at(key);
+            visit(key, value);
+            self.count += 1;
         }
-        self.count += records.len() as u64;
-        Ok(records)
+        Ok(self.count > first)
     }
 
-    fn end(&mut self, records: u64) -> Result<(), StorageError> {
+    fn end(&mut self) -> Result<(), StorageError> {
         let count = self.source.wide()?;
         self.source.settle();
         let sum = self.source.sum.digest();
-        if self.source.wide()? != sum || count != records {
+        if self.source.wide()? != sum || count != self.count {
             return Err(damaged("it does not match its checksum"));
         }
         self.ended = true;

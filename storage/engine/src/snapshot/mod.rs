@@ -17,6 +17,7 @@ use parking_lot::Mutex;
 use self::file::{Reader, Writer};
 use super::files::{Disk, DiskFile, put_in_place};
 use super::raft::{LogId, SnapshotMeta};
+use super::threads::give_way;
 use super::tree::Tree;
 use super::tree::digest::Digest;
 use crate::{Logic, Timeline};
@@ -85,7 +86,9 @@ impl SnapshotFile {
         mut pause: impl FnMut() -> ControlFlow<()>,
     ) -> Result<(), StorageError> {
         let mut reader = Reader::open(&*self.file, shard)?;
-        while !reader.next_run()?.is_empty() && pause().is_continue() {}
+        while reader.visit_run(|_, _| ())? && pause().is_continue() {
+            give_way();
+        }
         Ok(())
     }
 

@@ -17,7 +17,7 @@ use parking_lot::Mutex;
 use super::block;
 use super::store::guarded;
 use crate::space::Space;
-use crate::threads::reset_priority;
+use crate::threads::{give_way, reset_priority};
 
 /// Name of the tree with the tiny page.
 const TREE: &str = "cleaner";
@@ -119,9 +119,10 @@ impl State {
     }
 }
 
-/// Runs a burst on this thread, after a number of written blocks.
+/// Runs a burst on this thread, after a number of blocks were appended in key order. One write for each is enough,
+/// because they share their pages.
 pub fn clean(db: &sled::Db, blocks: u64, space: &Space) -> Result<(), StorageError> {
-    guarded(|| write_tiny_page(db, blocks * WRITES_PER_BLOCK, space, &AtomicBool::default()))
+    guarded(|| write_tiny_page(db, blocks, space, &AtomicBool::default()))
 }
 
 /// Returns an error of the disk. A damaged page is reported by its own tree, at the next read.
@@ -145,6 +146,7 @@ fn write_tiny_page(
         }
         // sled skips a write that does not change the value.
         tree.insert(b"", &[number as u8])?;
+        give_way();
     }
     Ok(())
 }

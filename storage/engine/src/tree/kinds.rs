@@ -9,6 +9,7 @@ use std::ops::{Bound, ControlFlow};
 use janua_base::error::StorageError;
 
 use super::Tree;
+use super::visit::visit_stored;
 
 /// Length of the kind in a key.
 const KIND: usize = 5;
@@ -31,8 +32,9 @@ impl Tree {
             return Ok(entry.value() == Some(ABSENT));
         }
         let cached = self.kinds.get(kind, || {
+            let start = Bound::Included(kind);
             let scan =
-                self.visit_stored(Bound::Included(kind), kind, &mut |_, _| ControlFlow::Break(()))?;
+                visit_stored(self.blocks(start), start, kind, &mut |_, _| ControlFlow::Break(()))?;
             Ok(Some(if scan.is_break() { PRESENT } else { ABSENT }.into()))
         });
         Ok(cached?.as_deref() == Some(ABSENT))

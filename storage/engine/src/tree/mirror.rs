@@ -4,8 +4,6 @@
 //! Invariant: the copy contains no value that was replaced or removed before its start. Its blocks have the values of
 //! the journal, so it needs no earlier part of the journal.
 
-use std::ops::Bound;
-
 use janua_base::error::StorageError;
 use sled::{Batch, IVec};
 
@@ -13,7 +11,7 @@ use super::store::guarded;
 use super::{META, Tree};
 
 /// Number of blocks copied under one lock, small enough not to delay writes.
-const CHUNK: u64 = 32;
+const CHUNK: usize = 32;
 
 /// Copy of a tree.
 pub struct Mirror {
@@ -48,14 +46,14 @@ impl Tree {
         self.check_usable()?;
         let failed = || StorageError::Io("the copy of a tree cannot be written".into());
         let mirror = progress.mirror.as_mut().ok_or_else(failed)?;
-        for _ in 0..CHUNK {
-            let Some(block) = self.first_block(Bound::Excluded(&mirror.cursor))? else {
-                return Ok(None);
-            };
+        let (cursor, mut copied) = (mirror.cursor.clone(), 0);
+        for block in self.blocks_between_commits(&cursor).take(CHUNK) {
+            let block = block?;
             mirror.cursor = block.last_key().clone();
             guarded(|| mirror.records.insert(&mirror.cursor, block.into_stored()))?;
+            copied += 1;
         }
-        Ok(Some(CHUNK))
+        Ok((copied == CHUNK).then_some(CHUNK as u64))
     }
 
     /// Checks whether a copy exists and has received all batches.

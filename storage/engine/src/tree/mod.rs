@@ -55,6 +55,7 @@ use janua_base::ids::ShardId;
 
 use super::raft::{LogId, Membership, SnapshotMeta};
 use super::space::Space;
+use super::threads::give_way;
 
 /// Key and value.
 pub type Record = (Vec<u8>, Vec<u8>);
@@ -338,6 +339,7 @@ impl Tree {
             // A batch would block the readers of all shards.
             for (key, stored) in block::pack(&records) {
                 self.guard(|| self.records.read().insert(key, stored))?;
+                give_way();
             }
         }
         let (last_applied, membership) = (meta.last_log_id, meta.last_membership.clone());

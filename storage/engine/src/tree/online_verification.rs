@@ -2,7 +2,7 @@
 //! cursor, and follows their changes; records after the cursor are added later. So no copy is
 //! needed, and writes hardly wait.
 
-use std::ops::{Bound, ControlFlow};
+use std::ops::ControlFlow;
 
 use janua_base::error::StorageError;
 
@@ -63,7 +63,7 @@ impl Tree {
         let Some(verification) = &mut progress.verification else { return Ok(false) };
         let start = verification.cursor.clone();
         let mut count = 0;
-        self.visit(Bound::Excluded(&start), b"", &mut |key, value| {
+        self.visit_between_commits(&start, b"", &mut |key, value| {
             verification.sum.add(digest::hash(key, value));
             verification.cursor.clear();
             verification.cursor.extend_from_slice(key);

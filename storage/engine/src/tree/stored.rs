@@ -1,7 +1,8 @@
 //! Access to the blocks of a tree in the database.
 //!
 //! Invariant: in a tree that is in use, each block is found by a search of its own, which sled never runs during a
-//! batch. An iterator of sled keeps a copy of its page, and could miss the first half of a split block.
+//! batch. An iterator of sled keeps a copy of its page, and could miss the first half of a split block. Only a reader
+//! that excludes commits may use one.
 
 use std::collections::BTreeMap;
 use std::ops::{Bound, RangeBounds};
@@ -19,7 +20,43 @@ use super::{META, Tree};
 /// access to each page, up to 16,384 unused pages would remain.
 const FURTHER_ACCESSES: usize = 3;
 
+/// Typical number of blocks in a page of sled.
+pub(super) const PAGE_BLOCKS: usize = 8;
+
+/// A block, or the damage that was found in its place.
+pub(super) type Found = Result<Block, StorageError>;
+
 impl Tree {
+    /// Returns the blocks from `start` on. Commits may run meanwhile.
+    pub(super) fn blocks(&self, start: Bound<&[u8]>) -> impl Iterator<Item = Found> {
+        let mut start = start.map(IVec::from);
+        std::iter::from_fn(move || {
+            let found = self.first_block(start.as_ref().map(AsRef::as_ref)).transpose()?;
+            Some(found.inspect(|block| start = Bound::Excluded(block.last_key().clone())))
+        })
+    }
+
+    /// Returns the blocks after a key, with one search for each page. The caller must hold the lock of `progress`.
+    pub(super) fn blocks_between_commits(&self, after: &[u8]) -> impl Iterator<Item = Found> {
+        let mut previous = IVec::from(after.max(META));
+        let range = (Bound::Excluded(&*previous), Bound::Excluded(JOURNAL));
+        let mut stored = self.records.read().range::<&[u8], _>(range);
+        let mut next = move |number: usize| {
+            let Some((key, value)) = self.guard(|| stored.next().transpose())? else {
+                return Ok(None);
+            };
+            if std::mem::replace(&mut previous, key.clone()) >= key {
+                return Err(self.report_damage("its records are out of order"));
+            }
+            let block = self.open_block(key, value)?;
+            if number.is_multiple_of(PAGE_BLOCKS) {
+                self.release_page(&block)?;
+            }
+            Ok(Some(self.deferred.read().update(block)))
+        };
+        (1..).map_while(move |number| next(number).transpose())
+    }
+
     /// Returns the block with the first record from `start` on, with the values of its deferred records.
     ///
     /// Invariant: the lock covers the search, so that no record leaves `deferred` after its old block was read.

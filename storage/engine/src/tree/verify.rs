@@ -13,11 +13,9 @@ use sled::IVec;
 use super::digest::{self, Digest};
 use super::entry::Entry;
 use super::journal::JOURNAL;
+use super::stored::PAGE_BLOCKS;
 use super::{META, Tree};
 use crate::log::writer::panic_text;
-
-/// Typical number of blocks in a page of sled.
-const PAGE_BLOCKS: usize = 8;
 
 /// Keys of the blocks that no thread has added yet.
 type Gap = (Bound<IVec>, Bound<IVec>);

@@ -7,19 +7,31 @@ use janua_base::records::{Records, Visit};
 
 use super::Tree;
 use super::pending::Write;
-use super::stored::includes;
+use super::stored::{Found, includes};
 
 impl Tree {
-    /// Visits the records whose keys have a prefix, from `start` on, until the callback breaks.
-    pub(super) fn visit(
+    /// Visits the records after a key whose keys have a prefix, until the callback breaks. The caller must hold the
+    /// lock of `progress`.
+    pub(super) fn visit_between_commits(
         &self,
+        after: &[u8],
+        prefix: &[u8],
+        visit: Visit<'_>,
+    ) -> Result<(), StorageError> {
+        self.visit(self.blocks_between_commits(after), Bound::Excluded(after), prefix, visit)
+    }
+
+    /// Visits the records whose keys have a prefix, from `start` on, until the callback breaks.
+    fn visit(
+        &self,
+        blocks: impl Iterator<Item = Found>,
         start: Bound<&[u8]>,
         prefix: &[u8],
         visit: Visit<'_>,
     ) -> Result<(), StorageError> {
         // Read before sled: writes that leave `pending` later are already in sled.
         let mut pending = self.pending.from(start, prefix).into_iter().peekable();
-        let flow = self.visit_stored(start, prefix, &mut |key, value| {
+        let flow = visit_stored(blocks, start, prefix, &mut |key, value| {
             while let Some(write) = pending.next_if(|(written, _)| **written < *key) {
                 visit_write(write, visit)?;
             }
@@ -33,31 +45,30 @@ impl Tree {
         }
         self.check_usable()
     }
+}
 
-    /// Visits such records in the database only. Returns `Break` if the callback has ended the scan.
-    pub(super) fn visit_stored(
-        &self,
-        start: Bound<&[u8]>,
-        prefix: &[u8],
-        visit: Visit<'_>,
-    ) -> Result<ControlFlow<()>, StorageError> {
-        let mut visited = None;
-        loop {
-            let start = visited.as_deref().map_or(start, Bound::Excluded);
-            let Some(block) = self.first_block(start)? else { break };
-            let flow = block.visit(|key, value| {
-                if key.starts_with(prefix) && includes(start, key) {
-                    visit(key, value)?;
-                }
-                ControlFlow::Continue(())
-            });
-            if flow.is_break() || !block.last_key().starts_with(prefix) {
-                return Ok(flow);
+/// Visits such records in blocks only. Returns `Break` if the callback has ended the scan.
+pub(super) fn visit_stored(
+    blocks: impl Iterator<Item = Found>,
+    start: Bound<&[u8]>,
+    prefix: &[u8],
+    visit: Visit<'_>,
+) -> Result<ControlFlow<()>, StorageError> {
+    let mut visited = None;
+    for block in blocks {
+        let (block, start) = (block?, visited.as_deref().map_or(start, Bound::Excluded));
+        let flow = block.visit(|key, value| {
+            if key.starts_with(prefix) && includes(start, key) {
+                visit(key, value)?;
             }
-            visited = Some(block.last_key().clone());
+            ControlFlow::Continue(())
+        });
+        if flow.is_break() || !block.last_key().starts_with(prefix) {
+            return Ok(flow);
         }
-        Ok(ControlFlow::Continue(()))
+        visited = Some(block.last_key().clone());
     }
+    Ok(ControlFlow::Continue(()))
 }
 
 fn visit_write((key, value): Write, visit: Visit<'_>) -> ControlFlow<()> {
@@ -91,6 +102,6 @@ impl Records for Tree {
             Some(after) => Bound::Excluded(after),
             None => Bound::Included(prefix),
         };
-        self.visit(start, prefix, visit)
+        self.visit(self.blocks(start), start, prefix, visit)
     }
 }

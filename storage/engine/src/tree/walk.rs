@@ -3,7 +3,7 @@
 //! records as of one log id.
 
 use std::collections::BTreeMap;
-use std::ops::{Bound, ControlFlow};
+use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use janua_base::error::StorageError;
@@ -11,6 +11,7 @@ use parking_lot::Mutex;
 
 use super::digest::{self, Digest};
 use super::{META, Meta, Record, Tree};
+use crate::threads::give_way;
 
 /// Number of records read under one lock, small enough not to delay writes.
 const CHUNK: usize = 256;
@@ -34,34 +35,30 @@ impl Walk {
 
     /// Returns the next records, and true if others follow. No commit must run meanwhile.
     fn advance(&mut self, tree: &Tree) -> Result<(Chunk, bool), StorageError> {
-        let mut now = BTreeMap::new();
+        let mut now = Vec::with_capacity(CHUNK);
         let mut more = false;
-        tree.visit(Bound::Excluded(&self.cursor), &self.prefix, &mut |key, value| {
+        tree.visit_between_commits(&self.cursor, &self.prefix, &mut |key, value| {
             if now.len() == CHUNK {
                 more = true;
                 return ControlFlow::Break(());
             }
-            now.insert(key.to_vec(), value.to_vec());
+            now.push((key.to_vec(), value.to_vec()));
             ControlFlow::Continue(())
         })?;
+        let last = now.last().filter(|_| more).map(|(key, _)| key.clone());
         // Records after the last current one may have been removed meanwhile.
-        let kept = match now.last_key_value().filter(|_| more) {
-            Some((last, _)) => {
-                self.cursor = last.clone();
-                let rest = self.before.split_off(&self.cursor);
-                let mut kept = std::mem::replace(&mut self.before, rest);
-                kept.extend(self.before.remove_entry(&self.cursor));
-                kept
+        let is_passed = |key: &Vec<u8>| last.as_ref().is_none_or(|last| key <= last);
+        while let Some(saved) = self.before.first_entry().filter(|saved| is_passed(saved.key())) {
+            let (key, value) = saved.remove_entry();
+            match (now.binary_search_by(|(other, _)| other.cmp(&key)), value) {
+                (Ok(index), Some(value)) => now[index].1 = value,
+                (Ok(index), None) => drop(now.remove(index)),
+                (Err(index), Some(value)) => now.insert(index, (key, value)),
+                (Err(_), None) => {}
             }
-            None => std::mem::take(&mut self.before),
-        };
-        for (key, value) in kept {
-            match value {
-                Some(value) => now.insert(key, value),
-                None => now.remove(&key),
-            };
         }
-        Ok((now.into_iter().collect(), more))
+        self.cursor = last.unwrap_or_default();
+        Ok((now, more))
     }
 }
 
@@ -112,6 +109,7 @@ impl Tree {
             }
             self.space.require_room(0)?;
             visit(&chunk)?;
+            give_way();
         }
         Ok(sum)
     }

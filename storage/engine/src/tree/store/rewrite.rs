@@ -17,6 +17,7 @@ use parking_lot::MutexGuard;
 
 use super::{Store, drop_guarded, guarded, open_guarded};
 use crate::files::private_dir;
+use crate::threads::give_way;
 use crate::tree::{Tree, cleaner};
 
 /// Name of sled's main file.
@@ -75,6 +76,7 @@ impl Store {
                     return Err(StorageError::Io("the database is closing".into()));
                 }
                 check()?;
+                give_way();
                 uncleaned += blocks;
                 if uncleaned >= CLEAN_EVERY {
                     cleaner::clean(db, std::mem::take(&mut uncleaned), &self.space)?;
