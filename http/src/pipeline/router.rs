@@ -1,7 +1,7 @@
 //! Router: finds the endpoint for a method and a path.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use http::{HeaderValue, Method};
 use percent_encoding::percent_decode_str;
@@ -35,6 +35,8 @@ pub struct Path {
 #[derive(Default)]
 pub struct Router {
     paths: matchit::Router<Path>,
+    /// The paths without parameters again. Most requests have one, and a lookup costs less than a match.
+    literal_paths: HashMap<&'static str, Path>,
     endpoints: Vec<Endpoint>,
     /// The segments that match in any case, each with the prefix of its protocol.
     spellings: BTreeSet<(&'static str, &'static str)>,
@@ -66,7 +68,7 @@ impl Router {
                 None => paths.push((endpoint.path, vec![entry])),
             }
         }
-        let mut router = matchit::Router::new();
+        let (mut router, mut literal_paths) = (matchit::Router::new(), HashMap::new());
         for (path, methods) in paths {
             let consumes_any = methods.iter().any(|(_, index)| endpoints[*index].consumes_token);
             let (mut on_behalf, with_head) = (methods.clone(), !consumes_any);
@@ -82,6 +84,9 @@ impl Router {
             if allows_slash {
                 router.insert(format!("{path}/"), has_methods.clone()).map_err(conflict)?;
             }
+            if !path.contains('{') {
+                literal_paths.insert(path, has_methods.clone());
+            }
             router.insert(path, has_methods).map_err(conflict)?;
         }
         let mut spellings = BTreeSet::new();
@@ -90,7 +95,7 @@ impl Router {
                 spellings.extend(path.split('/').map(|segment| (prefix, segment)));
             }
         }
-        Ok(Self { paths: router, endpoints, spellings })
+        Ok(Self { paths: router, literal_paths, endpoints, spellings })
     }
 
     /// Returns a path with the declared spelling of the segments that match in any case.
@@ -109,26 +114,33 @@ impl Router {
     /// Finds the endpoint of a request and its path parameters. `HEAD` finds the `GET`, unless that
     /// consumes a single-use token.
     pub fn find(&self, method: &Method, path: &str) -> Result<(&Endpoint, Parameters), Error> {
-        let path = self.respell(path);
-        let found = self.paths.at(&path).map_err(|_| Error::not_found())?;
+        let (found, parameters) = self.match_path(path).ok_or_else(Error::not_found)?;
         let is_head = *method == Method::HEAD;
         let method = if is_head { &Method::GET } else { method };
-        let index = found.value.methods.iter().find(|(known, index)| {
+        let index = found.methods.iter().find(|(known, index)| {
             known == method && !(is_head && self.endpoints[*index].consumes_token)
         });
         let Some((_, index)) = index else {
-            return Err(Error::method_not_allowed(found.value.allow.clone()));
+            return Err(Error::method_not_allowed(found.allow.clone()));
         };
+        Ok((&self.endpoints[*index], parameters))
+    }
+
+    fn match_path(&self, path: &str) -> Option<(&Path, Parameters)> {
+        if let Some(found) = self.literal_paths.get(path) {
+            return Some((found, Parameters::default()));
+        }
+        let path = self.respell(path);
+        let found = self.paths.at(&path).ok()?;
         let decoded = |(name, value): (&str, &str)| {
             (name.into(), percent_decode_str(value).decode_utf8_lossy().into())
         };
-        let parameters = Parameters(found.params.iter().map(decoded).collect());
-        Ok((&self.endpoints[*index], parameters))
+        Some((found.value, Parameters(found.params.iter().map(decoded).collect())))
     }
 
     /// Returns the endpoints of a path, regardless of the method.
     pub fn path(&self, path: &str) -> Option<&Path> {
-        self.paths.at(&self.respell(path)).ok().map(|found| found.value)
+        self.match_path(path).map(|(found, _)| found)
     }
 
     /// Returns all endpoints, in the order of their declaration.
