@@ -18,15 +18,20 @@ use tempfile::TempDir;
 
 use crate::machine::{output_of, signal, with_children};
 
-/// Options of a single node without TLS, with the Argon2id parameters of Janua.
+/// Options of a single node without TLS.
 const OPTIONS: &str = "--optimized --cache=local --log-level=warn --db-username=keycloak \
-    --http-enabled=true --http-host=127.0.0.1 --hostname=http://localhost \
-    --spi-password-hashing--argon2--memory=19456 --spi-password-hashing--argon2--iterations=2";
+    --http-enabled=true --http-host=127.0.0.1 --hostname=http://localhost";
 
 /// Id of the user and the group `nobody`. PostgreSQL does not run as root.
 const NOBODY: u32 = 65_534;
 
 const START_TIMEOUT: Duration = Duration::from_secs(600);
+
+/// Parameters of the password hash.
+pub struct Argon2 {
+    pub memory_kib: u32,
+    pub iterations: u32,
+}
 
 /// Keycloak with a temporary database; both end when it is dropped.
 pub struct Keycloak {
@@ -38,11 +43,13 @@ pub struct Keycloak {
 
 impl Keycloak {
     /// Installs Keycloak if necessary, and starts its database.
-    pub async fn prepare() -> Self {
+    pub async fn prepare(hash: Argon2) -> Self {
         let mut command = script(&install());
         let (database, port) = (Database::start().await, free_port());
         command.arg("start").args(OPTIONS.split(' ')).arg(format!("--http-port={port}"));
         command.arg(format!("--db-url=jdbc:postgresql://127.0.0.1:{}/postgres", database.port));
+        command.arg(format!("--spi-password-hashing--argon2--memory={}", hash.memory_kib));
+        command.arg(format!("--spi-password-hashing--argon2--iterations={}", hash.iterations));
         command.env("KC_BOOTSTRAP_ADMIN_USERNAME", "admin");
         command.env("KC_BOOTSTRAP_ADMIN_PASSWORD", PASSWORD).stdout(std::io::stderr());
         Self { api: Api::new(&format!("http://127.0.0.1:{port}")), command, server: None, database }
@@ -72,6 +79,12 @@ impl Keycloak {
     /// Returns the main processes of the server and of the database.
     pub fn processes(&self) -> Vec<u32> {
         self.server.iter().chain([&self.database.server]).map(Child::id).collect()
+    }
+
+    /// Runs statements in the database.
+    pub fn run_sql(&self, statements: &str) {
+        let url = format!("postgresql://keycloak@127.0.0.1:{}/postgres", self.database.port);
+        output_of(Command::new("psql").args([&url, "--command", statements]));
     }
 
     /// Sends a token request of a client whose secret is `PASSWORD`.

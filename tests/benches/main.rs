@@ -50,6 +50,10 @@ struct Cli {
 /// Rows of the table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Row {
+    /// Checks, refreshes and logins of many users during a compaction, against few users and --baseline
+    Day,
+    /// The same requests with 100,000 users, against Keycloak with PostgreSQL
+    DayKeycloak,
     /// Logins, against bare Argon2id verifications
     Login,
     /// Logins at three times the capacity
@@ -114,7 +118,7 @@ enum Row {
     ClusterWatchers,
     /// Logins at three nodes, against bare Argon2id verifications
     ClusterLogin,
-    /// GET /users/me while another tenant's snapshot is taken, sent and installed
+    /// GET /users/me while another tenant's snapshot is sent and installed
     ClusterSnapshot,
     /// CPU and memory of three idle nodes, against an idle etcd of three
     ClusterIdle,
@@ -161,7 +165,7 @@ fn main() {
     for row in rows {
         let value = row.to_possible_value().expect("every row has a name");
         let name = value.get_name();
-        let old = baseline.filter(|_| row != Row::Regression);
+        let old = baseline.filter(|_| ![Row::Regression, Row::Day].contains(&row));
         let old = old.map(|path| (format!("{name} (baseline)"), Some(path)));
         for (name, path) in old.into_iter().chain([(name.to_owned(), None)]) {
             eprintln!("measuring {name}");
@@ -184,6 +188,8 @@ fn main() {
 
 async fn measure(row: Row, effort: Effort, baseline: Option<&'static Path>, table: &mut Table) {
     match row {
+        Row::Day => rows::day::measure(effort, baseline, table).await,
+        Row::DayKeycloak => rows::day::against_keycloak::measure(effort, table).await,
         Row::Login => rows::login::measure(effort, table).await,
         Row::Overload => rows::overload::measure(effort, table).await,
         Row::Isolation => rows::isolation::measure(effort, table).await,

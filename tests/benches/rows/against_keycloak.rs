@@ -13,15 +13,15 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::openid::{Repeat, Rotate, checks, create_resource, form};
-use super::{shipped, users};
+use super::{DEFAULT_HASH, shipped, users};
 use crate::Effort;
-use crate::keycloak::{Keycloak, login_form};
+use crate::keycloak::{Argon2, Keycloak, login_form};
 use crate::load::{Client, Measured, Pace, Target, post, run_on};
 use crate::machine::{signal, total_memory_of, with_children};
 use crate::table::{Table, median, spread};
 
 /// Number of connections. Each has its own user.
-const CONNECTIONS: usize = 32;
+pub(super) const CONNECTIONS: usize = 32;
 const LOGIN_CONNECTIONS: usize = 4;
 
 /// Each server has one OAuth client for each algorithm.
@@ -47,7 +47,7 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     let ours = prepare_janua(&node).await;
     let janua = Server::freeze(node.api.address(), vec![node.process_id()]);
 
-    let mut keycloak = Keycloak::prepare().await;
+    let mut keycloak = Keycloak::prepare(DEFAULT_HASH).await;
     for (work, own) in [("first start", first_start), ("second start", restart)] {
         let times = [own, keycloak.start().await].map(|time| time.as_secs_f64() * 1000.0);
         add_amounts(table, work, times, "ms");
@@ -72,7 +72,7 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     add_amounts(table, "memory after all requests", memory, "MB");
 }
 
-fn add_amounts(table: &mut Table, work: &str, [own, other]: [f64; 2], unit: &str) {
+pub(super) fn add_amounts(table: &mut Table, work: &str, [own, other]: [f64; 2], unit: &str) {
     let (ours, theirs) = (format!("{own:.0} {unit}"), format!("Keycloak: {other:.0} {unit}"));
     table.add(work, ours, theirs, format!("{:.1}", other / own), "–");
 }
@@ -155,7 +155,7 @@ async fn prepare_keycloak(keycloak: &Keycloak) -> Workload {
     let users: Vec<_> = (0..CONNECTIONS).map(|number| format!("user-{number}")).collect();
     let created = answer(keycloak.administer(Method::POST, "").await.json(&realm(&users))).await;
     assert_eq!(created.status, 201, "{}", created.text);
-    expect_equal_settings(keycloak, &users[0]).await;
+    expect_equal_settings(keycloak, &users[0], DEFAULT_HASH).await;
     let mut workload = Workload::default();
     let path = |endpoint: &str| format!("/realms/bench/protocol/openid-connect/{endpoint}");
     for algorithm in ALGORITHMS {
@@ -175,7 +175,7 @@ async fn prepare_keycloak(keycloak: &Keycloak) -> Workload {
     workload
 }
 
-fn realm(users: &[String]) -> Value {
+pub(super) fn realm(users: &[String]) -> Value {
     let user = |name: &String| {
         json!({
             "username": name, "email": format!("{name}@example.com"), "enabled": true,
@@ -203,7 +203,7 @@ fn realm(users: &[String]) -> Value {
 }
 
 /// Checks the parameters of Argon2id and the single use of refresh tokens. Keycloak ignores unknown options of providers.
-async fn expect_equal_settings(keycloak: &Keycloak, user: &str) {
+pub(super) async fn expect_equal_settings(keycloak: &Keycloak, user: &str, argon2: Argon2) {
     let tokens = keycloak.request_tokens("bench", "RS256", login_form(user)).await;
     let claims = part(tokens.member("access_token"), 1);
     let path = format!("/bench/users/{}/credentials", claims["sub"].as_str().expect("an id"));
@@ -211,8 +211,8 @@ async fn expect_equal_settings(keycloak: &Keycloak, user: &str) {
     let hash = credentials.body[0]["credentialData"].as_str().expect("a password");
     for value in [
         r#""type":["id"]"#,
-        r#""memory":["19456"]"#,
-        r#""hashIterations":2,"#,
+        &format!(r#""memory":["{}"]"#, argon2.memory_kib),
+        &format!(r#""hashIterations":{},"#, argon2.iterations),
         r#""parallelism":["1"]"#,
     ] {
         assert!(hash.contains(value), "{hash}");
@@ -225,19 +225,19 @@ async fn expect_equal_settings(keycloak: &Keycloak, user: &str) {
 }
 
 /// A server that runs only under load.
-struct Server {
+pub(super) struct Server {
     address: String,
     /// Main processes. Their children also belong to the server.
-    processes: Vec<u32>,
+    pub processes: Vec<u32>,
 }
 
 impl Server {
-    fn freeze(address: String, processes: Vec<u32>) -> Self {
+    pub fn freeze(address: String, processes: Vec<u32>) -> Self {
         signal("STOP", &with_children(&processes));
         Self { address, processes }
     }
 
-    async fn run<C: Client>(&self, clients: &mut Vec<C>, time: Duration) -> Measured {
+    pub async fn run<C: Client>(&self, clients: &mut Vec<C>, time: Duration) -> Measured {
         let processes = with_children(&self.processes);
         let target = Target { addresses: vec![self.address.clone()], processes };
         signal("CONT", &target.processes);
@@ -249,15 +249,15 @@ impl Server {
     }
 }
 
-struct Comparison<'a> {
-    servers: &'a [Server; 2],
-    effort: Effort,
-    table: &'a mut Table,
+pub(super) struct Comparison<'a> {
+    pub servers: &'a [Server; 2],
+    pub effort: Effort,
+    pub table: &'a mut Table,
 }
 
 impl Comparison<'_> {
     /// Warms Keycloak up, and measures both servers in turn. `target` is the lowest intended ratio of the rates.
-    async fn add<C: Client>(&mut self, work: &str, mut clients: [Vec<C>; 2], target: f64) {
+    pub async fn add<C: Client>(&mut self, work: &str, mut clients: [Vec<C>; 2], target: f64) {
         let begun = Instant::now();
         while let Some(left) = self.effort.warm_up.checked_sub(begun.elapsed()) {
             let measured = self.servers[1].run(&mut clients[1], left.min(REPORT_INTERVAL)).await;
@@ -288,5 +288,6 @@ impl Comparison<'_> {
 fn summarize(rounds: &[Measured]) -> String {
     let rate = median(rounds.iter().map(Measured::rate).collect());
     let cost = median(rounds.iter().map(Measured::cpu_each).collect());
-    format!("{rate:.0}/s, {cost:.0} µs CPU each")
+    let p99 = median(rounds.iter().map(|round| round.quantile(0.99)).collect());
+    format!("{rate:.0}/s, {cost:.0} µs CPU each, p99 {p99:.1} ms")
 }

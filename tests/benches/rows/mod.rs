@@ -7,6 +7,7 @@ pub mod audit_query;
 pub mod claims;
 pub mod cluster;
 pub mod console;
+pub mod day;
 pub mod forward_auth;
 pub mod instructions;
 pub mod isolation;
@@ -31,6 +32,7 @@ pub mod worst_input;
 pub mod worst_state;
 
 mod clients;
+mod compaction;
 mod meter;
 mod neighbours;
 mod population;
@@ -42,10 +44,15 @@ use janua_tests::node::{Api, Setup, answer};
 use janua_tests::{Node, Session, User};
 use reqwest::Method;
 
+use crate::keycloak::Argon2;
 use crate::load::{Client, Measured, Pace, run};
 
 /// Number of connections in the rows that compare servers.
 pub const CONNECTIONS: usize = 64;
+
+/// The default password hash of Janua, and the cheapest one.
+const DEFAULT_HASH: Argon2 = Argon2 { memory_kib: 19_456, iterations: 2 };
+const CHEAP_HASH: Argon2 = Argon2 { memory_kib: 8, iterations: 1 };
 
 /// Duration that exceeds the time of any preparation.
 const UNTIL_DONE: Duration = Duration::from_secs(6 * 3600);
@@ -64,7 +71,8 @@ pub fn shipped() -> Setup {
 
 /// The same, with passwords that cost little, for rows that need many users or logins.
 fn cheap_logins() -> Setup {
-    shipped().with("passwords.memory_kib", 8).with("passwords.iterations", 1)
+    let Argon2 { memory_kib, iterations } = CHEAP_HASH;
+    shipped().with("passwords.memory_kib", memory_kib).with("passwords.iterations", iterations)
 }
 
 /// Turns off the rate limits that only delay a large state.
