@@ -304,7 +304,8 @@ async fn administration_moves_to_the_admin_listener() {
 async fn the_interactive_reference_links_to_the_documentation_only_where_it_is_served() {
     for is_separate in [false, true] {
         let app = test_app(|settings| settings.separate_admin = is_separate);
-        assert_eq!(send(&app, get("/docs"), "").await.body.contains("console/docs/"), !is_separate);
+        let page = send(&app, get("/docs"), "").await.body;
+        assert_eq!(String::from_utf8_lossy(&page).contains("console/docs/"), !is_separate);
     }
 }
 
