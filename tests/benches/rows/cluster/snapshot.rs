@@ -14,7 +14,7 @@ use reqwest::Method;
 use serde_json::json;
 
 use super::super::clients::Me;
-use super::super::compaction::{has_compacted, start_with_compaction};
+use super::super::compaction::{start_with_compaction, wait_for_compaction};
 use super::super::{import, sessions};
 use super::{only, three};
 use crate::Effort;
@@ -54,9 +54,7 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     for node in [cluster.node(1), cluster.node(2)] {
         node.stop().await;
         start_with_compaction(node).await;
-        while !has_compacted(node).await {
-            tokio::time::sleep(ROUND).await;
-        }
+        wait_for_compaction(node).await;
     }
     let leader = cluster.leader_of_the_default_tenant().await;
     let sessions = sessions(cluster.node(leader), CLIENTS).await;
@@ -77,6 +75,7 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     let size = kept_bytes(cluster.node(leader)).await;
     let installed = async {
         lagging.signal("CONT");
+        // The size of its records rises at the end of the installation. Frequent reads would disturb the checks.
         while kept_bytes(lagging).await < 0.99 * size {
             tokio::time::sleep(ROUND / 4).await;
         }

@@ -22,7 +22,7 @@ use serde_json::json;
 
 use self::mix::{Crowd, Product};
 use super::clients::While;
-use super::compaction::{has_compacted, start_with_compaction};
+use super::compaction::{has_compacted, start_with_compaction, wait_for_compaction};
 use super::{CHEAP_HASH, CONNECTIONS, UNTIL_DONE, cheap_logins, import, run_at};
 use crate::Effort;
 use crate::load::{Pace, histogram, run};
@@ -135,9 +135,7 @@ impl Day {
         let (resident, _) = memory_of(node.process_id());
         let under_load = cpu_of(node.process_id());
         node.signal("CONT");
-        while !has_compacted(node).await {
-            tokio::time::sleep(Duration::from_secs(1)).await;
-        }
+        wait_for_compaction(node).await;
         let cpu = cpu_of(node.process_id());
         eprintln!(
             "  the compaction ran in {} turns, and took {} s of CPU time after the last one",
