@@ -1,8 +1,10 @@
 //! Health, metrics and API documents: endpoints that belong to no tenant.
 
+use std::io::Read;
 use std::sync::{Arc, LazyLock};
 
 use bytes::Bytes;
+use flate2::read::GzDecoder;
 use http::header::{CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use http::{HeaderValue, StatusCode};
 use janua_http::call::Call;
@@ -225,10 +227,14 @@ impl SwaggerUi {
     }
 }
 
+/// Returns a file of Swagger UI. The program contains these files compressed, which saves 3 MB.
 fn asset(name: &str) -> Bytes {
     let config = Arc::new(utoipa_swagger_ui::Config::default());
+    let mut content = Vec::new();
     match utoipa_swagger_ui::serve(name, config) {
-        Ok(Some(file)) => Bytes::from(file.bytes.into_owned()),
+        Ok(Some(file)) if GzDecoder::new(&*file.bytes).read_to_end(&mut content).is_ok() => {
+            content.into()
+        }
         _ => Bytes::new(),
     }
 }
