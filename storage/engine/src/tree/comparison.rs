@@ -50,6 +50,8 @@ pub struct Verdict {
 #[derive(Default)]
 struct OtherReplica {
     verdict: Verdict,
+    /// Position at which the verdict last changed.
+    since: u64,
     /// Reported checkpoint that this replica has not reached yet.
     awaited: Option<Fingerprint>,
     /// See `DigestReport::equal`.
@@ -112,10 +114,17 @@ impl Comparison {
         let is_ahead = |theirs: &Fingerprint| theirs.position > self.latest.position;
         other.awaited = other.awaited.filter(is_ahead).or(report.checkpoint.filter(is_ahead));
         other.equal = report.equal;
-        (other.verdict.differs != before.differs).then_some(other.verdict)
+        if other.verdict.differs == before.differs {
+            return None;
+        }
+        other.since = other.verdict.position;
+        Some(other.verdict)
     }
 
     /// Checks whether a majority of the group's members differs from this tree, and agrees with each other.
+    ///
+    /// Decision: an agreement counts from the start of the difference. Under load, each reported agreement is older
+    /// than the latest verdict.
     pub fn is_contradicted(&self, members: &BTreeSet<u64>) -> bool {
         let differing = || {
             self.others
@@ -124,7 +133,7 @@ impl Comparison {
         };
         differing().any(|(_, one)| {
             let agreeing = differing().filter(|(node, other)| {
-                let position = one.verdict.position.min(other.verdict.position);
+                let position = one.since.min(other.since);
                 one.equal.get(node).is_some_and(|equal_at| *equal_at >= position)
             });
             2 * (agreeing.count() + 1) > members.len()
@@ -181,6 +190,26 @@ mod tests {
         apply(&mut ahead, 20, 1);
         apply(&mut behind, 17, 0);
         assert!(differs(&mut ahead, &behind));
+    }
+
+    #[test]
+    fn a_majority_contradicts_a_replica_that_is_never_idle() {
+        let mut replicas: [Comparison; 3] = Default::default();
+        let mut exchange = |error| {
+            apply(&mut replicas[0], 10, error);
+            replicas[1..].iter_mut().for_each(|replica| apply(replica, 10, 0));
+            let reports = replicas.each_ref().map(|replica| replica.report().expect("entries"));
+            for (own, replica) in (0..).zip(&mut replicas) {
+                for (node, report) in (0..).zip(&reports).filter(|(node, _)| *node != own) {
+                    replica.compare(node, report.clone());
+                }
+            }
+            replicas.each_ref().map(|replica| replica.is_contradicted(&[0, 1, 2].into()))
+        };
+        assert_eq!(exchange(0), [false; 3]);
+        // The others have not yet reported an agreement at a position of the difference.
+        assert_eq!(exchange(1), [false; 3]);
+        assert_eq!(exchange(1), [true, false, false]);
     }
 
     #[test]
