@@ -180,7 +180,6 @@ fn main() {
 
         let variables = &largest[slot % largest.len()];
         let time = measure(slowest[slot].0, || result(&expression, variables));
-        assert!(time < MAX_EVALUATION, "the evaluation took {time:?}");
         if time > slowest[slot].0 {
             slowest[slot] = (time, source.clone());
         }
@@ -203,6 +202,8 @@ fn main() {
     let (time, source) = slowest.into_iter().max().unwrap_or_default();
     println!("seed {seed}: {count} expressions, {accepted} accepted, {compared} compared with cel");
     println!("slowest check: {check:?}; slowest evaluation: {time:?}, of {source:?}");
+    // The time depends on the processor. It is judged last, so that a slow one does not end the search early.
+    assert!(time < MAX_EVALUATION, "the evaluation took {time:?}");
 }
 
 /// Converts JSON. `cel::to_value` would make positive numbers unsigned.
