@@ -149,16 +149,23 @@ function elections(cluster) {
 function Nodes({ cluster }) {
   const add = html`
     <button class="plain" onClick=${() => showDialog(joinDialog(cluster))}><${Icon} name="plus" />${t('Add node')}</button>`;
+  const hasZones = cluster.nodes.some((node) => node.zone);
+  const hasCertificates = cluster.nodes.some((node) => node.certificateExpiresAt);
+  /** @type {Column<Api.ClusterNode>[]} */
+  const [zone, certificate] = [
+    { label: t('Zone'), cell: (node) => node.zone || none() },
+    { label: t('Certificate expires'), cell: (node) => time(node.certificateExpiresAt, '—') },
+  ];
   return html`
     <${Card} title=${t('Nodes')} actions=${add}>
       ${plainTable(cluster.nodes, [
         { label: t('Node'), cell: ({ name, httpAddress }) => subject({ icon: 'server', name, detail: httpAddress }) },
         { label: t('Status'), cell: nodeStatus },
-        { label: t('Zone'), cell: (node) => node.zone || none() },
+        ...(hasZones ? [zone] : []),
         { label: t('Version'), cell: (node) => node.programVersion || none() },
         { label: t('Started'), cell: (node) => time(node.startedAt, '—') },
         { label: t('Disk'), cell: disk },
-        { label: t('Certificate expires'), cell: (node) => time(node.certificateExpiresAt, '—') },
+        ...(hasCertificates ? [certificate] : []),
         {
           label: t('Actions'),
           isActions: true,
@@ -183,7 +190,7 @@ function nodeStatus({ name, reachable, state, lastSeenAt }) {
 function disk({ diskBytes, diskRoomBytes, diskState }) {
   if (diskBytes == null) return none();
   const room = diskRoomBytes != null && t('{size} left', { size: formatBytes(diskRoomBytes) });
-  return html`<div>${formatBytes(diskBytes)} ${spaceTag(diskState)}<p class="hint">${room}</p></div>`;
+  return html`<div class="amount">${formatBytes(diskBytes)} ${spaceTag(diskState)}<p class="hint">${room}</p></div>`;
 }
 
 /** @param {Api.ClusterNode} node */
