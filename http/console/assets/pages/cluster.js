@@ -151,11 +151,10 @@ function Nodes({ cluster }) {
     <button class="plain" onClick=${() => showDialog(joinDialog(cluster))}><${Icon} name="plus" />${t('Add node')}</button>`;
   const hasZones = cluster.nodes.some((node) => node.zone);
   const hasCertificates = cluster.nodes.some((node) => node.certificateExpiresAt);
-  /** @type {Column<Api.ClusterNode>[]} */
-  const [zone, certificate] = [
-    { label: t('Zone'), cell: (node) => node.zone || none() },
-    { label: t('Certificate expires'), cell: (node) => time(node.certificateExpiresAt, '—') },
-  ];
+  /** @type {Column<Api.ClusterNode>} */
+  const zone = { label: t('Zone'), cell: (node) => node.zone || none() };
+  /** @type {Column<Api.ClusterNode>} */
+  const certificate = { label: t('Certificate expires'), cell: (node) => time(node.certificateExpiresAt, '—') };
   return html`
     <${Card} title=${t('Nodes')} actions=${add}>
       ${plainTable(cluster.nodes, [
