@@ -181,6 +181,7 @@ impl Opening {
             disk: self.components.disk,
             dir: self.options.data_dir,
             damaged_file: Mutex::default(),
+            unused_after_rewrite: 0.into(),
         });
         let schedule = link.as_ref().zip(self.options.purge_within).map(|(link, within)| {
             let schedule = Schedule::open(compactor.clone(), within, link.clock().now());

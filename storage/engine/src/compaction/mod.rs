@@ -8,6 +8,7 @@ mod schedule;
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use janua_base::error::StorageError;
@@ -40,6 +41,8 @@ pub struct Compactor {
     pub dir: PathBuf,
     /// A damaged file of the log that no purge has removed yet.
     pub damaged_file: Mutex<Option<PathBuf>>,
+    /// Unused bytes of the database directly after its last rewrite. Zero before the first one.
+    pub unused_after_rewrite: AtomicU64,
 }
 
 impl Shards {
@@ -103,7 +106,9 @@ impl Compactor {
         self.require_room(self.kept_bytes())?;
         let trees = self.shards.iter().map(|shard| shard.core.tree());
         let (trees, own) = (trees.collect::<Result<Vec<_>, _>>()?, self.clone());
-        blocking::run(move || own.store.rewrite(&trees, || own.require_room(0))).await??;
+        let rewrite =
+            move || own.store.rewrite(&trees, || own.require_room(0)).map(|()| own.unused_bytes());
+        self.unused_after_rewrite.store(blocking::run(rewrite).await??, Ordering::Relaxed);
         metrics::counter!("janua_storage_compactions_total").increment(1);
         Ok(())
     }
@@ -111,6 +116,11 @@ impl Compactor {
     fn kept_bytes(&self) -> u64 {
         let trees = self.shards.iter().filter_map(|shard| shard.core.tree().ok());
         trees.map(|tree| tree.bytes()).sum()
+    }
+
+    /// Returns the size of the database less that of its records.
+    fn unused_bytes(&self) -> u64 {
+        self.store.bytes().saturating_sub(self.kept_bytes())
     }
 
     /// Returns the size of the log's files. raft-engine counts a file that has ended early with its maximum size.

@@ -4,6 +4,7 @@
 //! extends its time on disk.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use janua_base::codec;
@@ -27,8 +28,6 @@ const FILE: &str = "compaction";
 const INTERVAL: Duration = Duration::from_secs(1);
 /// Pause after a failure.
 const RETRY: Duration = Duration::from_secs(30);
-/// Size of the database, in percent of its records, above which it is rewritten.
-const MAX_PERCENT: u64 = 210;
 /// Number of unused bytes that are not worth a rewrite.
 const MIN_UNUSED_BYTES: u64 = 16 * 1024 * 1024;
 /// The same number on a disk that is nearly full.
@@ -36,9 +35,13 @@ const MIN_SCARCE_BYTES: u64 = 4 * 1024 * 1024;
 /// Time after the start of a shortage in which space is reclaimed only if the reserve runs out. Otherwise a disk that
 /// is filling would accept and reject writes in quick turns.
 const SHORTAGE_PAUSE: Duration = Duration::from_secs(60);
-/// Ratio of the pause before a rewrite for space to the duration of the previous one. The database grows unchecked
-/// during the pause.
-const PAUSE_RATIO: u32 = 5;
+
+/// Checks whether more than half of the database is unused, and a rewrite would make it smaller. All sizes are bytes.
+///
+/// Decision: growth limits the number of rewrites, and not a pause. The database would grow unchecked during a pause.
+fn is_worth_a_rewrite(kept: u64, unused: u64, unused_after_rewrite: u64) -> bool {
+    unused > kept.max(MIN_UNUSED_BYTES).max(unused_after_rewrite / 4 * 5)
+}
 
 /// Position of a shard at the last compaction, and its oldest change since.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -101,7 +104,6 @@ pub struct Schedule {
     peak_bytes: u64,
     /// Number of writes of the log when the database was last measured. An idle node measures nothing.
     measured_writes: u64,
-    next_reclaim: Instant,
     /// Start of the present shortage of disk space.
     low_since: Option<Instant>,
 }
@@ -118,15 +120,7 @@ impl Schedule {
         marks.resize(count, Mark { changed: Some(Timestamp::default()), ..Mark::default() });
         // The rest is the time for the compaction and its repetitions.
         let max_age = purge_within / 7 * 6;
-        Self {
-            compactor,
-            max_age,
-            marks,
-            peak_bytes: 0,
-            measured_writes: 0,
-            low_since: None,
-            next_reclaim: Instant::now(),
-        }
+        Self { compactor, max_age, marks, peak_bytes: 0, measured_writes: 0, low_since: None }
     }
 
     /// Runs until it is aborted.
@@ -153,8 +147,6 @@ impl Schedule {
         self.save(marks).await?;
         let (kept, writes) = (compactor.kept_bytes(), compactor.log.progress().writes());
         self.peak_bytes = self.peak_bytes.max(kept);
-        let may_reclaim = Instant::now() >= self.next_reclaim
-            || compactor.store.space().state() != SpaceState::Normal;
         if is_due {
             let marks = compactor.shards.iter().map(|shard| Mark::of(&shard.core, now));
             let marks = marks.collect::<Result<_, _>>()?;
@@ -162,12 +154,8 @@ impl Schedule {
             self.save(marks).await?;
             tracing::info!("deleted data was purged from the data directory");
             self.peak_bytes = kept;
-        } else if may_reclaim && self.measured_writes != writes {
-            let start = Instant::now();
-            if self.reclaim_space(kept).await? {
-                self.measured_writes = writes;
-            }
-            self.next_reclaim = Instant::now() + start.elapsed() * PAUSE_RATIO;
+        } else if self.measured_writes != writes && self.reclaim_space(kept).await? {
+            self.measured_writes = writes;
         }
         Ok(())
     }
@@ -189,14 +177,14 @@ impl Schedule {
         {
             return Ok(false);
         }
-        let (log, state) =
-            blocking::run(move || (compactor.log_bytes(), compactor.store.bytes())).await?;
+        let (log, unused) =
+            blocking::run(move || (compactor.log_bytes(), compactor.unused_bytes())).await?;
         let slack = kept / 2 + MIN_SCARCE_BYTES;
         if space.is_near_reserve(free) && log > slack {
             self.compactor.purge_log().await?;
         }
-        let usual = (kept * MAX_PERCENT / 100).max(kept + MIN_UNUSED_BYTES);
-        if state > usual || (is_low && state > kept + slack) {
+        let unused_after_rewrite = self.compactor.unused_after_rewrite.load(Ordering::Relaxed);
+        if is_worth_a_rewrite(kept, unused, unused_after_rewrite) || (is_low && unused > slack) {
             self.compactor.rewrite_state().await?;
         }
         Ok(true)
@@ -209,5 +197,29 @@ impl Schedule {
             self.marks = marks;
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_worth_a_rewrite;
+
+    const MIB: u64 = 1024 * 1024;
+
+    #[test]
+    fn a_database_is_rewritten_when_more_than_half_is_unused() {
+        assert!(!is_worth_a_rewrite(100 * MIB, 100 * MIB, 75 * MIB));
+        assert!(is_worth_a_rewrite(100 * MIB, 101 * MIB, 75 * MIB));
+    }
+
+    #[test]
+    fn a_small_database_is_not_rewritten() {
+        assert!(!is_worth_a_rewrite(MIB, 16 * MIB, 0));
+    }
+
+    #[test]
+    fn a_rewrite_that_left_much_unused_is_repeated_only_after_growth() {
+        assert!(!is_worth_a_rewrite(100 * MIB, 250 * MIB, 200 * MIB));
+        assert!(is_worth_a_rewrite(100 * MIB, 251 * MIB, 200 * MIB));
     }
 }
