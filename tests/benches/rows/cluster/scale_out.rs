@@ -97,6 +97,8 @@ pub async fn measure(effort: Effort, table: &mut Table) {
 }
 
 /// Waits until the cluster is balanced, and each shard has three replicas or one on every node.
+///
+/// New replicas must have caught up. Otherwise the next measurement includes the CPU time in which they apply the log.
 async fn wait_for_replicas(cluster: &Cluster, is_everywhere: bool) {
     let count = if is_everywhere { cluster.nodes().len() } else { 3 };
     wait::until("each shard has its replicas", async || {
@@ -106,6 +108,13 @@ async fn wait_for_replicas(cluster: &Cluster, is_everywhere: bool) {
     })
     .await;
     cluster.wait_until_balanced().await;
+    wait::until("each replica has caught up", async || {
+        let status = cluster.status().await?;
+        let shards = status.0["shards"].as_array()?.iter();
+        let mut replicas = shards.filter_map(|shard| shard["replicas"].as_array()).flatten();
+        replicas.all(|replica| replica["caughtUp"] == true).then_some(())
+    })
+    .await;
 }
 
 /// Measures the clusters in turn. Returns the rounds of each.
