@@ -12,8 +12,8 @@ use janua_state::frame::view::View;
 use janua_state::identity::api_keys::{ApiKey, ApiKeyKind, RecordUse};
 use parking_lot::Mutex;
 
+use crate::cluster::recovery::require_not_lost;
 use crate::error::RequestError;
-use crate::recovery::require_not_lost;
 use crate::runtime::{LocalNode, Runtime};
 use crate::tenant::TenantRef;
 

@@ -23,9 +23,9 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use crate::admission::{Capacity, Grant};
+use crate::cluster::moves::routes::Routes;
+use crate::cluster::recovery::require_not_lost;
 use crate::error::{NotLeader, RequestError};
-use crate::moves::routes::Routes;
-use crate::recovery::require_not_lost;
 use crate::replica_reads::scope;
 
 /// Maximum time for which a read waits for the handover of its tenant, and the interval of its checks.

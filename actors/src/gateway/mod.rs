@@ -49,10 +49,11 @@ pub(crate) use self::frame::Kind;
 use self::frame::{Frame, Part};
 use self::link::PeerLink;
 pub use self::receiving_node::ReceivingNode;
+use crate::cluster::recovery;
 use crate::context::Operation;
 use crate::error::RequestError;
 use crate::runtime::LocalNode;
-use crate::{mail, recovery, session};
+use crate::{mail, session};
 
 /// Time for the last replies to be transmitted.
 const DRAIN_DELAY: Duration = Duration::from_millis(20);

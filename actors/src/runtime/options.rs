@@ -11,7 +11,7 @@ use janua_services::outbound::OutboundSettings;
 use janua_services::upstream::DeploymentProvider;
 
 use crate::admission::AdmissionOptions;
-use crate::backup::Schedule;
+use crate::cluster::backup::Schedule;
 use crate::extension::ExtensionFactory;
 use crate::mail::{self, MailLimits};
 use crate::settings::Settings;

@@ -17,14 +17,14 @@ use tokio::sync::oneshot;
 
 use self::sweeper::Sweeper;
 use crate::api_keys::KeyUses;
+use crate::cluster::recovery::RecoveryJobs;
+use crate::cluster::{backup, load};
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::extension::Extension;
 use crate::outbox::OutboxSender;
-use crate::recovery::RecoveryJobs;
 use crate::runtime::LocalNode;
 use crate::tenant::{Mailbox, TenantActor, TenantInner, TenantRef, erasure};
-use crate::{backup, load};
 
 /// Interval of the housekeeping, such as the removal of expired records.
 const HOUSEKEEPING: Duration = Duration::from_secs(1);

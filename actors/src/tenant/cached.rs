@@ -9,8 +9,8 @@ use janua_state::frame::command::Rejection;
 use janua_state::identity::tenants::{Pause, SigningKey, Suspension, Tenant};
 
 use super::TenantInner;
+use crate::cluster::recovery::require_not_lost;
 use crate::error::RequestError;
-use crate::recovery::require_not_lost;
 use crate::runtime::LocalNode;
 use crate::settings::{Applications, Settings};
 use crate::tokens::Keys;

@@ -28,8 +28,8 @@ pub(crate) use mailbox::{Mailbox, Mailboxes};
 use parking_lot::{Mutex, RwLock};
 pub use reading::Scans;
 
+use crate::cluster::load::Meter;
 use crate::error::RequestError;
-use crate::load::Meter;
 use crate::proposal::RecentRequests;
 use crate::runtime::LocalNode;
 use crate::settings::Settings;

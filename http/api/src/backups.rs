@@ -8,7 +8,7 @@ use futures::stream;
 use garde::Validate;
 use http::header::CONTENT_TYPE;
 use http::{HeaderName, HeaderValue, StatusCode};
-use janua_actors::backup::RunningBackup;
+use janua_actors::cluster::backup::RunningBackup;
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::recovery_key::{Recipient, RecoveryPublicKey};
 use janua_http::call::Call;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use janua_actors::admission::AdmissionOptions;
-use janua_actors::backup::Schedule;
+use janua_actors::cluster::backup::Schedule;
 use janua_actors::mail::{self, MailLimits};
 use janua_actors::runtime::Options as Actors;
 use janua_actors::settings::{AlgorithmName, Mail, Organizations, Settings, Tokens, Webauthn};

@@ -5,8 +5,8 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use futures::future::try_join_all;
+use janua_actors::cluster::load::Load;
 use janua_actors::error::RequestError;
-use janua_actors::load::Load;
 use janua_actors::settings::Settings;
 use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantId, TenantNumber};

@@ -1,8 +1,8 @@
 //! Reset of a stopped cluster after a restore or a recovery, and of the operator token.
 
+use janua_actors::cluster::recovery;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_actors::recovery;
 use janua_actors::tenant::erasure::erase;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};

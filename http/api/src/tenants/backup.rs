@@ -6,7 +6,7 @@ use bytes::Bytes;
 use futures::stream;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::restore::{Restore, RestoreRequest, RestoredTenant};
+use janua_actors::cluster::restore::{Restore, RestoreRequest, RestoredTenant};
 use janua_base::codec;
 use janua_base::encryption::Key;
 use janua_engine::backup::Archive;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use janua_actors::load::Load;
+use janua_actors::cluster::load::Load;
 use janua_actors::settings::Settings;
 use janua_base::ids::TenantNumber;
 use janua_base::space::SpaceState;

@@ -81,7 +81,7 @@ type Period = Vec<[Measured; 2]>;
 pub async fn measure(effort: Effort, table: &mut Table) {
     let base = || {
         let setup = with_local_webhooks(cheap_logins()).with("tokens.access_ttl", "1d");
-        setup.with("log.level", "warn,janua_actors::moves=info")
+        setup.with("log.level", "warn,janua_actors::cluster::moves=info")
     };
     let cluster = Cluster::with_setup(3, SHARDS, Box::new(base)).await;
     let mut traffic = Traffic::prepare(&cluster, effort.users).await;

@@ -1,4 +1,12 @@
-//! Changes of the cluster by an operator. Each is proposed with its principal, for the audit log.
+//! Operation of the cluster: backups, restores, recovery, moves of tenants and their load.
+//!
+//! This file has the changes by an operator. Each is proposed with its principal, for the audit log.
+
+pub mod backup;
+pub mod load;
+pub mod moves;
+pub mod recovery;
+pub mod restore;
 
 use janua_base::encryption::Key;
 use janua_base::ids::TenantNumber;

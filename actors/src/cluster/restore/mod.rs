@@ -30,9 +30,9 @@ use zeroize::Zeroizing;
 pub use self::plan::RestoreRequest;
 use self::plan::{Plan, reservation, residence};
 use crate::bootstrap::api_key_record;
+use crate::cluster::moves::{STEP_BYTES, STEP_RECORDS};
 use crate::context::Context;
 use crate::error::RequestError;
-use crate::moves::{STEP_BYTES, STEP_RECORDS};
 use crate::runtime::LocalNode;
 use crate::tokens;
 

@@ -22,8 +22,8 @@ use janua_state::frame::view::View;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
+use crate::cluster::recovery::require_not_lost;
 use crate::error::RequestError;
-use crate::recovery::require_not_lost;
 use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
 
