@@ -96,15 +96,26 @@ impl Meters {
     }
 }
 
-impl LocalNode {
+/// The load of the tenants in the whole cluster.
+#[derive(Clone, Copy)]
+pub struct Loads<'a> {
+    node: &'a LocalNode,
+}
+
+impl<'a> Loads<'a> {
+    /// Returns the handle for a node.
+    pub fn of(node: &'a LocalNode) -> Self {
+        Self { node }
+    }
+
     /// Returns the load of the tenants on all nodes that respond.
-    pub async fn loads(&self) -> BTreeMap<TenantNumber, Load> {
+    pub async fn by_tenant(self) -> BTreeMap<TenantNumber, Load> {
         let peers =
-            self.gateway.get().map(|gateway| gateway.responsive_peers()).unwrap_or_default();
-        let calls: Vec<_> = peers.into_iter().map(|peer| self.loads_of(peer)).collect();
+            self.node.gateway.get().map(|gateway| gateway.responsive_peers()).unwrap_or_default();
+        let calls: Vec<_> = peers.into_iter().map(|peer| self.request_report(peer)).collect();
         let mut all = BTreeMap::<_, Load>::new();
         for (tenant, load) in
-            join_all(calls).await.into_iter().flatten().flatten().chain(self.meters.report())
+            join_all(calls).await.into_iter().flatten().flatten().chain(self.node.meters.report())
         {
             let sum = all.entry(tenant).or_default();
             *sum = sum.plus(load);
@@ -112,9 +123,10 @@ impl LocalNode {
         all
     }
 
-    async fn loads_of(&self, peer: u64) -> Option<Vec<(TenantNumber, Load)>> {
-        let within = self.extend_limit(REPORT_DEADLINE);
-        let reply = self.gateway.get()?.call(peer, Kind::Load, Bytes::new(), Bytes::new(), within);
+    async fn request_report(self, peer: u64) -> Option<Vec<(TenantNumber, Load)>> {
+        let within = self.node.extend_limit(REPORT_DEADLINE);
+        let reply =
+            self.node.gateway.get()?.call(peer, Kind::Load, Bytes::new(), Bytes::new(), within);
         codec::decode(&reply.await.ok()?.bytes).ok()
     }
 }

@@ -33,7 +33,7 @@ use crate::admission::{AdmissionOptions, Budgets};
 use crate::api_keys::KeyUses;
 use crate::cluster::backup::{ActiveBackups, Schedule};
 use crate::cluster::load::Meters;
-use crate::cluster::moves::Moves;
+use crate::cluster::moves::{ActiveMoves, Moves};
 use crate::cluster::recovery::require_not_lost;
 use crate::custom_claims::ClaimCache;
 use crate::error::RequestError;
@@ -109,7 +109,7 @@ pub struct LocalNode {
     pub(crate) admission: AdmissionOptions,
     pub(crate) mailboxes: Mailboxes,
     pub(crate) meters: Meters,
-    pub(crate) moves: Moves,
+    pub(crate) active_moves: ActiveMoves,
     pub(crate) session_actors: SessionActors,
     runtime: OnceLock<Weak<Inner>>,
     pub(crate) scans: Scans,
@@ -132,7 +132,7 @@ impl LocalNode {
     }
 
     /// Notifies the actors that depend on the records that a batch has changed.
-    fn apply_effects(&self, shard: ShardId, effects: &[Effect]) {
+    fn apply_effects(self: &Arc<Self>, shard: ShardId, effects: &[Effect]) {
         for effect in effects {
             match *effect {
                 Effect::Message(message) => self.notify_outbox(OutboxSenderMessage::Added(message)),
@@ -140,13 +140,13 @@ impl LocalNode {
                     self.notify_outbox(OutboxSenderMessage::ReadOutboxes(shard));
                 }
                 Effect::Route { tenant, shard: named, .. } => {
-                    self.follow_route(shard, effect);
+                    Moves::of(self).follow_route(shard, effect);
                     // The source may have announced the route before the tenant has arrived.
                     if named.is_none() {
                         self.shards.of(tenant).tenants_changed();
                     }
                 }
-                Effect::Changed(..) => self.moves.notify(shard, effect),
+                Effect::Changed(..) => self.active_moves.notify(shard, effect),
                 Effect::Everything => self.shards.routes.invalidate(),
                 _ => {}
             }
@@ -257,7 +257,7 @@ impl Runtime {
             admission: options.admission,
             mailboxes: Mailboxes::default(),
             meters: Meters::default(),
-            moves: Moves::default(),
+            active_moves: ActiveMoves::default(),
             session_actors: SessionActors::new(options.session_actors, options.watched_sessions),
             runtime: OnceLock::new(),
             scans: Scans::new("scans"),
@@ -274,7 +274,7 @@ impl Runtime {
                 node.count_logins(id, effects);
             });
         }
-        node.load_routes();
+        Moves::of(&node).load_routes();
         let supervisor = Supervisor::start(node.clone(), options.is_offline).await?;
         let inner = Inner { node, supervisor, tenants: DashMap::new(), numbers: DashMap::new() };
         let runtime = Self(caches::counted("tenants", inner, |inner| inner.tenants.len()));

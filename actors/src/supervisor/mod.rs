@@ -17,6 +17,7 @@ use tokio::sync::oneshot;
 
 use self::sweeper::Sweeper;
 use crate::api_keys::KeyUses;
+use crate::cluster::moves::Moves;
 use crate::cluster::recovery::RecoveryJobs;
 use crate::cluster::{backup, load};
 use crate::context::Context;
@@ -185,8 +186,9 @@ impl Actor for Supervisor {
                 });
                 ractor::concurrency::spawn(state.recovery.clone().run(state.node.clone()));
                 ractor::concurrency::spawn(backup::run_background_jobs(state.node.clone()));
-                state.node.load_routes();
-                state.node.continue_moves();
+                let moves = Moves::of(&state.node);
+                moves.load_routes();
+                moves.resume();
                 if state.rounds.is_multiple_of(load::SAMPLE_SECONDS) {
                     state.node.meters.sample();
                 }

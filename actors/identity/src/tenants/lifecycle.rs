@@ -1,5 +1,6 @@
 //! The operator's control of a tenant: suspension, deletion with a waiting time, and moves.
 
+use janua_actors::cluster::moves::Moves;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::runtime::LocalNode;
@@ -44,7 +45,7 @@ impl Tenants<'_> {
     ) -> Result<(), RequestError> {
         let to = require_tenant_shard(tenant.node(), to)?;
         tenant.propose(context, StartMove { from: tenant.shard().id(), to }).await?;
-        tenant.node().continue_moves();
+        Moves::of(tenant.node()).resume();
         Ok(())
     }
 }

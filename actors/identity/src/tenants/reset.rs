@@ -1,5 +1,6 @@
 //! Reset of a stopped cluster after a restore or a recovery, and of the operator token.
 
+use janua_actors::cluster::moves::Moves;
 use janua_actors::cluster::recovery;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
@@ -40,7 +41,7 @@ impl Tenants<'_> {
         let (node, mut report) =
             (self.runtime.node(), ResetReport { cluster, ..ResetReport::default() });
         let first = node.shards.of(TenantNumber::CLUSTER);
-        node.complete_handovers().await?;
+        Moves::of(node).complete_handovers().await?;
         for shard in node.shards.iter() {
             let begin = BeginReset::new(cause, &first.follow()?, shard.id())?;
             node.propose_to_shard(shard, &begin).await?;

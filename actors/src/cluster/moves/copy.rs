@@ -83,7 +83,7 @@ impl Task {
 
     fn progress<T: Default>(&self, change: impl FnOnce(&mut Progress) -> T) -> T {
         self.node
-            .moves
+            .active_moves
             .running
             .lock()
             .get_mut(&(self.shard.id(), self.tenant))

@@ -39,7 +39,7 @@ const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// The work of this node, for each copy of a tenant.
 #[derive(Default)]
-pub(crate) struct Moves {
+pub(crate) struct ActiveMoves {
     running: Mutex<HashMap<(ShardId, TenantNumber), Progress>>,
     /// For each shard, its position when it last had no work.
     idle_at: Mutex<HashMap<ShardId, u64>>,
@@ -61,11 +61,11 @@ struct Task {
 
 impl Drop for Task {
     fn drop(&mut self) {
-        self.node.moves.running.lock().remove(&(self.shard.id(), self.tenant));
+        self.node.active_moves.running.lock().remove(&(self.shard.id(), self.tenant));
     }
 }
 
-impl Moves {
+impl ActiveMoves {
     /// Records a changed key of a tenant that this node copies.
     pub fn notify(&self, shard: ShardId, effect: &Effect) {
         if let Effect::Changed(tenant, key) = effect
@@ -76,18 +76,29 @@ impl Moves {
     }
 }
 
-impl LocalNode {
+/// The moves of tenants, and the routes that result from them.
+#[derive(Clone, Copy)]
+pub struct Moves<'a> {
+    node: &'a Arc<LocalNode>,
+}
+
+impl<'a> Moves<'a> {
+    /// Returns the handle for a node.
+    pub fn of(node: &'a Arc<LocalNode>) -> Self {
+        Self { node }
+    }
+
     /// The bytes of a tenant that this node has sent in its present attempt to move it.
-    pub fn moved_bytes(&self, tenant: TenantNumber) -> u64 {
-        let running = self.moves.running.lock();
+    pub fn moved_bytes(self, tenant: TenantNumber) -> u64 {
+        let running = self.node.active_moves.running.lock();
         running
-            .get(&(self.shards.shard_of(tenant), tenant))
+            .get(&(self.node.shards.shard_of(tenant), tenant))
             .map_or(0, |progress| progress.copied_bytes)
     }
 
     /// Continues the moves in the shards that this node leads. Each runs in a task of its own.
-    pub fn continue_moves(self: &Arc<Self>) {
-        for shard in self.shards.iter().filter(|shard| shard.is_leader()) {
+    pub fn resume(self) {
+        for shard in self.node.shards.iter().filter(|shard| shard.is_leader()) {
             // The next round repeats a read that has failed.
             for tenant in self.unsettled_tenants(shard).unwrap_or_default() {
                 if let Some(task) = self.claim(shard, tenant) {
@@ -97,10 +108,10 @@ impl LocalNode {
         }
     }
 
-    fn unsettled_tenants(&self, shard: &ShardHandle) -> Result<Vec<TenantNumber>, RequestError> {
+    fn unsettled_tenants(self, shard: &ShardHandle) -> Result<Vec<TenantNumber>, RequestError> {
         let records = shard.follow()?;
         let (position, mut unsettled) = (records.next_index(), Vec::new());
-        if self.moves.idle_at.lock().get(&shard.id()) == Some(&position) {
+        if self.node.active_moves.idle_at.lock().get(&shard.id()) == Some(&position) {
             return Ok(unsettled);
         }
         for Residence { tenant, state, .. } in Residence::all(&records)? {
@@ -118,23 +129,23 @@ impl LocalNode {
             unsettled.extend((!is_settled).then_some(tenant));
         }
         if unsettled.is_empty() {
-            self.moves.idle_at.lock().insert(shard.id(), position);
+            self.node.active_moves.idle_at.lock().insert(shard.id(), position);
         }
         Ok(unsettled)
     }
 
-    fn claim(self: &Arc<Self>, shard: &ShardHandle, tenant: TenantNumber) -> Option<Task> {
-        let mut running = self.moves.running.lock();
+    fn claim(self, shard: &ShardHandle, tenant: TenantNumber) -> Option<Task> {
+        let mut running = self.node.active_moves.running.lock();
         if running.contains_key(&(shard.id(), tenant)) {
             return None;
         }
         running.insert((shard.id(), tenant), Progress::default());
-        Some(Task { node: self.clone(), shard: shard.clone(), tenant })
+        Some(Task { node: self.node.clone(), shard: shard.clone(), tenant })
     }
 
     /// Completes the handovers in the records of a stopped cluster.
-    pub async fn complete_handovers(self: &Arc<Self>) -> Result<(), RequestError> {
-        for shard in self.shards.iter() {
+    pub async fn complete_handovers(self) -> Result<(), RequestError> {
+        for shard in self.node.shards.iter() {
             for residence in Residence::all(&shard.follow()?)? {
                 if let Some(task) = self.claim(shard, residence.tenant) {
                     task.complete_handover(residence).await?;

@@ -13,8 +13,8 @@ use janua_state::frame::effect::Effect;
 use janua_state::frame::residence::Residence;
 use janua_state::frame::view::View;
 
+use super::Moves;
 use crate::error::RequestError;
-use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
 
 /// The routes of a node.
@@ -56,18 +56,20 @@ impl Routes {
     }
 }
 
-impl LocalNode {
+impl Moves<'_> {
     /// Follows a route that the replica of the shard `reporter` has announced.
-    pub(crate) fn follow_route(&self, reporter: ShardId, effect: &Effect) {
+    pub(crate) fn follow_route(self, reporter: ShardId, effect: &Effect) {
         let Effect::Route { tenant, generation, shard: named } = *effect else { return };
-        let (before, shard) = (self.shards.of(tenant), named.unwrap_or(reporter));
-        let Some(shard) = self.shards.get(shard) else { return };
-        if self.shards.routes.learn(tenant, generation, shard.id()) && before.id() != shard.id() {
-            if let Some(runtime) = self.runtime() {
+        let (before, shard) = (self.node.shards.of(tenant), named.unwrap_or(reporter));
+        let Some(shard) = self.node.shards.get(shard) else { return };
+        if self.node.shards.routes.learn(tenant, generation, shard.id())
+            && before.id() != shard.id()
+        {
+            if let Some(runtime) = self.node.runtime() {
                 runtime.release_tenant(tenant);
             }
             // The actors of its sessions would miss the changes in the new shard.
-            if let Some(actor) = self.mailboxes.of(before, tenant).actor() {
+            if let Some(actor) = self.node.mailboxes.of(before, tenant).actor() {
                 actor.drain_children();
             }
             shard.tenants_changed();
@@ -75,14 +77,15 @@ impl LocalNode {
     }
 
     /// Reads the routes in this node's replicas, unless it has them.
-    pub(crate) fn load_routes(&self) {
-        if !self.shards.routes.is_loaded.swap(true, Ordering::AcqRel) {
-            let failures = self.shards.iter().filter(|shard| self.load_routes_of(shard).is_err());
-            failures.for_each(|_| self.shards.routes.invalidate());
+    pub(crate) fn load_routes(self) {
+        if !self.node.shards.routes.is_loaded.swap(true, Ordering::AcqRel) {
+            let failures =
+                self.node.shards.iter().filter(|shard| self.load_routes_of(shard).is_err());
+            failures.for_each(|_| self.node.shards.routes.invalidate());
         }
     }
 
-    fn load_routes_of(&self, shard: &ShardHandle) -> Result<(), RequestError> {
+    fn load_routes_of(self, shard: &ShardHandle) -> Result<(), RequestError> {
         let records = shard.follow()?;
         let locations =
             View::new(&records, TenantNumber::CLUSTER).list(())?.into_iter().map(Location::route);

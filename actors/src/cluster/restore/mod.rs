@@ -30,7 +30,7 @@ use zeroize::Zeroizing;
 pub use self::plan::RestoreRequest;
 use self::plan::{Plan, reservation, residence};
 use crate::bootstrap::api_key_record;
-use crate::cluster::moves::{STEP_BYTES, STEP_RECORDS};
+use crate::cluster::moves::{Moves, STEP_BYTES, STEP_RECORDS};
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::runtime::LocalNode;
@@ -180,7 +180,7 @@ impl Restore {
         self.propose(shard, &finish).await?;
         let Present::Elsewhere(source) = copy.present else { return Ok(true) };
         self.propose(source, &HandOver { copy, to: shard, steps: finish.step, kept }).await?;
-        node.continue_moves();
+        Moves::of(&node).resume();
         Ok(false)
     }
 

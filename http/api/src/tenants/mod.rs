@@ -14,6 +14,8 @@ use std::collections::BTreeMap;
 use garde::Validate;
 use http::header::{CACHE_CONTROL, IF_MATCH, VARY};
 use http::{HeaderValue, StatusCode};
+use janua_actors::cluster::load::Loads;
+use janua_actors::cluster::moves::Moves;
 use janua_actors::error::RequestError;
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
@@ -128,9 +130,9 @@ async fn show(call: Call, _: Empty) -> Result<Tagged<Tenant>, Error> {
 /// Returns a tenant as the operator sees it: with its load, and the progress of its move.
 async fn described(tenant: &TenantRef) -> Result<Tenant, Error> {
     let info = TenantConfiguration::of(tenant).info().await?;
-    let moved_bytes = info.moving_to.map(|_| tenant.node().moved_bytes(tenant.number()));
-    let mut described =
-        Tenant::with_load(ListedTenant::Active(Box::new(info)), &tenant.node().loads().await);
+    let moved_bytes = info.moving_to.map(|_| Moves::of(tenant.node()).moved_bytes(tenant.number()));
+    let loads = Loads::of(tenant.node()).by_tenant().await;
+    let mut described = Tenant::with_load(ListedTenant::Active(Box::new(info)), &loads);
     described.moved_bytes = moved_bytes;
     Ok(described)
 }
@@ -141,7 +143,7 @@ async fn list(
 ) -> Result<Data<TenantList>, Error> {
     let (runtime, list) =
         (call.app.runtime()?, ListId::new(&call, "tenants", &(&query.search, query.order)));
-    let loads = runtime.node().loads().await;
+    let loads = Loads::of(runtime.node()).by_tenant().await;
     let by_load = (query.order == Some(TenantOrder::Load)).then(|| loads.clone());
     let filter = TenantFilter { search: query.search, only: granted(&call), by_load };
     let (listed, page) = list.split(Tenants::of(runtime).list(filter, &list.request(page)?).await?);
