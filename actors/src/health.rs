@@ -3,13 +3,14 @@
 use janua_base::ids::ShardId;
 use janua_state::frame::effect::Effect;
 
+use crate::cluster::backup::ClusterBackups;
 use crate::runtime::{LocalNode, Runtime};
 
 impl Runtime {
     /// Returns problems that the operator has to correct while the node continues to serve.
     pub fn warnings(&self) -> Vec<String> {
-        let warnings =
-            [self.pause_warning(), self.node().mail_health.warning(), self.backup_warning()];
+        let backups = ClusterBackups::of(self.node());
+        let warnings = [self.pause_warning(), self.node().mail_health.warning(), backups.warning()];
         warnings.into_iter().flatten().map(str::to_owned).collect()
     }
 }

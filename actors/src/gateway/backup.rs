@@ -47,66 +47,63 @@ enum PartPosition {
 /// Reply to the request for a part. If it is `true`, the part follows.
 type PartFollows = bool;
 
-impl LocalNode {
-    /// Returns the part of a shard with every acknowledged write. It comes from this node's replica
-    /// if there is one, otherwise from the leader.
-    pub(crate) async fn part_of(
-        self: &Arc<Self>,
-        shard: &ShardHandle,
-    ) -> Result<Part, RequestError> {
-        let question = codec::encode(&shard.id())?;
-        let here = || shard.acknowledged_position();
-        let there = |come: Bytes| match codec::decode(&come)? {
-            PartPosition::To(position) => Ok(position),
-            PartPosition::NotLeader => Err(shard.not_leader()),
-        };
-        let position = self.query_leader(shard, (Kind::Position, question), here, there).await?;
-        if shard.known_leader().is_some()
-            && let Ok(replica) = shard.replica_at(position).await
-        {
-            return Ok(Part::Local(replica));
-        }
-        let (node, shard, runtime) = (self.clone(), shard.clone(), Handle::current());
-        Ok(Part::Remote(Box::new(move || {
-            let (sender, arriving) = mpsc::channel(WAITING);
-            runtime.spawn(async move {
-                let sent = match node.begin_part(&shard).await {
-                    Ok(chunks) => forward_part(chunks, &sender).await,
-                    Err(error) => Err(error.to_string()),
-                };
-                let last = sent.map_or_else(PartChunk::Failed, |()| PartChunk::End);
-                // The writer of the archive may have stopped.
-                drop(sender.send(last).await);
-            });
-            arriving
-        })))
+/// Returns the part of a shard with every acknowledged write. It comes from this node's replica
+/// if there is one, otherwise from the leader.
+pub(crate) async fn part_of(
+    node: &Arc<LocalNode>,
+    shard: &ShardHandle,
+) -> Result<Part, RequestError> {
+    let question = codec::encode(&shard.id())?;
+    let here = || shard.acknowledged_position();
+    let there = |come: Bytes| match codec::decode(&come)? {
+        PartPosition::To(position) => Ok(position),
+        PartPosition::NotLeader => Err(shard.not_leader()),
+    };
+    let position = node.query_leader(shard, (Kind::Position, question), here, there).await?;
+    if shard.known_leader().is_some()
+        && let Ok(replica) = shard.replica_at(position).await
+    {
+        return Ok(Part::Local(replica));
     }
-
-    /// Finds the leader of a shard and starts the transfer.
-    async fn begin_part(self: &Arc<Self>, shard: &ShardHandle) -> Result<Chunks, RequestError> {
-        let (deadline, mut contacted) = (Instant::now() + TIMEOUT, BTreeSet::new());
-        let question = Bytes::from(codec::encode(&shard.id())?);
-        loop {
-            let leader = self.find_leader_before(deadline, shard, &mut contacted).await?;
-            let (Leader::Remote { node, .. }, Some(gateway)) = (leader, self.gateway.get()) else {
-                return Err(RequestError::unavailable(
-                    "this node has become the leader of the shard",
-                ));
+    let (node, shard, runtime) = (node.clone(), shard.clone(), Handle::current());
+    Ok(Part::Remote(Box::new(move || {
+        let (sender, arriving) = mpsc::channel(WAITING);
+        runtime.spawn(async move {
+            let sent = match begin_part(&node, &shard).await {
+                Ok(chunks) => forward_part(chunks, &sender).await,
+                Err(error) => Err(error.to_string()),
             };
-            let within = deadline.saturating_duration_since(Instant::now());
-            let reply = gateway.call(node, Kind::BackUp, question.clone(), Bytes::new(), within);
-            match reply.await {
-                Ok(replied) => {
-                    if let Some(chunks) = replied.rest
-                        && codec::decode::<PartFollows>(&replied.bytes)?
-                    {
-                        return Ok(chunks);
-                    }
+            let last = sent.map_or_else(PartChunk::Failed, |()| PartChunk::End);
+            // The writer of the archive may have stopped.
+            drop(sender.send(last).await);
+        });
+        arriving
+    })))
+}
+
+/// Finds the leader of a shard and starts the transfer.
+async fn begin_part(node: &Arc<LocalNode>, shard: &ShardHandle) -> Result<Chunks, RequestError> {
+    let (deadline, mut contacted) = (Instant::now() + TIMEOUT, BTreeSet::new());
+    let question = Bytes::from(codec::encode(&shard.id())?);
+    loop {
+        let leader = node.find_leader_before(deadline, shard, &mut contacted).await?;
+        let (Leader::Remote { node: peer, .. }, Some(gateway)) = (leader, node.gateway.get())
+        else {
+            return Err(RequestError::unavailable("this node has become the leader of the shard"));
+        };
+        let within = deadline.saturating_duration_since(Instant::now());
+        let reply = gateway.call(peer, Kind::BackUp, question.clone(), Bytes::new(), within);
+        match reply.await {
+            Ok(replied) => {
+                if let Some(chunks) = replied.rest
+                    && codec::decode::<PartFollows>(&replied.bytes)?
+                {
+                    return Ok(chunks);
                 }
-                Err(CallError::Busy | CallError::Unreachable | CallError::Unknown) => {}
             }
-            sleep(PAUSE).await;
+            Err(CallError::Busy | CallError::Unreachable | CallError::Unknown) => {}
         }
+        sleep(PAUSE).await;
     }
 }
 

@@ -5,7 +5,7 @@
 //! because the link broke or the call timed out. The caller handles each case.
 
 mod actor;
-mod backup;
+pub(crate) mod backup;
 mod cancellable_stream;
 mod chunks;
 pub(crate) mod distance;

@@ -8,7 +8,7 @@ use futures::stream;
 use garde::Validate;
 use http::header::CONTENT_TYPE;
 use http::{HeaderName, HeaderValue, StatusCode};
-use janua_actors::cluster::backup::RunningBackup;
+use janua_actors::cluster::backup::{ClusterBackups, RunningBackup};
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::recovery_key::{Recipient, RecoveryPublicKey};
 use janua_http::call::Call;
@@ -210,12 +210,12 @@ impl From<backups::Backup> for Backup {
 }
 
 async fn back_up(call: Call, _: Empty) -> Result<Raw, Error> {
-    let runtime = call.app.runtime()?;
+    let backups = ClusterBackups::of(call.app.runtime()?.node());
     if call.is_head {
-        let key = runtime.recovery_key().await?.ok_or(Rejection::RecoveryKeyConflict)?;
+        let key = backups.recovery_key().await?.ok_or(Rejection::RecoveryKeyConflict)?;
         return Ok(backup(Body::stream(stream::empty()), key));
     }
-    let running = runtime.back_up(&call.context()).await?;
+    let running = backups.start_download(&call.context()).await?;
     let key = running.key;
     Ok(backup(Body::stream(stream::unfold(Some(running), next_chunk)), key))
 }
@@ -239,12 +239,12 @@ async fn next_chunk(
 }
 
 async fn list(call: Call, Query(query): Query<PageQuery>) -> Result<Data<Backups>, Error> {
-    let (runtime, list) = (call.app.runtime()?, ListId::new(&call, "backups", &()));
+    let (node, list) = (call.app.runtime()?.node(), ListId::new(&call, "backups", &()));
     let position = |backup: &backups::Backup| (u64::MAX - backup.started.unix_ms(), backup.id);
-    let mut all = runtime.backup_history().await?.backups;
+    let mut all = ClusterBackups::of(node).history().await?.backups;
     all.sort_by_key(position);
     let (backups, page) = list.split(Page::of(all, &list.request(query)?, position));
-    let schedule = runtime.backup_schedule().map(|schedule| BackupSchedule {
+    let schedule = ClusterBackups::of(node).schedule().map(|schedule| BackupSchedule {
         interval_seconds: schedule.interval.as_secs(),
         keep: schedule.keep,
         location: schedule.store.location(""),
@@ -263,7 +263,7 @@ pub(crate) fn backup(body: Body, key: RecoveryPublicKey) -> Raw {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<RecoveryKey>, Error> {
-    Ok(Data(call.app.runtime()?.recovery_key().await?.into()))
+    Ok(Data(ClusterBackups::of(call.app.runtime()?.node()).recovery_key().await?.into()))
 }
 
 async fn set(
@@ -271,7 +271,8 @@ async fn set(
     Json(body): Json<SetRecoveryKeyRequest>,
 ) -> Result<Data<RecoveryKey>, Error> {
     let recipient = recipient(&body.public_key, &body.authentication_key)?;
-    call.app.runtime()?.set_recovery_key(&call.context(), &recipient, body.replace).await?;
+    let backups = ClusterBackups::of(call.app.runtime()?.node());
+    backups.set_recovery_key(&call.context(), &recipient, body.replace).await?;
     Ok(Data(Some(recipient.public).into()))
 }
 

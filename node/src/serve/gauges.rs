@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use janua_actors::cluster::backup::ClusterBackups;
 use janua_base::caches;
 use janua_base::ids::TenantNumber;
 use janua_base::space::SpaceState;
@@ -57,7 +58,7 @@ pub fn update_cluster(app: &App) {
     if let Ok(runtime) = app.runtime() {
         let is_paused = runtime.deliveries_paused_since().is_some();
         gauge!("janua_deliveries_paused").set(u8::from(is_paused));
-        if let Some(started) = runtime.last_complete_backup() {
+        if let Some(started) = ClusterBackups::of(runtime.node()).last_complete() {
             gauge!("janua_backup_age_seconds").set(runtime.clock().now().since(started));
         }
     }

@@ -24,15 +24,27 @@ use zeroize::Zeroizing;
 
 use crate::context::Context;
 use crate::error::RequestError;
-use crate::runtime::{LocalNode, Runtime};
+use crate::gateway::backup::part_of;
+use crate::runtime::LocalNode;
 
 /// Context under which the authentication key of backups is encrypted.
 const AUTHENTICATION: &[u8] = b"backup authentication key";
 
-impl Runtime {
+/// The backups of the whole cluster.
+#[derive(Clone, Copy)]
+pub struct ClusterBackups<'a> {
+    node: &'a Arc<LocalNode>,
+}
+
+impl<'a> ClusterBackups<'a> {
+    /// Returns the handle for a node.
+    pub fn of(node: &'a Arc<LocalNode>) -> Self {
+        Self { node }
+    }
+
     /// The public key to which backups are encrypted, if one is set.
-    pub async fn recovery_key(&self) -> Result<Option<RecoveryPublicKey>, RequestError> {
-        let records = self.node().shards.of(TenantNumber::CLUSTER).read().await?;
+    pub async fn recovery_key(self) -> Result<Option<RecoveryPublicKey>, RequestError> {
+        let records = self.node.shards.of(TenantNumber::CLUSTER).read().await?;
         let recipient = View::new(&records, TenantNumber::CLUSTER).get::<BackupRecipient>(())?;
         Ok(recipient.map(|recipient| RecoveryPublicKey(recipient.public)))
     }
@@ -40,17 +52,17 @@ impl Runtime {
     /// Encrypts backups to this recipient from now on. Another recipient is replaced only if
     /// `replace` is set.
     pub async fn set_recovery_key(
-        &self,
+        self,
         context: &Context,
         recipient: &Recipient,
         replace: bool,
     ) -> Result<(), RequestError> {
-        let (node, key) = (self.node(), recipient.authentication.expose());
+        let (node, key) = (self.node, recipient.authentication.expose());
         let authentication = node.cluster_key.encrypt(node.clock.random(), AUTHENTICATION, key)?;
         let fingerprint = recipient.public.fingerprint();
         let recipient = BackupRecipient { public: recipient.public.0, authentication };
         let set = SetRecoveryKey { recipient, fingerprint, replace };
-        match self.cluster(&context.for_step(), &set).await {
+        match node.propose_anywhere(TenantNumber::CLUSTER, &context.for_step(), &set).await {
             Err(RequestError::Rejected(Rejection::AlreadyExists, _)) => {
                 Err(Rejection::RecoveryKeyConflict.into())
             }
@@ -59,37 +71,37 @@ impl Runtime {
     }
 
     /// Starts a backup for a download.
-    pub async fn back_up(&self, context: &Context) -> Result<RunningBackup, RequestError> {
-        self.node().start_backup(context, None).await
+    pub async fn start_download(self, context: &Context) -> Result<RunningBackup, RequestError> {
+        self.start(context, None).await
     }
 
     /// The last backups.
-    pub async fn backup_history(&self) -> Result<BackupHistory, RequestError> {
-        let history = self.node().get_anywhere::<BackupHistory>(TenantNumber::CLUSTER, ()).await?;
+    pub async fn history(self) -> Result<BackupHistory, RequestError> {
+        let history = self.node.get_anywhere::<BackupHistory>(TenantNumber::CLUSTER, ()).await?;
         Ok(history.unwrap_or_default())
     }
 
     /// The schedule of this node, if it has one.
-    pub fn backup_schedule(&self) -> Option<&Schedule> {
-        self.node().backup_schedule.as_ref()
+    pub fn schedule(self) -> Option<&'a Schedule> {
+        self.node.backup_schedule.as_ref()
     }
-}
 
-impl LocalNode {
     /// Records the start of a backup of every write that was acknowledged before, and starts it.
-    async fn start_backup(
-        self: &Arc<Self>,
+    async fn start(
+        self,
         context: &Context,
         scheduled: Option<Scheduled>,
     ) -> Result<RunningBackup, RequestError> {
-        let recipient = self.get_anywhere::<BackupRecipient>(TenantNumber::CLUSTER, ()).await?;
+        let recipient =
+            self.node.get_anywhere::<BackupRecipient>(TenantNumber::CLUSTER, ()).await?;
         let to = self.decrypt_recipient(&recipient.ok_or(Rejection::RecoveryKeyConflict)?)?;
-        let (key, active) = (to.public, self.register_backup());
-        let node = self.shards.shards().node_id();
-        let begun = scheduled.as_ref().map_or_else(|| self.clock.now(), |scheduled| scheduled.time);
+        let (key, active) = (to.public, self.register());
+        let node = self.node.shards.shards().node_id();
+        let begun =
+            scheduled.as_ref().map_or_else(|| self.node.clock.now(), |scheduled| scheduled.time);
         let start =
             StartBackup { id: active.id, node, key_fingerprint: key.fingerprint(), scheduled };
-        self.propose_anywhere(TenantNumber::CLUSTER, context, &start).await?;
+        self.node.propose_anywhere(TenantNumber::CLUSTER, context, &start).await?;
         match self.archive(to, begun).await {
             Ok(archive) => Ok(RunningBackup::new(active, archive, key)),
             Err(error) => {
@@ -108,34 +120,30 @@ impl LocalNode {
     /// Decision: the first shard, which has the directory of tenants, is read first. Every tenant
     /// in that directory is then present in its own shard. A tenant that is created meanwhile may
     /// be in its shard alone; a restore removes it.
-    async fn archive(
-        self: &Arc<Self>,
-        to: Recipient,
-        begun: Timestamp,
-    ) -> Result<Archive, RequestError> {
+    async fn archive(self, to: Recipient, begun: Timestamp) -> Result<Archive, RequestError> {
         let mut parts = Vec::new();
-        for shard in self.shards.iter() {
-            parts.push(self.part_of(shard).await?);
+        for shard in self.node.shards.iter() {
+            parts.push(part_of(self.node, shard).await?);
         }
-        let records = self.shards.of(TenantNumber::CLUSTER).follow()?;
+        let records = self.node.shards.of(TenantNumber::CLUSTER).follow()?;
         let view = View::new(&records, TenantNumber::CLUSTER);
         let cluster = view.get::<Cluster>(())?;
         let cluster =
             cluster.ok_or_else(|| RequestError::unavailable("there is no cluster yet"))?;
         let order = BackupOptions {
             cluster: cluster.id,
-            key: self.cluster_key.clone(),
+            key: self.node.cluster_key.clone(),
             data_version: agreed(&records)?.into(),
             program: env!("CARGO_PKG_VERSION").into(),
             begun,
             to,
-            random: self.clock.random(),
+            random: self.node.clock.random(),
         };
         Ok(Archive::from_parts(parts, order)?)
     }
 
-    fn decrypt_recipient(&self, recipient: &BackupRecipient) -> Result<Recipient, RequestError> {
-        let key = self.cluster_key.decrypt(AUTHENTICATION, &recipient.authentication)?;
+    fn decrypt_recipient(self, recipient: &BackupRecipient) -> Result<Recipient, RequestError> {
+        let key = self.node.cluster_key.decrypt(AUTHENTICATION, &recipient.authentication)?;
         let key = Zeroizing::new(key);
         let wrong = |_| RequestError::unavailable("an authentication key of the wrong length");
         let authentication = key.as_slice().try_into().map(Key::new).map_err(wrong)?;

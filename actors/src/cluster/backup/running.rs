@@ -10,6 +10,7 @@ use janua_engine::backup::{Archive, Checksum};
 use janua_state::cluster::backups::{BackupHistory, BackupResult, FinishBackup};
 use parking_lot::Mutex;
 
+use super::ClusterBackups;
 use crate::context::Context;
 use crate::runtime::LocalNode;
 
@@ -25,7 +26,7 @@ pub(super) struct ActiveBackup {
 
 impl ActiveBackup {
     pub async fn fail(self, reason: String) {
-        self.node.finish_backup(self.id, BackupResult::Failed(reason)).await;
+        ClusterBackups::of(&self.node).finish(self.id, BackupResult::Failed(reason)).await;
     }
 }
 
@@ -63,7 +64,7 @@ impl RunningBackup {
     /// Records that the receiver has the last chunk.
     pub async fn complete(self) {
         let result = BackupResult::Complete { bytes: self.bytes, sha256: self.checksum.hex() };
-        self.active.node.finish_backup(self.active.id, result).await;
+        ClusterBackups::of(&self.active.node).finish(self.active.id, result).await;
     }
 
     /// Records a failure.
@@ -72,31 +73,33 @@ impl RunningBackup {
     }
 }
 
-impl LocalNode {
-    pub(super) fn register_backup(self: &Arc<Self>) -> ActiveBackup {
-        let id = u64::from_be_bytes(self.clock.random());
-        self.active_backups.0.lock().insert(id);
-        ActiveBackup { node: self.clone(), id }
+impl ClusterBackups<'_> {
+    pub(super) fn register(self) -> ActiveBackup {
+        let id = u64::from_be_bytes(self.node.clock.random());
+        self.node.active_backups.0.lock().insert(id);
+        ActiveBackup { node: self.node.clone(), id }
     }
 
-    async fn finish_backup(self: &Arc<Self>, id: u64, result: BackupResult) {
+    async fn finish(self, id: u64, result: BackupResult) {
         if let BackupResult::Failed(reason) = &result {
             tracing::warn!(reason, "a backup has failed");
         }
         let (context, finish) = (Context::system(), FinishBackup { id, result });
-        if let Err(error) = self.propose_anywhere(TenantNumber::CLUSTER, &context, &finish).await {
+        if let Err(error) =
+            self.node.propose_anywhere(TenantNumber::CLUSTER, &context, &finish).await
+        {
             tracing::warn!(%error, "the result of a backup was not recorded");
         }
     }
 
     /// Fails the backups that no node writes any more. Each node fails its own, and the leader those of unreachable
     /// nodes.
-    pub(super) async fn fail_interrupted_backups(self: &Arc<Self>, history: &BackupHistory) {
-        let leads = self.shards.of(TenantNumber::CLUSTER).is_leader();
-        let shards = self.shards.shards();
+    pub(super) async fn fail_interrupted(self, history: &BackupHistory) {
+        let leads = self.node.shards.of(TenantNumber::CLUSTER).is_leader();
+        let shards = self.node.shards.shards();
         for backup in history.backups.iter().filter(|backup| backup.end.is_none()) {
             let is_interrupted = if backup.node == shards.node_id() {
-                !self.active_backups.0.lock().contains(&backup.id)
+                !self.node.active_backups.0.lock().contains(&backup.id)
             } else {
                 leads && !shards.link().is_some_and(|link| link.is_up(backup.node))
             };
@@ -104,7 +107,7 @@ impl LocalNode {
                 let result = BackupResult::Failed("the backup was interrupted".into());
                 let (context, finish) = (Context::system(), FinishBackup { id: backup.id, result });
                 // The next round repeats a proposal that fails.
-                drop(self.propose_anywhere(TenantNumber::CLUSTER, &context, &finish).await);
+                drop(self.node.propose_anywhere(TenantNumber::CLUSTER, &context, &finish).await);
             }
         }
     }

@@ -13,11 +13,11 @@ use janua_state::cluster::tenant_registry::BackupRecipient;
 use janua_state::frame::view::View;
 use tokio::sync::Mutex;
 
-use super::reason;
+use super::{ClusterBackups, reason};
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::outbox::millis;
-use crate::runtime::{LocalNode, Runtime};
+use crate::runtime::LocalNode;
 
 /// A backup that is due within this time starts in the present round, so that short intervals are kept.
 const LOOK_AHEAD: Duration = Duration::from_secs(1);
@@ -53,18 +53,19 @@ struct Records {
 
 /// Runs one round: it records interrupted backups, and writes a backup that is due.
 pub(crate) async fn run_background_jobs(node: Arc<LocalNode>) {
-    let Some(records) = node.backup_records() else { return };
-    node.fail_interrupted_backups(&records.history).await;
-    let Some(schedule) = &node.backup_schedule else { return };
+    let backups = ClusterBackups::of(&node);
+    let Some(records) = backups.records() else { return };
+    backups.fail_interrupted(&records.history).await;
+    let Some(schedule) = backups.schedule() else { return };
     let Ok(_writing) = schedule.writing.try_lock() else { return };
-    if let Err(error) = node.write_due_backup(schedule).await {
+    if let Err(error) = backups.write_if_due(schedule).await {
         tracing::debug!(reason = reason(&error), "a scheduled backup has not started");
     }
 }
 
-impl LocalNode {
-    fn backup_records(&self) -> Option<Records> {
-        let records = self.shards.of(TenantNumber::CLUSTER).follow().ok()?;
+impl ClusterBackups<'_> {
+    fn records(self) -> Option<Records> {
+        let records = self.node.shards.of(TenantNumber::CLUSTER).follow().ok()?;
         let view = View::new(&records, TenantNumber::CLUSTER);
         Some(Records {
             cluster: view.get::<Cluster>(()).ok()??.id,
@@ -73,20 +74,20 @@ impl LocalNode {
         })
     }
 
-    async fn write_due_backup(self: &Arc<Self>, schedule: &Schedule) -> Result<(), RequestError> {
-        let leads = self.shards.of(TenantNumber::CLUSTER).is_leader();
-        let Some(records) = self.backup_records().filter(|records| leads && records.has_key) else {
+    async fn write_if_due(self, schedule: &Schedule) -> Result<(), RequestError> {
+        let leads = self.node.shards.of(TenantNumber::CLUSTER).is_leader();
+        let Some(records) = self.records().filter(|records| leads && records.has_key) else {
             return Ok(());
         };
-        let due_in = records.history.due_in(schedule.interval, self.clock.now());
+        let due_in = records.history.due_in(schedule.interval, self.node.clock.now());
         let Some(due_in) = due_in.filter(|due_in| *due_in < LOOK_AHEAD) else { return Ok(()) };
         tokio::time::sleep(due_in).await;
-        let time = self.clock.now();
+        let time = self.node.clock.now();
         let name = BackupName::new(records.cluster, time);
         let location = schedule.store.location(name.as_str());
         let scheduled =
             Scheduled { interval_ms: millis(schedule.interval), location: location.clone(), time };
-        let mut backup = self.start_backup(&Context::system(), Some(scheduled)).await?;
+        let mut backup = self.start(&Context::system(), Some(scheduled)).await?;
         let chunks = stream::unfold(&mut backup, |backup| async move {
             let chunk = backup.next().await?;
             Some((chunk.map_err(|error| StoreError(error.to_string())), backup))
@@ -104,17 +105,15 @@ impl LocalNode {
         }
         Ok(())
     }
-}
 
-impl Runtime {
     /// Start of the last complete backup, according to this node's replica.
-    pub fn last_complete_backup(&self) -> Option<Timestamp> {
-        self.node().backup_records()?.history.last_complete
+    pub fn last_complete(self) -> Option<Timestamp> {
+        self.records()?.history.last_complete
     }
 
-    pub(crate) fn backup_warning(&self) -> Option<&'static str> {
-        self.backup_schedule()?;
-        let Records { has_key, history, .. } = self.node().backup_records()?;
+    pub(crate) fn warning(self) -> Option<&'static str> {
+        self.schedule()?;
+        let Records { has_key, history, .. } = self.records()?;
         let has_ended = |backup: &&Backup| backup.location.is_some() && backup.end.is_some();
         let is_failing = history.backups.iter().find(has_ended).is_some_and(Backup::has_failed);
         if has_key { is_failing.then_some(FAILING) } else { Some(NO_KEY) }

@@ -12,9 +12,9 @@ use janua_state::frame::record::{self, Restoration};
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::RecordBackup;
 
+use super::ClusterBackups;
 use crate::context::Context;
 use crate::error::RequestError;
-use crate::runtime::LocalNode;
 use crate::shard::answers_for;
 use crate::tenant::TenantRef;
 
@@ -28,7 +28,7 @@ impl TenantRef {
         to: &Recipient,
     ) -> Result<Archive, RequestError> {
         let (node, number) = (self.node(), self.number());
-        let (cluster, data_version) = node.cluster_and_version().await?;
+        let (cluster, data_version) = ClusterBackups::of(node).cluster_and_version().await?;
         let key = *self.cached().await?.key.expose();
         self.propose(context, RecordBackup { fingerprint: to.public.fingerprint() }).await?;
         let records = self.read().await?;
@@ -45,12 +45,12 @@ impl TenantRef {
     }
 }
 
-impl LocalNode {
+impl ClusterBackups<'_> {
     /// The id of the cluster, and the version of records that it has agreed on.
-    pub(crate) async fn cluster_and_version(&self) -> Result<([u8; 16], u32), RequestError> {
-        let cluster = self.get_anywhere::<Cluster>(TenantNumber::CLUSTER, ()).await?;
+    pub(crate) async fn cluster_and_version(self) -> Result<([u8; 16], u32), RequestError> {
+        let cluster = self.node.get_anywhere::<Cluster>(TenantNumber::CLUSTER, ()).await?;
         let cluster =
             cluster.ok_or_else(|| RequestError::unavailable("there is no cluster yet"))?;
-        Ok((cluster.id, agreed(&self.shards.of(TenantNumber::CLUSTER).follow()?)?.into()))
+        Ok((cluster.id, agreed(&self.node.shards.of(TenantNumber::CLUSTER).follow()?)?.into()))
     }
 }

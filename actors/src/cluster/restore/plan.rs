@@ -20,6 +20,7 @@ use janua_state::space::TenantStorage;
 use serde::{Deserialize, Serialize};
 
 use super::Restore;
+use crate::cluster::backup::ClusterBackups;
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::runtime::LocalNode;
@@ -95,7 +96,7 @@ impl Restore {
         request: RestoreRequest,
     ) -> Result<Self, RequestError> {
         let RestoreRequest { source, key, id, slug, name, replace, .. } = request;
-        let (cluster, data_version) = node.cluster_and_version().await?;
+        let (cluster, data_version) = ClusterBackups::of(node).cluster_and_version().await?;
         if request.data_version > data_version {
             let problem = "is newer than this cluster; upgrade all nodes first";
             return Err(RequestError::field("dataVersion", problem));
