@@ -41,6 +41,7 @@ pub(crate) struct RecoveryJobs {
 impl RecoveryJobs {
     /// Continues the work in the shards that this node leads.
     pub async fn run(self: Arc<Self>, node: Arc<LocalNode>) {
+        let recovery = Recovery::of(&node);
         if let Ok(_running) = self.resets.try_lock() {
             let is_due = |shard: &&ShardHandle| {
                 shard.is_leader()
@@ -50,7 +51,7 @@ impl RecoveryJobs {
                 .shards
                 .iter()
                 .filter(is_due)
-                .map(|shard| reset_tenants(&node, shard))
+                .map(|shard| recovery.reset_tenants(shard))
                 .collect();
             for error in join_all(resets).await.into_iter().filter_map(Result::err) {
                 tracing::warn!(%error, "the reset of a recovered shard will be continued");
@@ -58,42 +59,134 @@ impl RecoveryJobs {
         }
         if node.shards.of(TenantNumber::CLUSTER).is_leader()
             && let Ok(_running) = self.rebuild.try_lock()
-            && let Err(error) = rebuild_registry(&node).await
+            && let Err(error) = recovery.rebuild_registry().await
         {
             tracing::info!(%error, "the rebuild of the tenant registry will be continued");
         }
     }
 }
 
-/// Completes the reset of a shard that this node leads. Returns the number of ended sessions and single-use tokens.
-pub async fn reset_tenants(
-    node: &Arc<LocalNode>,
-    shard: &ShardHandle,
-) -> Result<u64, RequestError> {
-    let mut ended = 0;
-    loop {
-        let Some(PendingReset { tenant: number, .. }) = PendingReset::load(&shard.follow()?)?
-        else {
-            return Ok(ended);
-        };
-        let tenant = View::new(&shard.follow()?, number).tenant()?.ok_or(Rejection::NotFound)?;
-        let (cached, clock) =
-            (TenantInner::new(tenant.id, number, node.clone()).follow()?, node.clock.clone());
-        let generate = move || {
-            let algorithm = cached.settings.tokens.signing_algorithm.into();
-            Ok(tokens::generate(
-                algorithm,
-                number,
-                cached.tenant.signing_key + 1,
-                &cached.key,
-                &*clock,
-            )?)
-        };
-        let key = node.signatures.run(Payer::of_backend(number), generate).await?;
-        let step = ResetTenant { key, max: AT_ONCE };
-        while let some @ 1.. = node.propose(number, &step).await? {
-            ended += u64::from(some);
+/// The steps that make restored or recovered shards ready to serve.
+#[derive(Clone, Copy)]
+pub struct Recovery<'a> {
+    node: &'a Arc<LocalNode>,
+}
+
+impl<'a> Recovery<'a> {
+    /// Returns the handle for a node.
+    pub fn of(node: &'a Arc<LocalNode>) -> Self {
+        Self { node }
+    }
+
+    /// Completes the reset of a shard that this node leads. Returns the number of ended sessions and single-use tokens.
+    pub async fn reset_tenants(self, shard: &ShardHandle) -> Result<u64, RequestError> {
+        let mut ended = 0;
+        loop {
+            let Some(PendingReset { tenant: number, .. }) = PendingReset::load(&shard.follow()?)?
+            else {
+                return Ok(ended);
+            };
+            let tenant =
+                View::new(&shard.follow()?, number).tenant()?.ok_or(Rejection::NotFound)?;
+            let (cached, clock) = (
+                TenantInner::new(tenant.id, number, self.node.clone()).follow()?,
+                self.node.clock.clone(),
+            );
+            let generate = move || {
+                let algorithm = cached.settings.tokens.signing_algorithm.into();
+                Ok(tokens::generate(
+                    algorithm,
+                    number,
+                    cached.tenant.signing_key + 1,
+                    &cached.key,
+                    &*clock,
+                )?)
+            };
+            let key = self.node.signatures.run(Payer::of_backend(number), generate).await?;
+            let step = ResetTenant { key, max: AT_ONCE };
+            while let some @ 1.. = self.node.propose(number, &step).await? {
+                ended += u64::from(some);
+            }
         }
+    }
+
+    /// Retires each copy of a tenant that another one outranks, and records the shards of moved tenants. Shards that were
+    /// read at different times, or have lost entries, may both have a tenant.
+    pub async fn settle_copies(self) -> Result<(), RequestError> {
+        let mut copies = Vec::new();
+        for shard in self.node.shards.iter() {
+            let residences = ShardTenants::read_anywhere(self.node, shard).await?.residences;
+            copies.extend(
+                residences.into_iter().filter(|one| one.serves()).map(|one| (one, shard.id())),
+            );
+        }
+        copies.sort_by_key(|(one, _)| (one.tenant, Reverse(one.generation)));
+        let mut last = None;
+        for (residence @ Residence { tenant, generation, .. }, shard) in copies {
+            if last.replace(tenant) == Some(tenant) {
+                let retire = Advance { from: residence, generation, state: ResidenceState::Gone };
+                self.node.propose_to_any_shard(shard, &retire).await?;
+            } else if generation > 0 {
+                self.node
+                    .propose(TenantNumber::CLUSTER, &Locate(Location { tenant, generation, shard }))
+                    .await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Brings the registry in line with the shards, if a recovery has requested that. This node must lead shard 0.
+    pub async fn rebuild_registry(self) -> Result<(), RequestError> {
+        let first = self.node.shards.of(TenantNumber::CLUSTER);
+        let rebuild =
+            View::new(&first.follow()?, TenantNumber::CLUSTER).get::<RegistryRebuild>(())?;
+        let Some(rebuild) = rebuild else { return Ok(()) };
+        self.settle_copies().await?;
+        let (mut present, mut erased) = (Vec::new(), Vec::new());
+        for shard in self.node.shards.iter() {
+            let tenants = ShardTenants::read_anywhere(self.node, shard).await?;
+            present.extend(tenants.present);
+            erased.extend(tenants.erased);
+        }
+        for entry in
+            registry(first).await?.into_iter().filter(|entry| erased.contains(&entry.number))
+        {
+            self.unpublish(entry).await?;
+        }
+        for tenant in present {
+            let known =
+                View::new(&first.read().await?, TenantNumber::CLUSTER).get(tenant.id.as_str())?;
+            let is_current = |known: TenantRegistryEntry| {
+                (known.number, &known.name) == (tenant.number, &tenant.name)
+                    && known.revision <= tenant.revision
+            };
+            if !known.is_some_and(is_current) {
+                self.index(tenant).await?;
+            }
+        }
+        self.node.propose(TenantNumber::CLUSTER, &EndRebuild(rebuild)).await
+    }
+
+    /// Adds a tenant to the registry. Of two tenants with the same name, the operator has deleted the earlier one.
+    async fn index(self, tenant: TenantRegistryEntry) -> Result<(), RequestError> {
+        let names = [tenant.id.as_str(), &tenant.slug];
+        let mut namesakes = registry(self.node.shards.of(TenantNumber::CLUSTER)).await?;
+        namesakes.retain(|other| {
+            other.number != tenant.number
+                && (names.contains(&other.id.as_str()) || names.contains(&&*other.slug))
+        });
+        if namesakes.iter().any(|other| other.number > tenant.number) {
+            return erasure::erase(self.node, tenant.number).await;
+        }
+        for earlier in namesakes {
+            self.unpublish(earlier).await?;
+        }
+        self.node.propose(TenantNumber::CLUSTER, &IndexTenant(tenant)).await
+    }
+
+    async fn unpublish(self, entry: TenantRegistryEntry) -> Result<(), RequestError> {
+        let TenantRegistryEntry { id, slug, .. } = entry;
+        self.node.propose(TenantNumber::CLUSTER, &Unpublish { id, slug }).await.map(drop)
     }
 }
 
@@ -162,80 +255,6 @@ pub(crate) async fn list_tenants(node: &LocalNode, question: &[u8]) -> Option<Ve
     codec::encode(&ShardTenants::read(shard).await.ok()).ok()
 }
 
-/// Retires each copy of a tenant that another one outranks, and records the shards of moved tenants. Shards that were
-/// read at different times, or have lost entries, may both have a tenant.
-pub async fn settle_copies(node: &Arc<LocalNode>) -> Result<(), RequestError> {
-    let mut copies = Vec::new();
-    for shard in node.shards.iter() {
-        let residences = ShardTenants::read_anywhere(node, shard).await?.residences;
-        copies
-            .extend(residences.into_iter().filter(|one| one.serves()).map(|one| (one, shard.id())));
-    }
-    copies.sort_by_key(|(one, _)| (one.tenant, Reverse(one.generation)));
-    let mut last = None;
-    for (residence @ Residence { tenant, generation, .. }, shard) in copies {
-        if last.replace(tenant) == Some(tenant) {
-            let retire = Advance { from: residence, generation, state: ResidenceState::Gone };
-            node.propose_to_any_shard(shard, &retire).await?;
-        } else if generation > 0 {
-            node.propose(TenantNumber::CLUSTER, &Locate(Location { tenant, generation, shard }))
-                .await?;
-        }
-    }
-    Ok(())
-}
-
-/// Brings the registry in line with the shards, if a recovery has requested that. This node must lead shard 0.
-pub async fn rebuild_registry(node: &Arc<LocalNode>) -> Result<(), RequestError> {
-    let first = node.shards.of(TenantNumber::CLUSTER);
-    let rebuild = View::new(&first.follow()?, TenantNumber::CLUSTER).get::<RegistryRebuild>(())?;
-    let Some(rebuild) = rebuild else { return Ok(()) };
-    settle_copies(node).await?;
-    let (mut present, mut erased) = (Vec::new(), Vec::new());
-    for shard in node.shards.iter() {
-        let tenants = ShardTenants::read_anywhere(node, shard).await?;
-        present.extend(tenants.present);
-        erased.extend(tenants.erased);
-    }
-    for entry in registry(first).await?.into_iter().filter(|entry| erased.contains(&entry.number)) {
-        unpublish(node, entry).await?;
-    }
-    for tenant in present {
-        let known =
-            View::new(&first.read().await?, TenantNumber::CLUSTER).get(tenant.id.as_str())?;
-        let is_current = |known: TenantRegistryEntry| {
-            (known.number, &known.name) == (tenant.number, &tenant.name)
-                && known.revision <= tenant.revision
-        };
-        if !known.is_some_and(is_current) {
-            index(node, tenant).await?;
-        }
-    }
-    node.propose(TenantNumber::CLUSTER, &EndRebuild(rebuild)).await
-}
-
-/// Adds a tenant to the registry. Of two tenants with the same name, the operator has deleted the earlier one.
-async fn index(node: &Arc<LocalNode>, tenant: TenantRegistryEntry) -> Result<(), RequestError> {
-    let names = [tenant.id.as_str(), &tenant.slug];
-    let mut namesakes = registry(node.shards.of(TenantNumber::CLUSTER)).await?;
-    namesakes.retain(|other| {
-        other.number != tenant.number
-            && (names.contains(&other.id.as_str()) || names.contains(&&*other.slug))
-    });
-    if namesakes.iter().any(|other| other.number > tenant.number) {
-        return erasure::erase(node, tenant.number).await;
-    }
-    for earlier in namesakes {
-        unpublish(node, earlier).await?;
-    }
-    node.propose(TenantNumber::CLUSTER, &IndexTenant(tenant)).await
-}
-
 async fn registry(first: &ShardHandle) -> Result<Vec<TenantRegistryEntry>, RequestError> {
     Ok(View::new(&first.read().await?, TenantNumber::CLUSTER).list(())?)
-}
-
-async fn unpublish(node: &LocalNode, entry: TenantRegistryEntry) -> Result<(), RequestError> {
-    let TenantRegistryEntry { id, slug, .. } = entry;
-    node.propose(TenantNumber::CLUSTER, &Unpublish { id, slug }).await.map(drop)
 }

@@ -1,7 +1,7 @@
 //! Reset of a stopped cluster after a restore or a recovery, and of the operator token.
 
 use janua_actors::cluster::moves::Moves;
-use janua_actors::cluster::recovery;
+use janua_actors::cluster::recovery::Recovery;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::tenant::erasure::erase;
@@ -42,13 +42,14 @@ impl Tenants<'_> {
             (self.runtime.node(), ResetReport { cluster, ..ResetReport::default() });
         let first = node.shards.of(TenantNumber::CLUSTER);
         Moves::of(node).complete_handovers().await?;
+        let recovery = Recovery::of(node);
         for shard in node.shards.iter() {
             let begin = BeginReset::new(cause, &first.follow()?, shard.id())?;
             node.propose_to_shard(shard, &begin).await?;
-            report.ended += recovery::reset_tenants(node, shard).await?;
+            report.ended += recovery.reset_tenants(shard).await?;
         }
-        recovery::settle_copies(node).await?;
-        recovery::rebuild_registry(node).await?;
+        recovery.settle_copies().await?;
+        recovery.rebuild_registry().await?;
         if cause == Cause::Restored {
             report.removed = self.remove_incomplete_tenants().await?;
         }
