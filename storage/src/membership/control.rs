@@ -10,8 +10,8 @@ use janua_state::cluster::Join;
 use janua_state::frame::command::{EncodedCommand, Outcome};
 use serde::{Deserialize, Serialize};
 
+use super::operator_token::Reset;
 use super::recovery::{NodeSurvey, RecoveryReport};
-use super::reset::Reset;
 use super::status::{NodeReport, Sample};
 
 /// Request on the control channel. Append-only.

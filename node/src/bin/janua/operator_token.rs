@@ -13,7 +13,7 @@ use janua_identity::tenants::Tenants;
 use janua_services::clock::{Clock, SystemClock};
 use janua_storage::cluster_key;
 use janua_storage::membership::node_identity::NodeIdentity;
-use janua_storage::membership::reset;
+use janua_storage::membership::operator_token;
 use janua_storage::secret_file::WrappingKeys;
 use serde_json::json;
 use zeroize::Zeroizing;
@@ -87,6 +87,6 @@ async fn reset_remotely(
         Secret::new(Purpose::OperatorToken, TenantNumber::CLUSTER, &Zeroizing::new(clock.random()));
     let addresses: Vec<String> =
         node_identity.address.into_iter().chain(node_identity.peers.into_values()).collect();
-    reset::reset(&addresses, &secrets, clock.now(), &key, &token).await.map_err(failed)?;
+    operator_token::reset(&addresses, &secrets, clock.now(), &key, &token).await.map_err(failed)?;
     Ok(token)
 }

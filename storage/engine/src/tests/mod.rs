@@ -29,7 +29,7 @@ mod hostile;
 mod journal;
 mod peer_writes;
 mod power_cuts;
-mod rebuild;
+mod reload;
 mod runs;
 pub(super) mod simulation;
 mod snapshots;

@@ -2,18 +2,18 @@
 
 pub mod claims;
 mod configuration;
+mod epoch_change;
 mod logos;
-mod reset;
 mod suspension;
 mod texts;
 
 pub use configuration::{Configure, is_secret_setting, is_switched_off, setting_values};
+pub use epoch_change::{Cause, Erase, LostTenant, PendingReset, RESTORED, ResetTenant};
 use janua_base::encryption::{Encrypted, Key};
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 pub use logos::{Logo, RemoveLogo, SetLogo};
-pub use reset::{Cause, Erase, LostTenant, PendingReset, RESTORED, ResetTenant};
 use serde::{Deserialize, Serialize};
 pub use suspension::{Pause, Reactivate, Resume, Suspend, Suspension};
 pub use texts::{OwnLanguages, OwnTexts, SetTexts};
