@@ -16,7 +16,7 @@ use janua_engine::{Cause, Leadership, Shard, Shards, Unavailable, View};
 use janua_state::frame::command::Proposal;
 use janua_state::frame::record;
 use janua_state::frame::residence::Residence;
-use janua_state::identity::tenants::PendingReset;
+use janua_state::identity::tenants::PendingEpochChange;
 use janua_storage::replication;
 use metrics::Counter;
 use tokio::sync::watch;
@@ -50,7 +50,7 @@ pub struct ShardHandle(Arc<Shard>, Arc<Shared>);
 /// State that the handles of a shard share.
 struct Shared {
     capacity: Arc<Capacity>,
-    /// Last term in which the records had no unfinished reset.
+    /// Last term in which the records had no unfinished epoch change.
     checked_term: AtomicU64,
     /// Changes when a tenant arrives or leaves.
     tenants: watch::Sender<()>,
@@ -139,17 +139,17 @@ impl ShardHandle {
     fn read_at_once(&self) -> Option<View> {
         scope::records_of(self.id()).or_else(|| {
             let records = if self.0.has_lost_quorum() { None } else { self.0.read_with_lease() };
-            records.filter(|records| self.require_no_reset(records).is_ok())
+            records.filter(|records| self.require_no_epoch_change(records).is_ok())
         })
     }
 
-    /// Fails while the tenants of the shard are being reset.
+    /// Fails during the epoch change of the shard.
     ///
-    /// Invariant: on a node that serves, a reset begins only with a new term. So one check covers a term.
-    pub(crate) fn require_no_reset(&self, records: &View) -> Result<(), RequestError> {
+    /// Invariant: on a node that serves, an epoch change begins only with a new term. So one check covers a term.
+    pub(crate) fn require_no_epoch_change(&self, records: &View) -> Result<(), RequestError> {
         let term = records.term();
         if term != self.1.checked_term.load(Ordering::Acquire) {
-            if PendingReset::load(records)?.is_some() {
+            if PendingEpochChange::load(records)?.is_some() {
                 return Err(RequestError::Recovering(self.id()));
             }
             self.1.checked_term.store(term, Ordering::Release);
@@ -164,7 +164,7 @@ impl ShardHandle {
             }
             let records =
                 self.0.read().await.map_err(|unavailable| self.read_error(&unavailable))?;
-            self.require_no_reset(&records).map(|()| records)
+            self.require_no_epoch_change(&records).map(|()| records)
         })
     }
 
@@ -185,15 +185,15 @@ impl ShardHandle {
 
     /// See [`Shard::read_index`].
     pub(crate) async fn read_index(&self, at_replica: u64) -> Result<u64, RequestError> {
-        // Checked first, so that the position includes the whole reset.
-        self.require_no_reset(&self.follow()?)?;
+        // Checked first, so that the position includes the whole epoch change.
+        self.require_no_epoch_change(&self.follow()?)?;
         let position = self
             .0
             .read_index(at_replica)
             .await
             .map_err(|unavailable| self.read_error(&unavailable))?;
-        // The wait for the leadership may have included the start of a reset.
-        self.require_no_reset(&self.follow()?).map(|()| position)
+        // The wait for the leadership may have included the start of an epoch change.
+        self.require_no_epoch_change(&self.follow()?).map(|()| position)
     }
 
     /// See [`Shard::read_at`].

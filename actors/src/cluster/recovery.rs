@@ -1,4 +1,4 @@
-//! Work after a restore or a recovery: the reset of the tenants of each shard, and the rebuild of the tenant registry.
+//! Work after a restore or a recovery: the epoch change of the tenants of each shard, and the rebuild of the tenant registry.
 //! The records contain the progress of both, so any later leader continues them.
 
 use std::cmp::Reverse;
@@ -16,7 +16,7 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::expiry::PartialErasure;
 use janua_state::frame::residence::{Residence, ResidenceState};
 use janua_state::frame::view::View;
-use janua_state::identity::tenants::{LostTenant, PendingReset, ResetTenant, Tenant};
+use janua_state::identity::tenants::{ChangeEpoch, LostTenant, PendingEpochChange, Tenant};
 use serde::{Deserialize, Serialize};
 use tokio::sync::Mutex;
 
@@ -34,7 +34,7 @@ const AT_ONCE: u32 = 500;
 /// The background work of a node. Each part runs at most once at a time.
 #[derive(Default)]
 pub(crate) struct RecoveryJobs {
-    resets: Mutex<()>,
+    epoch_changes: Mutex<()>,
     rebuild: Mutex<()>,
 }
 
@@ -42,19 +42,21 @@ impl RecoveryJobs {
     /// Continues the work in the shards that this node leads.
     pub async fn run(self: Arc<Self>, node: Arc<LocalNode>) {
         let recovery = Recovery::of(&node);
-        if let Ok(_running) = self.resets.try_lock() {
+        if let Ok(_running) = self.epoch_changes.try_lock() {
             let is_due = |shard: &&ShardHandle| {
                 shard.is_leader()
-                    && shard.follow().is_ok_and(|records| shard.require_no_reset(&records).is_err())
+                    && shard
+                        .follow()
+                        .is_ok_and(|records| shard.require_no_epoch_change(&records).is_err())
             };
-            let resets: Vec<_> = node
+            let changes: Vec<_> = node
                 .shards
                 .iter()
                 .filter(is_due)
-                .map(|shard| recovery.reset_tenants(shard))
+                .map(|shard| recovery.change_epochs(shard))
                 .collect();
-            for error in join_all(resets).await.into_iter().filter_map(Result::err) {
-                tracing::warn!(%error, "the reset of a recovered shard will be continued");
+            for error in join_all(changes).await.into_iter().filter_map(Result::err) {
+                tracing::warn!(%error, "the epoch change of a recovered shard will be continued");
             }
         }
         if node.shards.of(TenantNumber::CLUSTER).is_leader()
@@ -78,11 +80,12 @@ impl<'a> Recovery<'a> {
         Self { node }
     }
 
-    /// Completes the reset of a shard that this node leads. Returns the number of ended sessions and single-use tokens.
-    pub async fn reset_tenants(self, shard: &ShardHandle) -> Result<u64, RequestError> {
+    /// Completes the epoch change of a shard that this node leads. Returns the number of ended sessions and single-use tokens.
+    pub async fn change_epochs(self, shard: &ShardHandle) -> Result<u64, RequestError> {
         let mut ended = 0;
         loop {
-            let Some(PendingReset { tenant: number, .. }) = PendingReset::load(&shard.follow()?)?
+            let Some(PendingEpochChange { tenant: number, .. }) =
+                PendingEpochChange::load(&shard.follow()?)?
             else {
                 return Ok(ended);
             };
@@ -103,7 +106,7 @@ impl<'a> Recovery<'a> {
                 )?)
             };
             let key = self.node.signatures.run(Payer::of_backend(number), generate).await?;
-            let step = ResetTenant { key, max: AT_ONCE };
+            let step = ChangeEpoch { key, max: AT_ONCE };
             while let some @ 1.. = self.node.propose(number, &step).await? {
                 ended += u64::from(some);
             }

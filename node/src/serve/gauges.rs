@@ -10,7 +10,7 @@ use janua_base::timestamp::Timestamp;
 use janua_engine::Shards;
 use janua_http::app::App;
 use janua_state::frame::view::View;
-use janua_state::identity::tenants::{LostTenant, PendingReset};
+use janua_state::identity::tenants::{LostTenant, PendingEpochChange};
 use metrics::gauge;
 
 /// Sets all gauges that are not maintained elsewhere.
@@ -89,7 +89,8 @@ fn update_shards(shards: &Shards) {
     for records in
         shards.iter().filter(|shard| shard.is_leader()).filter_map(|shard| shard.follow().ok())
     {
-        recovering += u32::from(PendingReset::load(&records).is_ok_and(|reset| reset.is_some()));
+        recovering +=
+            u32::from(PendingEpochChange::load(&records).is_ok_and(|change| change.is_some()));
         lost += View::new(&records, TenantNumber::CLUSTER)
             .list::<LostTenant>(())
             .map_or(0, |all| all.len());

@@ -7,7 +7,7 @@ use janua_actors::error::RequestError;
 use janua_actors::tenant::erasure::erase;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
-use janua_state::cluster::recovery::BeginReset;
+use janua_state::cluster::recovery::BeginEpochChange;
 use janua_state::cluster::tenant_registry::{IncompleteTenant, RemoveIncomplete, Unpublish};
 use janua_state::cluster::{PauseDeliveries, ResetClusterId, ResetOperator};
 use janua_state::frame::view::View;
@@ -44,9 +44,9 @@ impl Tenants<'_> {
         Moves::of(node).complete_handovers().await?;
         let recovery = Recovery::of(node);
         for shard in node.shards.iter() {
-            let begin = BeginReset::new(cause, &first.follow()?, shard.id())?;
+            let begin = BeginEpochChange::new(cause, &first.follow()?, shard.id())?;
             node.propose_to_shard(shard, &begin).await?;
-            report.ended += recovery.reset_tenants(shard).await?;
+            report.ended += recovery.change_epochs(shard).await?;
         }
         recovery.settle_copies().await?;
         recovery.rebuild_registry().await?;

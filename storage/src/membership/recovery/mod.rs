@@ -5,7 +5,7 @@
 //! 3. Shard 0 gets a forced election if it needs one, and records the removals.
 //! 4. The other shards without a quorum get forced elections.
 //!
-//! The leaders then reset the tenants and rebuild the registry by themselves.
+//! The leaders then change the epochs of the tenants and rebuild the registry by themselves.
 //!
 //! Decision: there is no stored plan. Each request derives the remaining steps from a new survey, so the client
 //! repeats it until none is left.
@@ -26,11 +26,11 @@ use janua_engine::forced_election::{ReplicaState, Step};
 use janua_engine::link::wire::Hello;
 use janua_engine::link::{Identity, Secrets};
 use janua_engine::{Payload, Unavailable};
-use janua_state::cluster::recovery::{BeginReset, RecordRecovery};
+use janua_state::cluster::recovery::{BeginEpochChange, RecordRecovery};
 use janua_state::cluster::tenant_registry::TenantRegistryEntry;
 use janua_state::frame::command::EncodedCommand;
 use janua_state::frame::view::View;
-use janua_state::identity::tenants::{Cause, LostTenant, PendingReset};
+use janua_state::identity::tenants::{Cause, LostTenant, PendingEpochChange};
 
 use self::survey::ClusterSurvey;
 pub use self::survey::{BestReplica, NodeSurvey, RecoveryReport, ShardLoss};
@@ -193,7 +193,7 @@ impl Inner {
     /// Returns the entry with which a recovered shard continues.
     fn first_entry(&self, shard: ShardId) -> Result<Payload, Unavailable> {
         let command = read_registry(&self.shards, |registry| {
-            EncodedCommand::new(&BeginReset::new(Cause::Recovered, registry, shard)?)
+            EncodedCommand::new(&BeginEpochChange::new(Cause::Recovered, registry, shard)?)
         });
         replication::encode(&self.proposal(command.map_err(unavailable)?))
     }
@@ -203,7 +203,7 @@ impl Inner {
         let (mut problems, mut lost) = (Vec::new(), Vec::new());
         for shard in self.shards.iter().filter(|shard| shard.is_leader()) {
             let records = shard.follow().ok()?;
-            if PendingReset::load(&records).ok()?.is_some() {
+            if PendingEpochChange::load(&records).ok()?.is_some() {
                 let shard = shard.id();
                 problems.push(format!(
                     "shard {shard} is recovered, and serves once its sessions and keys have ended"

@@ -11,7 +11,7 @@ use janua_engine::forced_election::{ReplicaState, Survey};
 use janua_state::cluster::recovery::RegistryRebuild;
 use janua_state::cluster::{Node, NodeState};
 use janua_state::frame::view::View;
-use janua_state::identity::tenants::PendingReset;
+use janua_state::identity::tenants::PendingEpochChange;
 use serde::{Deserialize, Serialize};
 
 use super::RecoveryError;
@@ -67,7 +67,7 @@ pub struct NodeSurvey {
     replicas: BTreeMap<ShardId, ReplicaState>,
     /// Reason why one of them does not run.
     problem: Option<String>,
-    /// It reaches a leader of each shard, and resets no tenant.
+    /// It reaches a leader of each shard, and has no unfinished epoch change.
     is_serving: bool,
 }
 
@@ -203,12 +203,12 @@ impl Inner {
         let view = self.observe();
         let mut is_serving = view.without_quorum.is_empty();
         for shard in self.shards.iter() {
-            let is_resetting = || {
+            let is_changing_epochs = || {
                 shard
                     .follow()
-                    .is_ok_and(|records| !matches!(PendingReset::load(&records), Ok(None)))
+                    .is_ok_and(|records| !matches!(PendingEpochChange::load(&records), Ok(None)))
             };
-            is_serving &= shard.is_served() && !(shard.is_leader() && is_resetting());
+            is_serving &= shard.is_served() && !(shard.is_leader() && is_changing_epochs());
             match shard.replica_state().await {
                 _ if shard.quarantine_reason().is_some() => {}
                 Ok(state) => drop(replicas.insert(shard.id(), state)),

@@ -74,7 +74,7 @@ pub struct NodeReport {
     facts: NodeFacts,
     /// Description of the node's lack of disk space.
     disk_problem: Option<String>,
-    /// Descriptions of the tenants that are lost, beyond their quotas, or being reset.
+    /// Descriptions of the tenants that are lost, beyond their quotas, or in an epoch change.
     tenant_problems: Vec<String>,
     /// Descriptions of the node's damaged files and bad replicas.
     damage: Vec<String>,

@@ -36,7 +36,7 @@ use settings::AgreedVersion;
 pub use settings::{AgreeOnVersion, agreed};
 
 use self::recovery::{
-    BeginReset, EndRebuild, IndexTenant, RecordRecovery, RegistryRebuild, SkippedNodes,
+    BeginEpochChange, EndRebuild, IndexTenant, RecordRecovery, RegistryRebuild, SkippedNodes,
 };
 pub use self::shard_time::ShardTime;
 use crate::frame::capability::{Capability, CommandType, RecordType};
@@ -58,7 +58,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Drain>(),
         CommandType::of::<CancelDrain>(),
         CommandType::of::<Remove>(),
-        CommandType::of::<BeginReset>(),
+        CommandType::of::<BeginEpochChange>(),
         CommandType::of::<RecordRecovery>(),
         CommandType::of::<IndexTenant>(),
         CommandType::of::<EndRebuild>(),

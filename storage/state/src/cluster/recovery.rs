@@ -22,7 +22,7 @@ use crate::frame::event::Detail;
 use crate::frame::record::{Bound, Record};
 use crate::frame::residence::ResidenceState;
 use crate::frame::view::View;
-use crate::identity::tenants::{Cause, LostTenant, PendingReset};
+use crate::identity::tenants::{Cause, LostTenant, PendingEpochChange};
 
 /// Numbers of nodes that a recovery of shard 0 skips.
 const SKIPPED_NODES: u64 = 100;
@@ -52,9 +52,9 @@ impl Record for RegistryRebuild {
     type Key<'a> = ();
 }
 
-/// Starts the reset of all tenants of a shard that may lack its last changes.
+/// Starts the epoch change of all tenants of a shard that may lack its last changes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct BeginReset {
+pub struct BeginEpochChange {
     cause: Cause,
     /// Tenants that the registry lists for the shard. Those that the shard lacks are lost.
     registered: Vec<TenantNumber>,
@@ -87,7 +87,7 @@ pub fn is_removed(records: &dyn Records, node: u64) -> Result<bool, StorageError
     Ok(state.map_or((1..=skipped).contains(&node), |state| state == NodeState::Removed))
 }
 
-impl BeginReset {
+impl BeginEpochChange {
     /// Creates the command for a shard, from the records of shard 0.
     pub fn new(cause: Cause, registry: &dyn Records, shard: ShardId) -> Result<Self, StorageError> {
         let registry = View::new(registry, TenantNumber::CLUSTER);
@@ -104,8 +104,8 @@ impl BeginReset {
     }
 }
 
-impl Command for BeginReset {
-    const NAME: &'static str = "cluster.begin_reset";
+impl Command for BeginEpochChange {
+    const NAME: &'static str = "cluster.begin_epoch_change";
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
@@ -121,7 +121,7 @@ impl Command for BeginReset {
             skip_numbers(context)?;
             context.put::<RegistryRebuild>((), &RegistryRebuild { since: context.now })?;
         }
-        Ok(PendingReset::continue_at(context, Some(TenantNumber::CLUSTER), self.cause)?)
+        Ok(PendingEpochChange::continue_at(context, Some(TenantNumber::CLUSTER), self.cause)?)
     }
 }
 

@@ -60,7 +60,7 @@ pub fn apply(
     if !context.admit_command(&command.name)? {
         return Ok(Outcome::new(Err(Rejection::NotFound)));
     }
-    if context.must_wait_for_reset(&command.name)? {
+    if context.must_wait_for_epoch_change(&command.name)? {
         return Ok(Outcome::new(Err(Rejection::Stale)));
     }
     if !context.principal.ignores_suspension() && context.contains::<Suspension>(())? {

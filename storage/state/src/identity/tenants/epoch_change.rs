@@ -1,7 +1,7 @@
-//! Reset of tenants after a restore or a recovery, and the erasure of a tenant.
+//! Epoch change of the tenants of a restored or recovered shard, and the erasure of a tenant.
 //!
 //! Invariant: such a shard may lack its last changes. Sessions, single-use tokens and signing keys may have ended
-//! since, so none remains valid. The shard serves no request until each of its tenants is reset.
+//! since, so none remains valid. The shard serves no request until each of its tenants has a new epoch.
 
 use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
@@ -33,7 +33,7 @@ pub const RESTORED: EventType =
             DetailType::number("epoch", "Number of the new epoch of the audit log", 2),
         ]);
 
-/// The reason for which a tenant is reset. Append-only.
+/// The reason for which a tenant starts a new epoch. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Cause {
     /// The cluster was restored from a backup.
@@ -52,15 +52,15 @@ impl Cause {
     }
 }
 
-/// The unfinished reset of a shard. It belongs to the shard's own records.
+/// The unfinished epoch change of a shard. It belongs to the shard's own records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PendingReset {
-    /// The tenant that is reset next. Those with lower numbers are done.
+pub struct PendingEpochChange {
+    /// The tenant whose epoch changes next. Those with lower numbers are done.
     pub tenant: TenantNumber,
     pub cause: Cause,
 }
 
-impl Record for PendingReset {
+impl Record for PendingEpochChange {
     const KIND: u16 = 189;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
@@ -80,12 +80,12 @@ impl Record for LostTenant {
     type Key<'a> = TenantNumber;
 }
 
-/// A step of the reset of a tenant. It ends sessions and single-use tokens.
+/// A step of the epoch change of a tenant. It ends sessions and single-use tokens.
 ///
 /// The last step finds none. It replaces the signing keys, and starts a new epoch of the audit chain, because the old
 /// one may have continued on another node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ResetTenant {
+pub struct ChangeEpoch {
     /// The new signing key.
     pub key: SigningKey,
     /// Maximum number of records that one command ends.
@@ -99,13 +99,13 @@ pub struct Erase {
     pub max: u32,
 }
 
-impl PendingReset {
-    /// The unfinished reset of a shard, if it has one.
+impl PendingEpochChange {
+    /// The unfinished epoch change of a shard, if it has one.
     pub fn load(records: &dyn Records) -> Result<Option<Self>, StorageError> {
         View::new(records, TenantNumber::CLUSTER).get(())
     }
 
-    /// Continues the reset with the first tenant from this number on, or ends it.
+    /// Continues the epoch change with the first tenant from this number on, or ends it.
     pub(crate) fn continue_at(
         context: &mut ApplyContext<'_, '_>,
         mut next: Option<TenantNumber>,
@@ -124,14 +124,14 @@ impl PendingReset {
     }
 }
 
-impl Command for ResetTenant {
-    const NAME: &'static str = "tenants.reset";
+impl Command for ChangeEpoch {
+    const NAME: &'static str = "tenants.change_epoch";
     const CLASS: Class = Class::Removal;
     /// The number of ended records; 0 for the last step.
     type Reply = u32;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
-        let pending = PendingReset::load(context.records())?;
+        let pending = PendingEpochChange::load(context.records())?;
         let pending = pending.filter(|pending| pending.tenant == context.tenant);
         let cause = pending.ok_or(Rejection::Stale)?.cause;
         let ended = sessions::end_some(context, self.max.max(1) as usize)?;
@@ -142,7 +142,7 @@ impl Command for ResetTenant {
         context.put::<Epoch>((), &Epoch { number, opened: context.now })?;
         Tenant::announce_epoch(context, &self.key, cause)?;
         let next = context.view().tenant_after(context.tenant)?;
-        PendingReset::continue_at(context, next, cause)?;
+        PendingEpochChange::continue_at(context, next, cause)?;
         Ok(0)
     }
 }
@@ -168,10 +168,12 @@ impl ApplyContext<'_, '_> {
         Ok(exists && !self.is_tenant_erased(tenant)? && self.residence(tenant)?.serves())
     }
 
-    /// True if a command has to wait for the reset of the shard. Only that, and the shard's own work, continue.
-    pub(crate) fn must_wait_for_reset(&self, name: &str) -> Result<bool, StorageError> {
+    /// True if a command has to wait for the epoch change of the shard. Only that, and the shard's own work, continue.
+    pub(crate) fn must_wait_for_epoch_change(&self, name: &str) -> Result<bool, StorageError> {
         let is_own = self.principal == Principal::System && self.tenant == TenantNumber::CLUSTER;
-        Ok(!is_own && name != ResetTenant::NAME && PendingReset::load(self.records())?.is_some())
+        Ok(!is_own
+            && name != ChangeEpoch::NAME
+            && PendingEpochChange::load(self.records())?.is_some())
     }
 
     /// Returns false if the erasure of the tenant forbids a command. `Create` removes the mark of a complete erasure,

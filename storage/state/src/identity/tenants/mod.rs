@@ -8,7 +8,7 @@ mod suspension;
 mod texts;
 
 pub use configuration::{Configure, is_secret_setting, is_switched_off, setting_values};
-pub use epoch_change::{Cause, Erase, LostTenant, PendingReset, RESTORED, ResetTenant};
+pub use epoch_change::{Cause, ChangeEpoch, Erase, LostTenant, PendingEpochChange, RESTORED};
 use janua_base::encryption::{Encrypted, Key};
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
@@ -48,7 +48,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<RotateSigningKey>(),
         CommandType::of::<RevokeSigningKeys>(),
         CommandType::of::<Erase>(),
-        CommandType::of::<ResetTenant>(),
+        CommandType::of::<ChangeEpoch>(),
         CommandType::of::<Suspend>(),
         CommandType::of::<Reactivate>(),
         CommandType::of::<Resume>(),
@@ -65,7 +65,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<Logo>(),
         RecordType::of::<SigningKey>(),
         RecordType::of::<PartialErasure>(),
-        RecordType::of::<PendingReset>(),
+        RecordType::of::<PendingEpochChange>(),
         RecordType::of::<LostTenant>(),
         RecordType::of::<Suspension>(),
         RecordType::of::<Pause>(),

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::cluster::backups::{BackupHistory, BackupResult, FinishBackup, Scheduled, StartBackup};
-use crate::cluster::recovery::{BeginReset, RecordRecovery};
+use crate::cluster::recovery::{BeginEpochChange, RecordRecovery};
 use crate::cluster::{
     self, AgreeOnVersion, Announce, CancelDrain, Cluster, CreateCluster, DeliveryPause, Drain,
     Join, Maintenance, Node, PauseDeliveries, ReadReplicas, RecordMaintenance, Remove,
@@ -201,7 +201,8 @@ fn a_recovery_removes_the_lost_nodes_and_skips_numbers() {
     let create = CreateCluster { cluster, tenants: Vec::new(), keys: Vec::new() };
     assert_eq!((world.decide(create), world.announce(1, 1)), (Ok(()), Ok(())));
     assert!(world.join(2, 1).is_ok());
-    let begin = BeginReset::new(Cause::Recovered, &world.records, ShardId(0)).expect("no fault");
+    let begin =
+        BeginEpochChange::new(Cause::Recovered, &world.records, ShardId(0)).expect("no fault");
     assert_eq!(world.decide(begin), Ok(()));
     assert_eq!(world.decide(RecordRecovery { lost: vec![2], shards: vec![ShardId(0)] }), Ok(()));
     assert_eq!(world.cluster_events("cluster."), ["node_joined", "node_removed", "recovered"]);

@@ -4,7 +4,7 @@ use janua_base::ids::{ShardId, TenantId};
 use janua_base::secret::SecretHash;
 
 use super::*;
-use crate::cluster::recovery::{BeginReset, EndRebuild, IndexTenant, RecordRecovery};
+use crate::cluster::recovery::{BeginEpochChange, EndRebuild, IndexTenant, RecordRecovery};
 use crate::cluster::tenant_registry::{
     BackupRecipient, IncompleteTenant, Locate, Location, Publish, RemoveIncomplete, Rename,
     Reserve, SetRecoveryKey, TenantRegistryEntry, Unpublish,
@@ -14,7 +14,7 @@ use crate::identity::api_keys::AddRoutes;
 use crate::identity::sessions::Session;
 use crate::identity::tenants::claims::{ClaimDefinition, RecordClaimFailures, SESSION_TOKENS};
 use crate::identity::tenants::{
-    Algorithm, Cause, Create, Erase, LostTenant, ResetTenant, SigningKey, Tenant,
+    Algorithm, Cause, ChangeEpoch, Create, Erase, LostTenant, SigningKey, Tenant,
 };
 
 const CLUSTER: TenantNumber = TenantNumber::CLUSTER;
@@ -243,13 +243,14 @@ fn every_session_ends_after_a_restore_and_the_audit_log_verifies() {
     let (api_keys, storage_quota) = (Vec::new(), None);
     let create = Create { tenant, signing_key: key(1), api_keys, storage_quota, replace: true };
     assert_eq!(world.propose(create), Ok(()));
-    let reset = || ResetTenant { key: key(2), max: 2 };
-    assert_eq!(world.propose(reset()), Err(Rejection::Stale));
-    let begin = BeginReset::new(Cause::Restored, &world.records, ShardId(0)).expect("no fault");
+    let step = || ChangeEpoch { key: key(2), max: 2 };
+    assert_eq!(world.propose(step()), Err(Rejection::Stale));
+    let begin =
+        BeginEpochChange::new(Cause::Restored, &world.records, ShardId(0)).expect("no fault");
     assert_eq!(world.propose_for(CLUSTER, begin), Ok(()));
     for expected in [2, 2, 1, 0] {
         assert_eq!(world.guess_wrong(1), Err(Rejection::Stale), "the shard serves nothing");
-        assert_eq!(world.propose(reset()), Ok(expected));
+        assert_eq!(world.propose(step()), Ok(expected));
     }
     assert_eq!(world.guess_wrong(1), Err(Rejection::InvalidCredentials));
     assert_eq!(world.list::<SigningKey>(()), [key(2)]);
@@ -266,7 +267,8 @@ fn a_recovered_registry_marks_lost_tenants_and_indexes_those_of_the_shards() {
     let [lost, unpublished] =
         ["lost", "unpublished"].map(|name| world.reserve(name).expect("a number"));
     world.publish("lost", lost).expect("a tenant");
-    let begin = BeginReset::new(Cause::Recovered, &world.records, ShardId(0)).expect("no fault");
+    let begin =
+        BeginEpochChange::new(Cause::Recovered, &world.records, ShardId(0)).expect("no fault");
     assert_eq!(world.propose_for(CLUSTER, begin), Ok(()));
     assert_eq!(
         world.propose_for(CLUSTER, RecordRecovery { lost: Vec::new(), shards: Vec::new() }),
