@@ -47,7 +47,7 @@ pub(super) async fn for_tenant(
 
 /// Returns the operator as the caller of a starting node's own request.
 ///
-/// Decision: it needs no token. A node stores only the token's hash, and whoever configures a node can reset the token.
+/// Decision: it needs no token. A node stores only the token's hash, and whoever configures a node can replace the token.
 pub(super) async fn for_node(app: &App, claims: &Claims<'_>) -> Result<Caller, Error> {
     let mut caller = Caller::without_credentials();
     caller.credential = Credential::Operator;

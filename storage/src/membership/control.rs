@@ -10,7 +10,7 @@ use janua_state::cluster::Join;
 use janua_state::frame::command::{EncodedCommand, Outcome};
 use serde::{Deserialize, Serialize};
 
-use super::operator_token::Reset;
+use super::operator_token::Replacement;
 use super::recovery::{NodeSurvey, RecoveryReport};
 use super::status::{NodeReport, Sample};
 
@@ -31,9 +31,9 @@ pub enum ControlRequest {
     Rebalance,
     /// Checks whether the sending node was removed from this shard, which the receiver leads.
     HasRemoved(ShardId),
-    /// Resets the operator token. A client without a node id may also send it, with a proof that it
+    /// Replaces the operator token. A client without a node id may also send it, with a proof that it
     /// has the cluster's key.
-    ResetOperator(Reset),
+    ReplaceOperatorToken(Replacement),
     /// Checks that the node's system clock agrees with its own time.
     CheckClock,
     /// Sets the time of the shards that the node leads.

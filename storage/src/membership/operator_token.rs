@@ -1,4 +1,4 @@
-//! Reset of the operator token of a running cluster, requested with a node's data directory. The
+//! Replacement of the operator token of a running cluster, requested with a node's data directory. The
 //! client has the cluster's secret, or no node would respond, and proves that it has the cluster's
 //! key.
 
@@ -8,7 +8,7 @@ use janua_base::timestamp::Timestamp;
 use janua_base::version::NEWEST;
 use janua_engine::link::wire::Hello;
 use janua_engine::link::{Identity, IdentityError, Secrets};
-use janua_state::cluster::ResetOperator;
+use janua_state::cluster::ReplaceOperatorToken;
 use janua_state::frame::command::EncodedCommand;
 use serde::{Deserialize, Serialize};
 
@@ -20,12 +20,12 @@ const PURPOSE: &[u8] = b"janua operator token reset 1";
 
 /// Hash of the new token, with a proof of authorization.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct Reset {
+pub struct Replacement {
     token: SecretHash,
     proof: [u8; 32],
 }
 
-impl Reset {
+impl Replacement {
     /// Creates a request for the cluster with this key.
     pub fn new(key: &Key, token: SecretHash) -> Self {
         Self { token, proof: proof(key, &token) }
@@ -41,27 +41,27 @@ fn proof(key: &Key, token: &SecretHash) -> [u8; 32] {
     key.mac(&[PURPOSE, &token.0].concat())
 }
 
-/// Reasons why the token was probably not reset.
+/// Reasons why the token was probably not replaced.
 #[derive(Debug, thiserror::Error)]
-pub enum ResetError {
+pub enum ReplacementError {
     /// The certificate for the connection could not be created.
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// No node has reset the token.
+    /// No node has replaced the token.
     #[error("no node of the cluster has reset the token: {0}")]
     Failed(String),
 }
 
 /// Sends the request to the nodes at these addresses, one after the other.
-pub async fn reset(
+pub async fn replace(
     addresses: &[String],
     secrets: &Secrets,
     now: Timestamp,
     key: &Key,
     token: &Secret,
-) -> Result<(), ResetError> {
+) -> Result<(), ReplacementError> {
     let identity = Identity::new(secrets, 0, now)?;
-    let message = ControlRequest::ResetOperator(Reset::new(key, token.hash()));
+    let message = ControlRequest::ReplaceOperatorToken(Replacement::new(key, token.hash()));
     let mut problems = Vec::new();
     for address in addresses {
         let hello = Hello { data: NEWEST, ..Hello::default() };
@@ -77,22 +77,26 @@ pub async fn reset(
             Err(error) => problems.push(format!("{address}: {error}")),
         }
     }
-    Err(ResetError::Failed(problems.join("; ")))
+    Err(ReplacementError::Failed(problems.join("; ")))
 }
 
 impl Inner {
-    /// Resets the token on this node, or, for a client without a node id, through the leader.
-    pub(super) async fn reset_operator(&self, from: u64, reset: Reset) -> ControlResponse {
-        if !reset.is_proved(&self.key) {
+    /// Replaces the token on this node, or, for a client without a node id, through the leader.
+    pub(super) async fn replace_operator_token(
+        &self,
+        from: u64,
+        request: Replacement,
+    ) -> ControlResponse {
+        if !request.is_proved(&self.key) {
             return ControlResponse::Rejected("the caller does not have the cluster's key".into());
         }
-        let command = match EncodedCommand::new(&ResetOperator { token: reset.token }) {
+        let command = match EncodedCommand::new(&ReplaceOperatorToken { token: request.token }) {
             Ok(command) => command,
             Err(error) => return ControlResponse::Rejected(error.to_string()),
         };
         let decided = match from {
             0 => self
-                .propose_or_forward(command, &ControlRequest::ResetOperator(reset))
+                .propose_or_forward(command, &ControlRequest::ReplaceOperatorToken(request))
                 .await
                 .map_err(|u| u.to_string()),
             _ => self.propose_locally(command).await.map_err(|unavailable| unavailable.to_string()),

@@ -168,7 +168,9 @@ impl Inner {
         match message {
             ControlRequest::Join { node, public_url } => self.admit_node(*node, &public_url).await,
             ControlRequest::Recover(lost) => self.recover(lost).await,
-            ControlRequest::ResetOperator(reset) => self.reset_operator(from, reset).await,
+            ControlRequest::ReplaceOperatorToken(request) => {
+                self.replace_operator_token(from, request).await
+            }
             _ if from == 0 => ControlResponse::Rejected("it is not a member".into()),
             ControlRequest::Propose(command) => match self.propose_exclusively(command).await {
                 Ok(outcome) => ControlResponse::Outcome(Box::new(outcome)),

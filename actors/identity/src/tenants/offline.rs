@@ -1,4 +1,4 @@
-//! Reset of a stopped cluster after a restore or a recovery, and of the operator token.
+//! Changes of a stopped cluster: its fork after a restore or a recovery, and a new operator token.
 
 use janua_actors::cluster::moves::Moves;
 use janua_actors::cluster::recovery::Recovery;
@@ -9,15 +9,15 @@ use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
 use janua_state::cluster::recovery::BeginEpochChange;
 use janua_state::cluster::tenant_registry::{IncompleteTenant, RemoveIncomplete, Unpublish};
-use janua_state::cluster::{PauseDeliveries, ResetClusterId, ResetOperator};
+use janua_state::cluster::{PauseDeliveries, ReplaceClusterId, ReplaceOperatorToken};
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::{Cause, LostTenant};
 
 use super::Tenants;
 
-/// Report of a cluster reset.
+/// Report of the fork of a cluster.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct ResetReport {
+pub struct ForkReport {
     /// Id of the new cluster.
     pub cluster: [u8; 16],
     /// Number of tenants.
@@ -31,15 +31,15 @@ pub struct ResetReport {
 impl Tenants<'_> {
     /// Turns restored records into a separate cluster. This must finish before the cluster serves
     /// requests. After an interruption, another call completes the remaining steps.
-    pub async fn reset_cluster(self, cause: Cause) -> Result<ResetReport, RequestError> {
+    pub async fn fork_cluster(self, cause: Cause) -> Result<ForkReport, RequestError> {
         // A recovered cluster has no original that could still serve.
         if cause == Cause::Restored {
             self.runtime.cluster(&Context::system(), &PauseDeliveries).await?;
         }
         let cluster = self.runtime.node().clock.random();
-        self.runtime.cluster(&Context::system(), &ResetClusterId { id: cluster }).await?;
+        self.runtime.cluster(&Context::system(), &ReplaceClusterId { id: cluster }).await?;
         let (node, mut report) =
-            (self.runtime.node(), ResetReport { cluster, ..ResetReport::default() });
+            (self.runtime.node(), ForkReport { cluster, ..ForkReport::default() });
         let first = node.shards.of(TenantNumber::CLUSTER);
         Moves::of(node).complete_handovers().await?;
         let recovery = Recovery::of(node);
@@ -59,10 +59,12 @@ impl Tenants<'_> {
     }
 
     /// Replaces the operator token. The old one is invalid when this returns.
-    pub async fn reset_operator_token(self) -> Result<Secret, RequestError> {
+    pub async fn replace_operator_token(self) -> Result<Secret, RequestError> {
         let random = self.runtime.node().clock.random();
         let token = Secret::new(Purpose::OperatorToken, TenantNumber::CLUSTER, &random);
-        self.runtime.cluster(&Context::system(), &ResetOperator { token: token.hash() }).await?;
+        self.runtime
+            .cluster(&Context::system(), &ReplaceOperatorToken { token: token.hash() })
+            .await?;
         Ok(token)
     }
 

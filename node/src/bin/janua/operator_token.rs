@@ -49,7 +49,7 @@ pub fn run(command: &OperatorTokenCommand) -> Result<(), Failure> {
     let config = command.settings.load()?;
     let wrapping = wiring::wrapping_keys(&config)?;
     become_owner(&config.node.data_dir)?;
-    let token = block_on(reset(&config, &wrapping))?;
+    let token = block_on(replace(&config, &wrapping))?;
     let token = token.expose();
     let object = json!({ "event": "operatorToken", "operatorToken": token });
     let text = format!(
@@ -58,15 +58,15 @@ pub fn run(command: &OperatorTokenCommand) -> Result<(), Failure> {
     print_result(command.json, &object, &text)
 }
 
-async fn reset(config: &Config, wrapping: &WrappingKeys) -> Result<Secret, Failure> {
+async fn replace(config: &Config, wrapping: &WrappingKeys) -> Result<Secret, Failure> {
     let directory = &config.node.data_dir;
     match NodeIdentity::read(directory).map_err(failed)? {
         Some(node_identity) if !node_identity.peers.is_empty() || is_in_use(directory) => {
-            reset_remotely(config, wrapping, node_identity).await
+            replace_remotely(config, wrapping, node_identity).await
         }
         _ => {
             let offline = OfflineNode::open(config, directory, wrapping).await?;
-            let token = Tenants::of(&offline.runtime).reset_operator_token().await;
+            let token = Tenants::of(&offline.runtime).replace_operator_token().await;
             offline.close().await;
             token.map_err(failed)
         }
@@ -74,7 +74,7 @@ async fn reset(config: &Config, wrapping: &WrappingKeys) -> Result<Secret, Failu
 }
 
 /// Sends the new token to a running node: the one of this directory, or another.
-async fn reset_remotely(
+async fn replace_remotely(
     config: &Config,
     wrapping: &WrappingKeys,
     node_identity: NodeIdentity,
@@ -87,6 +87,8 @@ async fn reset_remotely(
         Secret::new(Purpose::OperatorToken, TenantNumber::CLUSTER, &Zeroizing::new(clock.random()));
     let addresses: Vec<String> =
         node_identity.address.into_iter().chain(node_identity.peers.into_values()).collect();
-    operator_token::reset(&addresses, &secrets, clock.now(), &key, &token).await.map_err(failed)?;
+    operator_token::replace(&addresses, &secrets, clock.now(), &key, &token)
+        .await
+        .map_err(failed)?;
     Ok(token)
 }

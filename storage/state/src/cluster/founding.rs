@@ -41,14 +41,14 @@ pub struct CreateCluster {
 
 /// Replaces the id of the cluster, so that no node of the old one can join the new one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ResetClusterId {
+pub struct ReplaceClusterId {
     /// The new id.
     pub id: [u8; 16],
 }
 
 /// Replaces the operator's token.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ResetOperator {
+pub struct ReplaceOperatorToken {
     /// Hash of the new token.
     pub token: SecretHash,
 }
@@ -73,8 +73,8 @@ impl Command for CreateCluster {
     }
 }
 
-impl Command for ResetClusterId {
-    const NAME: &'static str = "tenants.reset_cluster_id";
+impl Command for ReplaceClusterId {
+    const NAME: &'static str = "tenants.replace_cluster_id";
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
@@ -83,8 +83,8 @@ impl Command for ResetClusterId {
     }
 }
 
-impl Command for ResetOperator {
-    const NAME: &'static str = "tenants.reset_operator";
+impl Command for ReplaceOperatorToken {
+    const NAME: &'static str = "tenants.replace_operator_token";
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

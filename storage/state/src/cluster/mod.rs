@@ -21,7 +21,7 @@ pub use deliveries::{DeliveryPause, PauseDeliveries, ResumeDeliveries};
 pub use disks::{LowDisk, ReportDisk};
 pub use events::{Maintenance, RecordMaintenance};
 use events::{NODE_DRAINING, NODE_JOINED, NODE_REMOVAL_CANCELLED, NODE_REMOVED};
-pub use founding::{Cluster, CreateCluster, ResetClusterId, ResetOperator};
+pub use founding::{Cluster, CreateCluster, ReplaceClusterId, ReplaceOperatorToken};
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantNumber, UserId};
 use janua_base::records::Records;
@@ -50,8 +50,8 @@ use crate::frame::view::View;
 pub const CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<CreateCluster>(),
-        CommandType::of::<ResetClusterId>(),
-        CommandType::of::<ResetOperator>(),
+        CommandType::of::<ReplaceClusterId>(),
+        CommandType::of::<ReplaceOperatorToken>(),
         CommandType::of::<Join>(),
         CommandType::of::<Announce>(),
         CommandType::of::<ReportDisk>(),

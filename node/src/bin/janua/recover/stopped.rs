@@ -15,7 +15,7 @@ use janua_base::ids::ShardId;
 use janua_base::timestamp::Timestamp;
 use janua_engine::recovery::{RecoverableShard, RecoveredShard, RecoverySource, RecoveryTarget};
 use janua_engine::{Options, shards_of};
-use janua_identity::tenants::ResetReport;
+use janua_identity::tenants::ForkReport;
 use janua_services::clock::{Clock, SystemClock};
 use janua_state::cluster::FOUNDER;
 use janua_state::identity::tenants::Cause;
@@ -29,7 +29,7 @@ use super::Recover;
 use crate::failure::{Failure, failed};
 use crate::offline::block_on;
 use crate::output::print;
-use crate::restore::{move_into_place, removed_tenants, reset_cluster};
+use crate::restore::{fork_cluster, move_into_place, removed_tenants};
 /// The replaced files, including the identity of the node in the old cluster.
 ///
 /// Decision: the secret remains. With it, nodes of the old cluster learn that it was superseded, and
@@ -122,10 +122,10 @@ fn names(living: &[LiveMember]) -> String {
     living.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
 }
 
-/// Result of a recovery: the position of each shard, and the reset of the tenants.
+/// Result of a recovery: the position of each shard, and the report of the fork.
 struct Recovered {
     reached: Vec<RecoveredShard>,
-    report: ResetReport,
+    report: ForkReport,
 }
 
 async fn recover(
@@ -148,7 +148,7 @@ async fn recover(
     drop(source);
     let unusable = |error: std::io::Error| failed(format!("{}: {error}", directory.display()));
     fs::copy(directory.join("cluster.key"), unfinished.join("cluster.key")).map_err(unusable)?;
-    let report = reset_cluster(config, &unfinished, wrapping, Cause::Recovered).await?;
+    let report = fork_cluster(config, &unfinished, wrapping, Cause::Recovered).await?;
     make_private(&directory.join(REPLACED_FILES))?;
     replace_files(directory)?;
     Ok(Recovered { reached, report })
@@ -293,7 +293,7 @@ mod tests {
     #[test]
     fn the_report_contains_removed_tenants() {
         let text = |removed, as_json| {
-            let report = ResetReport { removed, ..ResetReport::default() };
+            let report = ForkReport { removed, ..ForkReport::default() };
             let recovered = Recovered { report, reached: Vec::new() };
             summary(Path::new("data"), Some(&recovered), as_json)
         };

@@ -19,7 +19,7 @@ use janua_engine::Options;
 use janua_engine::backup::archive::ClusterHead;
 use janua_engine::backup::recovery_key::RecoveryKey;
 use janua_engine::recovery::RecoveredShard;
-use janua_identity::tenants::{ResetReport, Tenants};
+use janua_identity::tenants::{ForkReport, Tenants};
 use janua_services::clock::{Clock, SystemClock};
 use janua_state::identity::tenants::Cause;
 use janua_storage::cluster_key;
@@ -131,7 +131,7 @@ async fn restore(
     key: &RecoveryKey,
     cut: &RestorePoint,
     contents: &ArchiveSummary,
-) -> Result<(Vec<RecoveredShard>, ResetReport), Failure> {
+) -> Result<(Vec<RecoveredShard>, ForkReport), Failure> {
     let directory = &config.node.data_dir;
     let unfinished = directory.join(INCOMPLETE);
     make_private(directory)?;
@@ -145,20 +145,20 @@ async fn restore(
     let clock: &dyn Clock = &SystemClock::default();
     let key = Key::new(contents.cluster.key);
     cluster_key::write(&unfinished, &key, wrapping, clock.random()).map_err(failed)?;
-    let report = reset_cluster(config, &unfinished, wrapping, Cause::Restored).await?;
+    let report = fork_cluster(config, &unfinished, wrapping, Cause::Restored).await?;
     move_into_place(&unfinished, directory)?;
     Ok((reached, report))
 }
 
-/// Resets sessions and keys before the restored or recovered cluster serves requests.
-pub async fn reset_cluster(
+/// Ends sessions and replaces keys before the restored or recovered cluster serves requests.
+pub async fn fork_cluster(
     config: &Config,
     directory: &Path,
     wrapping: &WrappingKeys,
     cause: Cause,
-) -> Result<ResetReport, Failure> {
+) -> Result<ForkReport, Failure> {
     let offline = OfflineNode::open(config, directory, wrapping).await?;
-    let report = Tenants::of(&offline.runtime).reset_cluster(cause).await;
+    let report = Tenants::of(&offline.runtime).fork_cluster(cause).await;
     offline.close().await;
     report.map_err(failed)
 }
@@ -231,7 +231,7 @@ fn restore_report(
     config: &Config,
     contents: &ArchiveSummary,
     reached: &[RecoveredShard],
-    report: &ResetReport,
+    report: &ForkReport,
     json: bool,
 ) -> String {
     let directory = config.node.data_dir.display();
@@ -275,7 +275,7 @@ fn restore_report(
 }
 
 /// Reports tenants that were removed because one of their two shards did not contain them.
-pub fn removed_tenants(report: &ResetReport) -> String {
+pub fn removed_tenants(report: &ForkReport) -> String {
     match report.removed {
         0 => String::new(),
         1 => "1 incomplete tenant was removed.\n".into(),
@@ -300,7 +300,7 @@ mod tests {
         };
         let contents = ArchiveSummary { cluster, shards: Vec::new(), bytes: 1 };
         let text = |removed| {
-            let report = ResetReport { removed, ..ResetReport::default() };
+            let report = ForkReport { removed, ..ForkReport::default() };
             restore_report(&config, &contents, &[], &report, false)
         };
         assert!(!text(0).contains("incomplete"), "{}", text(0));

@@ -9,7 +9,7 @@ use crate::cluster::tenant_registry::{
     BackupRecipient, IncompleteTenant, Locate, Location, Publish, RemoveIncomplete, Rename,
     Reserve, SetRecoveryKey, TenantRegistryEntry, Unpublish,
 };
-use crate::cluster::{Cluster, CreateCluster, ResetClusterId, ResetOperator};
+use crate::cluster::{Cluster, CreateCluster, ReplaceClusterId, ReplaceOperatorToken};
 use crate::identity::api_keys::AddRoutes;
 use crate::identity::sessions::Session;
 use crate::identity::tenants::claims::{ClaimDefinition, RecordClaimFailures, SESSION_TOKENS};
@@ -306,15 +306,15 @@ fn a_recovered_registry_marks_lost_tenants_and_indexes_those_of_the_shards() {
 #[test]
 fn a_cluster_is_created_once_and_can_receive_another_id_and_token() {
     let mut world = World::new();
-    let reset = ResetOperator { token: token(2) };
-    assert_eq!(world.propose_for(CLUSTER, reset.clone()), Err(Rejection::NotFound));
+    let replace = ReplaceOperatorToken { token: token(2) };
+    assert_eq!(world.propose_for(CLUSTER, replace.clone()), Err(Rejection::NotFound));
     for expected in [Ok(()), Err(Rejection::AlreadyExists)] {
         let cluster = Cluster { id: [1; 16], founded: START, operator_token: token(1) };
         let create = CreateCluster { cluster, tenants: Vec::new(), keys: vec![(token(3), TENANT)] };
         assert_eq!(world.propose_for(CLUSTER, create), expected);
     }
-    assert_eq!(world.propose_for(CLUSTER, reset), Ok(()));
-    assert_eq!(world.propose_for(CLUSTER, ResetClusterId { id: [2; 16] }), Ok(()));
+    assert_eq!(world.propose_for(CLUSTER, replace), Ok(()));
+    assert_eq!(world.propose_for(CLUSTER, ReplaceClusterId { id: [2; 16] }), Ok(()));
     let cluster = View::new(&world.records, CLUSTER).get::<Cluster>(()).expect("no fault");
     assert_eq!(cluster.map(|one| (one.id, one.operator_token)), Some(([2; 16], token(2))));
 }
