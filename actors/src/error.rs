@@ -147,7 +147,7 @@ pub enum RequestError {
     /// A majority of the shard's voters has been unreachable for longer than an election takes.
     #[error("shard {0} has lost its quorum")]
     QuorumLost(ShardId),
-    /// The shard changes the epochs of its tenants after a recovery, or rebuilds the registry.
+    /// The shard changes the epochs of its tenants after a recovery, or reindexes the registry.
     #[error("shard {0} is being recovered")]
     Recovering(ShardId),
     /// A recovery has found no records of the tenant.

@@ -15,7 +15,7 @@ use janua_base::caches;
 use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantId, TenantNumber};
 use janua_base::secret::Secret;
-use janua_state::cluster::recovery::RegistryRebuild;
+use janua_state::cluster::recovery::PendingReindex;
 use janua_state::frame::view::View;
 use janua_state::identity::api_keys::ApiKey;
 use quick_cache::sync::Cache;
@@ -241,7 +241,7 @@ impl Runtime {
         let records = shard.read().await?;
         let view = View::new(&records, TenantNumber::CLUSTER);
         match look(&view)? {
-            None if view.contains::<RegistryRebuild>(())? => {
+            None if view.contains::<PendingReindex>(())? => {
                 Err(RequestError::Recovering(shard.id()))
             }
             found => Ok(found),

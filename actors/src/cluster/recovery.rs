@@ -1,4 +1,4 @@
-//! Work after a restore or a recovery: the epoch change of the tenants of each shard, and the rebuild of the tenant registry.
+//! Work after a restore or a recovery: the epoch change of the tenants of each shard, and the reindexing of the tenant registry.
 //! The records contain the progress of both, so any later leader continues them.
 
 use std::cmp::Reverse;
@@ -10,7 +10,7 @@ use janua_base::codec;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::records::Records;
 use janua_state::cluster::moves::Advance;
-use janua_state::cluster::recovery::{EndRebuild, IndexTenant, RegistryRebuild};
+use janua_state::cluster::recovery::{EndReindex, IndexTenant, PendingReindex};
 use janua_state::cluster::tenant_registry::{Locate, Location, TenantRegistryEntry, Unpublish};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::expiry::PartialErasure;
@@ -35,7 +35,7 @@ const AT_ONCE: u32 = 500;
 #[derive(Default)]
 pub(crate) struct RecoveryJobs {
     epoch_changes: Mutex<()>,
-    rebuild: Mutex<()>,
+    reindex: Mutex<()>,
 }
 
 impl RecoveryJobs {
@@ -60,10 +60,10 @@ impl RecoveryJobs {
             }
         }
         if node.shards.of(TenantNumber::CLUSTER).is_leader()
-            && let Ok(_running) = self.rebuild.try_lock()
-            && let Err(error) = recovery.rebuild_registry().await
+            && let Ok(_running) = self.reindex.try_lock()
+            && let Err(error) = recovery.reindex_registry().await
         {
-            tracing::info!(%error, "the rebuild of the tenant registry will be continued");
+            tracing::info!(%error, "the reindexing of the tenant registry will be continued");
         }
     }
 }
@@ -139,11 +139,11 @@ impl<'a> Recovery<'a> {
     }
 
     /// Brings the registry in line with the shards, if a recovery has requested that. This node must lead shard 0.
-    pub async fn rebuild_registry(self) -> Result<(), RequestError> {
+    pub async fn reindex_registry(self) -> Result<(), RequestError> {
         let first = self.node.shards.of(TenantNumber::CLUSTER);
-        let rebuild =
-            View::new(&first.follow()?, TenantNumber::CLUSTER).get::<RegistryRebuild>(())?;
-        let Some(rebuild) = rebuild else { return Ok(()) };
+        let reindex =
+            View::new(&first.follow()?, TenantNumber::CLUSTER).get::<PendingReindex>(())?;
+        let Some(reindex) = reindex else { return Ok(()) };
         self.settle_copies().await?;
         let (mut present, mut erased) = (Vec::new(), Vec::new());
         for shard in self.node.shards.iter() {
@@ -167,7 +167,7 @@ impl<'a> Recovery<'a> {
                 self.index(tenant).await?;
             }
         }
-        self.node.propose(TenantNumber::CLUSTER, &EndRebuild(rebuild)).await
+        self.node.propose(TenantNumber::CLUSTER, &EndReindex(reindex)).await
     }
 
     /// Adds a tenant to the registry. Of two tenants with the same name, the operator has deleted the earlier one.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use janua_base::ids::TenantNumber;
-use janua_state::cluster::recovery::RegistryRebuild;
+use janua_state::cluster::recovery::PendingReindex;
 use janua_state::cluster::tenant_registry::{IncompleteTenant, RemoveIncomplete, Unpublish};
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::{Erase, Suspension, Tenant};
@@ -30,7 +30,7 @@ pub(crate) async fn remove_incomplete(node: &Arc<LocalNode>) -> Result<(), Reque
     let records = node.shards.of(TenantNumber::CLUSTER).read().await?;
     let view = View::new(&records, TenantNumber::CLUSTER);
     // The registry may have lost the end of a creation.
-    if view.contains::<RegistryRebuild>(())? {
+    if view.contains::<PendingReindex>(())? {
         return Ok(());
     }
     let unsettled = view.list::<IncompleteTenant>(())?;

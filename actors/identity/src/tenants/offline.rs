@@ -49,7 +49,7 @@ impl Tenants<'_> {
             report.ended += recovery.change_epochs(shard).await?;
         }
         recovery.settle_copies().await?;
-        recovery.rebuild_registry().await?;
+        recovery.reindex_registry().await?;
         if cause == Cause::Restored {
             report.removed = self.remove_incomplete_tenants().await?;
         }

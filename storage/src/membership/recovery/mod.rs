@@ -5,7 +5,7 @@
 //! 3. Shard 0 gets a forced election if it needs one, and records the removals.
 //! 4. The other shards without a quorum get forced elections.
 //!
-//! The leaders then change the epochs of the tenants and rebuild the registry by themselves.
+//! The leaders then change the epochs of the tenants and reindex the registry by themselves.
 //!
 //! Decision: there is no stored plan. Each request derives the remaining steps from a new survey, so the client
 //! repeats it until none is left.
@@ -116,7 +116,7 @@ impl Inner {
         if has_first {
             self.force_election(cluster, ShardId(0)).await?;
         }
-        // The rebuild of an interrupted recovery waits for all shards.
+        // The reindexing of an interrupted recovery waits for all shards.
         if has_first || !lost.is_empty() || !cluster.is_registry_incomplete() {
             let record =
                 RecordRecovery { lost: lost.into_iter().collect(), shards: shards.clone() };

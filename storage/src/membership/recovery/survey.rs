@@ -8,7 +8,7 @@ use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::archive::Position;
 use janua_engine::forced_election::{ReplicaState, Survey};
-use janua_state::cluster::recovery::RegistryRebuild;
+use janua_state::cluster::recovery::PendingReindex;
 use janua_state::cluster::{Node, NodeState};
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::PendingEpochChange;
@@ -219,13 +219,13 @@ impl Inner {
         }
         let position =
             self.shards.shard(ShardId(0)).follow().map_or(0, |records| records.next_index());
-        let rebuild = read_registry(&self.shards, |records| {
-            View::new(records, TenantNumber::CLUSTER).contains::<RegistryRebuild>(())
+        let reindex = read_registry(&self.shards, |records| {
+            View::new(records, TenantNumber::CLUSTER).contains::<PendingReindex>(())
         });
         NodeSurvey {
             position,
             nodes: self.all_nodes().unwrap_or_default(),
-            is_registry_incomplete: rebuild.unwrap_or(false),
+            is_registry_incomplete: reindex.unwrap_or(false),
             reaches: view
                 .nodes
                 .iter()

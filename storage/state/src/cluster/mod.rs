@@ -36,7 +36,7 @@ use settings::AgreedVersion;
 pub use settings::{AgreeOnVersion, agreed};
 
 use self::recovery::{
-    BeginEpochChange, EndRebuild, IndexTenant, RecordRecovery, RegistryRebuild, SkippedNodes,
+    BeginEpochChange, EndReindex, IndexTenant, PendingReindex, RecordRecovery, SkippedNodes,
 };
 pub use self::shard_time::ShardTime;
 use crate::frame::capability::{Capability, CommandType, RecordType};
@@ -61,7 +61,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<BeginEpochChange>(),
         CommandType::of::<RecordRecovery>(),
         CommandType::of::<IndexTenant>(),
-        CommandType::of::<EndRebuild>(),
+        CommandType::of::<EndReindex>(),
         CommandType::of::<AgreeOnVersion>(),
         CommandType::of::<SetPlacement>(),
         CommandType::of::<SetShardMap>(),
@@ -81,7 +81,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<ShardMap>(),
         RecordType::of::<DeliveryPause>(),
         RecordType::of::<SkippedNodes>(),
-        RecordType::of::<RegistryRebuild>(),
+        RecordType::of::<PendingReindex>(),
     ],
     events: events::ALL,
     ..Capability::EMPTY

@@ -1,4 +1,4 @@
-//! Recovery from a lost quorum: the first command of a recovered shard, the removal of the lost nodes, and the rebuild
+//! Recovery from a lost quorum: the first command of a recovered shard, the removal of the lost nodes, and the reindexing
 //! of the tenant registry.
 //!
 //! Invariant: a tenant's shard is the truth, and the registry is an index.
@@ -39,14 +39,14 @@ impl Record for SkippedNodes {
     type Key<'a> = ();
 }
 
-/// The unfinished rebuild of the tenant registry. The record exists only while it lasts.
+/// The unfinished reindexing of the tenant registry. The record exists only while it lasts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RegistryRebuild {
+pub struct PendingReindex {
     /// Time of the last recovery.
     since: Timestamp,
 }
 
-impl Record for RegistryRebuild {
+impl Record for PendingReindex {
     const KIND: u16 = 194;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
@@ -62,7 +62,7 @@ pub struct BeginEpochChange {
     elsewhere: Vec<(TenantNumber, u32)>,
 }
 
-/// Removes the lost nodes of a recovery, and starts the rebuild of the registry.
+/// Removes the lost nodes of a recovery, and starts the reindexing of the registry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordRecovery {
     pub lost: Vec<u64>,
@@ -74,9 +74,9 @@ pub struct RecordRecovery {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IndexTenant(pub TenantRegistryEntry);
 
-/// Ends this rebuild of the registry. A later recovery needs another one.
+/// Ends this reindexing of the registry. A later recovery needs another one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct EndRebuild(pub RegistryRebuild);
+pub struct EndReindex(pub PendingReindex);
 
 /// True if a node has left the cluster for good.
 pub fn is_removed(records: &dyn Records, node: u64) -> Result<bool, StorageError> {
@@ -119,7 +119,7 @@ impl Command for BeginEpochChange {
         }
         if self.cause == Cause::Recovered && context.contains::<Cluster>(())? {
             skip_numbers(context)?;
-            context.put::<RegistryRebuild>((), &RegistryRebuild { since: context.now })?;
+            context.put::<PendingReindex>((), &PendingReindex { since: context.now })?;
         }
         Ok(PendingEpochChange::continue_at(context, Some(TenantNumber::CLUSTER), self.cause)?)
     }
@@ -148,7 +148,7 @@ impl Command for RecordRecovery {
                 remove_node(context, node)?;
             }
         }
-        context.put::<RegistryRebuild>((), &RegistryRebuild { since: context.now })?;
+        context.put::<PendingReindex>((), &PendingReindex { since: context.now })?;
         let shards = self.shards.iter().map(ShardId::to_string).collect();
         let recovered = event(context, RECOVERED)?.with("lostNodes", Detail::List(names));
         context.record(recovered.with("shards", Detail::List(shards)));
@@ -181,13 +181,13 @@ impl Command for IndexTenant {
     }
 }
 
-impl Command for EndRebuild {
-    const NAME: &'static str = "tenants.end_rebuild";
+impl Command for EndReindex {
+    const NAME: &'static str = "tenants.end_reindex";
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        if context.get::<RegistryRebuild>(())? == Some(self.0) {
-            context.delete::<RegistryRebuild>(());
+        if context.get::<PendingReindex>(())? == Some(self.0) {
+            context.delete::<PendingReindex>(());
         }
         Ok(())
     }

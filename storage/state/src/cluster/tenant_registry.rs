@@ -9,7 +9,7 @@ use janua_base::ids::{ShardId, TenantId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::recovery::RegistryRebuild;
+use super::recovery::PendingReindex;
 use crate::cluster::backups::RECOVERY_KEY_SET;
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
@@ -514,10 +514,10 @@ fn require_tenant_registry(context: &ApplyContext<'_, '_>) -> Result<(), Rejecti
     if context.tenant == TenantNumber::CLUSTER { Ok(()) } else { Err(Rejection::NotFound) }
 }
 
-/// Rejects a change while the registry is being rebuilt. A name that it lacks may belong to a tenant.
+/// Rejects a change while the registry is being reindexed. A name that it lacks may belong to a tenant.
 fn require_complete_registry(context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
     require_tenant_registry(context)?;
-    if context.contains::<RegistryRebuild>(())? { Err(Rejection::Stale.into()) } else { Ok(()) }
+    if context.contains::<PendingReindex>(())? { Err(Rejection::Stale.into()) } else { Ok(()) }
 }
 
 /// Queries in the records of the cluster.

@@ -4,7 +4,7 @@ use janua_base::ids::{ShardId, TenantId};
 use janua_base::secret::SecretHash;
 
 use super::*;
-use crate::cluster::recovery::{BeginEpochChange, EndRebuild, IndexTenant, RecordRecovery};
+use crate::cluster::recovery::{BeginEpochChange, EndReindex, IndexTenant, RecordRecovery};
 use crate::cluster::tenant_registry::{
     BackupRecipient, IncompleteTenant, Locate, Location, Publish, RemoveIncomplete, Rename,
     Reserve, SetRecoveryKey, TenantRegistryEntry, Unpublish,
@@ -287,8 +287,9 @@ fn a_recovered_registry_marks_lost_tenants_and_indexes_those_of_the_shards() {
         };
         assert_eq!(world.propose_for(CLUSTER, IndexTenant(entry)), Ok(()));
     }
-    let rebuild = View::new(&world.records, CLUSTER).get(()).expect("no fault").expect("a rebuild");
-    assert_eq!(world.propose_for(CLUSTER, EndRebuild(rebuild)), Ok(()));
+    let reindex =
+        View::new(&world.records, CLUSTER).get(()).expect("no fault").expect("a reindexing");
+    assert_eq!(world.propose_for(CLUSTER, EndReindex(reindex)), Ok(()));
     assert_eq!(
         [world.reserve("unknown"), world.reserve("new")],
         [Err(Rejection::SlugTaken), Ok(TenantNumber(10))]
