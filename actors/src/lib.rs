@@ -1,7 +1,7 @@
 //! The runtime: tenant and session actors, proposals, gateway, supervision, tokens and mail. The use cases are in
 //! `janua-identity` and in the extensions.
 //!
-//! Actors have no state that cannot be rebuilt from storage. They have
+//! Actors have no state that cannot be loaded from storage. They have
 //! bounded queues, and use time and randomness only through `janua_services::clock`.
 
 pub mod administrators;

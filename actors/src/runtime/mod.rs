@@ -297,7 +297,7 @@ impl Runtime {
         self.0.node.gateway.get()
     }
 
-    /// Completes the requests of other nodes, then stops all actors. Their state can be rebuilt.
+    /// Completes the requests of other nodes, then stops all actors. Their state can be loaded again.
     pub async fn stop(&self) {
         if let Some(gateway) = self.gateway() {
             gateway.finish(self.0.node.extend_limit(FINISH)).await;

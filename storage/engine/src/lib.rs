@@ -2,7 +2,7 @@
 //! with group commit (`log`). Their materialized state is in sled (`tree`), with snapshots beside
 //! it (`snapshot`). Entries and replies are bytes: only the `Logic` of the caller decodes them.
 //!
-//! Invariant: log and snapshots are the source of truth; the tree can always be rebuilt from them.
+//! Invariant: log and snapshots are the source of truth; the tree can always be reloaded from them.
 
 mod applied;
 pub mod backup;

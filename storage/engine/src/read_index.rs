@@ -89,7 +89,7 @@ impl Shard {
             loop {
                 let advanced = progress.advanced.notified();
                 let is_applied = self.applied_position() >= position;
-                // A rebuild may have replaced the tree by an older one.
+                // A reload may have replaced the tree by an older one.
                 let view = self.follow()?;
                 if is_applied && view.next_index() >= position {
                     return Ok(view);

@@ -57,7 +57,7 @@ pub fn run(shards: &[Arc<Shard>], trees_too: bool) {
     }
 }
 
-/// Verifies a tree. The tree itself records damage, and wakes the task that rebuilds it.
+/// Verifies a tree. The tree itself records damage, and wakes the task that reloads it.
 fn read_tree(core: &Core) {
     if let Ok(tree) = core.tree() {
         drop(tree.verify_online(|| pause(core)));

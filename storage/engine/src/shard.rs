@@ -96,7 +96,7 @@ impl Running {
 pub(super) enum Phase {
     Starting,
     Serving,
-    Rebuilding(String),
+    Reloading(String),
     /// The replica is stopped, and is being removed or in quarantine.
     WithoutReplica,
     Stopped(String),
@@ -301,7 +301,7 @@ impl Shard {
         let shard = self.id();
         match &*self.phase.lock() {
             Phase::Starting => Some(format!("shard {shard} is starting")),
-            Phase::Rebuilding(reason) => Some(format!("shard {shard} is being rebuilt: {reason}")),
+            Phase::Reloading(reason) => Some(format!("shard {shard} is being rebuilt: {reason}")),
             Phase::Stopped(reason) => Some(reason.clone()),
             Phase::WithoutReplica | Phase::Serving => None,
         }

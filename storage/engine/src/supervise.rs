@@ -1,5 +1,5 @@
 //! Supervisor of a shard. It starts the Raft instance, publishes the leadership, and triggers
-//! snapshots. When the tree is damaged, it rebuilds the tree and restarts the instance.
+//! snapshots. When the tree is damaged, it reloads the tree and restarts the instance.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -145,11 +145,11 @@ pub async fn supervise(
         match follow(&shard, &running, &mut removal_requests).await {
             EndReason::Stop => break,
             EndReason::Removal(removal) => replica_removal::perform(&shard, &start, removal).await,
-            EndReason::Damaged(damage) => rebuild(&shard, &start, damage).await,
+            EndReason::Damaged(damage) => reload_tree(&shard, &start, damage).await,
             EndReason::Fatal(reason)
                 if shard.core.fatal_state.reason().is_none() && shard.core.log.has_damage() =>
             {
-                rebuild(&shard, &start, reason).await;
+                reload_tree(&shard, &start, reason).await;
             }
             EndReason::Fatal(reason) => {
                 let reason = shard.core.stopped.lock().clone().unwrap_or(reason);
@@ -251,10 +251,12 @@ async fn follow(
 
 /// Drops the tree, restores it from snapshot and log, and restarts Raft. If these are damaged too, another node has
 /// to send the replica.
-async fn rebuild(shard: &Arc<Shard>, start: &Start, damage: String) {
+///
+/// Messages and metrics for operators call both cases a rebuild.
+async fn reload_tree(shard: &Arc<Shard>, start: &Start, damage: String) {
     tracing::warn!(shard = shard.id().0, %damage, "a shard is being rebuilt");
     metrics::counter!("janua_storage_rebuilds_total").increment(1);
-    stop_instance(shard, Phase::Rebuilding(damage)).await;
+    stop_instance(shard, Phase::Reloading(damage)).await;
     let core = &shard.core;
     if core.closing.load(Ordering::SeqCst) {
         return;

@@ -223,7 +223,7 @@ impl Core {
     }
 
     /// Records why no further entry can be applied. A damaged tree is no reason, since it is
-    /// rebuilt.
+    /// reloaded.
     fn stop(&self, tree: &Tree, error: &StorageError) {
         if let StorageError::Io(_) = error {
             self.fatal_state.set(&format!("the state cannot be written: {error}"));
@@ -309,7 +309,7 @@ impl Machine {
     }
 
     /// Checks whether all entries of a run are old and no caller waits for them. Runs of a lone
-    /// node are excluded, since its callers wait until the shard is rebuilt.
+    /// node are excluded, since its callers wait until the shard is reloaded.
     pub fn was_missed(&self, run: &[EntryResponder<Types>]) -> bool {
         let Some(now) = self.link.as_ref().map(|link| link.clock().now()) else { return false };
         let last = run.iter().rev().find_map(|(entry, _)| payload_of(entry));

@@ -1,5 +1,5 @@
 //! Snapshots: one file for each shard, in `snapshots/`. New replicas and backups receive them, and
-//! the tree is rebuilt from them once the log before them is purged.
+//! the tree is reloaded from them once the log before them is purged.
 
 mod file;
 

@@ -1,4 +1,4 @@
-//! Damaged data is detected and never served. The state is rebuilt, and damage that requires a
+//! Damaged data is detected and never served. The state is reloaded, and damage that requires a
 //! backup is reported.
 
 use openraft::storage::RaftLogStorage;
@@ -15,7 +15,7 @@ async fn refused(dir: &Path) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn damage_met_while_running_is_rebuilt() {
+async fn damage_met_while_running_is_reloaded() {
     let dir = tempfile::tempdir().expect("a directory");
     let shards = open(dir.path(), 2).await;
     write(&shards, 0..300).await;
@@ -24,7 +24,7 @@ async fn damage_met_while_running_is_rebuilt() {
     spoiled.core.tree().expect("a tree").corrupt(&left(7));
     let read = view(&shards).await.get(&left(7));
     assert!(matches!(read, Err(StorageError::Damaged(_))), "{read:?}");
-    leadership.wait_for(|now| !now.leads).await.expect("a rebuild");
+    leadership.wait_for(|now| !now.leads).await.expect("a reload");
     wait_until_it_leads(&spoiled).await;
     assert_eq!(numbers(&view(&shards).await), (0..300).collect());
     write(&shards, 300..310).await;
@@ -33,7 +33,7 @@ async fn damage_met_while_running_is_rebuilt() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn damage_met_while_applying_is_rebuilt() {
+async fn damage_met_while_applying_is_reloaded() {
     let dir = tempfile::tempdir().expect("a directory");
     let shards = open(dir.path(), 2).await;
     write(&shards, 0..50).await;
@@ -49,7 +49,7 @@ async fn damage_met_while_applying_is_rebuilt() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_damaged_database_is_rebuilt_without_loss() {
+async fn a_damaged_database_is_reloaded_without_loss() {
     for seed in 0..40 {
         let dir = tempfile::tempdir().expect("a directory");
         let older = dir.path().join("older");
@@ -105,7 +105,7 @@ async fn a_record_that_is_missing_after_a_clean_stop_is_noticed_soon() {
     remove_a_record(dir.path());
     let shards = open().await.expect("an open data directory");
     for number in 1_000..1_100 {
-        // The rebuild may begin between two writes.
+        // The reload may begin between two writes.
         while shard(&shards).write(proposal(number)).await.is_err() {
             tokio::task::yield_now().await;
         }

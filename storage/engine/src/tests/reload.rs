@@ -1,4 +1,4 @@
-//! Rebuilds during normal operation. Pending work of an old Raft instance has no effect, and no
+//! Reloads during normal operation. Pending work of an old Raft instance has no effect, and no
 //! request reads an unfinished tree.
 
 use std::pin::pin;
@@ -52,23 +52,23 @@ fn count(view: &View) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_an_old_instance_has_under_way_does_not_reach_the_rebuilt_tree() {
+async fn what_an_old_instance_has_under_way_does_not_reach_the_reloaded_tree() {
     let dir = tempfile::tempdir().expect("a directory");
     let components = Components::new(Counting);
     let shards =
         Shards::open(options(dir.path(), 1), components).await.expect("an open data directory");
     write(&shards, 0..200).await;
-    let rebuilt = shard(&shards).clone();
-    let old = tree(&rebuilt);
+    let reloaded = shard(&shards).clone();
+    let old = tree(&reloaded);
     let reader = view(&shards).await;
     let write_behind = |number| {
-        let shard = rebuilt.clone();
+        let shard = reloaded.clone();
         tokio::runtime::Handle::current().spawn(async move { shard.write(proposal(number)).await })
     };
-    let owners = Arc::strong_count(&rebuilt.core);
+    let owners = Arc::strong_count(&reloaded.core);
     let (reached, released) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicBool::new(false)));
     let barrier = (reached.clone(), released.clone());
-    rebuilt.observe(Arc::new(move |_| {
+    reloaded.observe(Arc::new(move |_| {
         barrier.0.store(true, Ordering::SeqCst);
         while !barrier.1.load(Ordering::SeqCst) {
             std::thread::yield_now();
@@ -76,20 +76,20 @@ async fn what_an_old_instance_has_under_way_does_not_reach_the_rebuilt_tree() {
     }));
     let held = write_behind(MARKER);
     until(|| reached.load(Ordering::SeqCst)).await;
-    let next = rebuilt.core.log.last().map(|last| last.index + 1);
+    let next = reloaded.core.log.last().map(|last| last.index + 1);
     let queued = write_behind(MARKER + 1);
     // A committed entry is queued behind the one that the observer is receiving.
-    let metrics = rebuilt.running().expect("an instance").metrics.clone();
+    let metrics = reloaded.running().expect("an instance").metrics.clone();
     until(|| metrics.borrow_watched().local_committed.map(|id| id.index) >= next).await;
 
     old.corrupt(&left(7));
     assert!(reader.get(&left(7)).is_err());
-    until(|| !Arc::ptr_eq(&old, &tree(&rebuilt))).await;
+    until(|| !Arc::ptr_eq(&old, &tree(&reloaded))).await;
     released.store(true, Ordering::SeqCst);
     // Both answers are valid: the log has both entries.
     drop((held.await, queued.await));
-    wait_until_it_leads(&rebuilt).await;
-    until(|| Arc::strong_count(&rebuilt.core) <= owners).await;
+    wait_until_it_leads(&reloaded).await;
+    until(|| Arc::strong_count(&reloaded.core) <= owners).await;
 
     write(&shards, 200..300).await;
     let all: BTreeSet<u64> = (0..300).chain([MARKER, MARKER + 1]).collect();
@@ -143,7 +143,7 @@ async fn a_snapshot_is_not_replaced_by_an_older_one() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_read_that_waits_through_a_rebuild_gets_no_unfinished_tree() {
+async fn a_read_that_waits_through_a_reload_gets_no_unfinished_tree() {
     let dir = tempfile::tempdir().expect("a directory");
     let shards = open(dir.path(), 1).await;
     write(&shards, 0..20).await;

@@ -66,7 +66,7 @@ impl Tree {
         self.progress.lock().mirror = None;
     }
 
-    /// Continues with the complete copy. A tree whose copy has just failed is rebuilt.
+    /// Continues with the complete copy. A tree whose copy has just failed is reloaded.
     ///
     /// The former sled tree goes to `former`. Its drop flushes the old database until nothing is written to it, so it
     /// must wait for the other trees, and hold no lock.

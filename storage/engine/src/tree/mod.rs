@@ -1,5 +1,5 @@
 //! Records of one shard in a sled tree: the materialized state, never the only copy of any data. A
-//! record with a wrong checksum is never served: the damage is reported, and the tree is rebuilt
+//! record with a wrong checksum is never served: the damage is reported, and the tree is reloaded
 //! from snapshot and log.
 //!
 //! Invariant: records, `last_applied`, membership and digest are written to sled in one batch.
@@ -392,7 +392,7 @@ impl Tree {
         })
     }
 
-    /// Records damage, and wakes the task that rebuilds the tree.
+    /// Records damage, and wakes the task that reloads the tree.
     fn report_damage(&self, what: &str) -> StorageError {
         let text = format!("tree of shard {}: {what}", self.shard);
         if self.damage.set(text.clone()).is_ok() {

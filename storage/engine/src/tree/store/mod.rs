@@ -245,8 +245,8 @@ fn closed_fences(dir: &Path) -> u32 {
 }
 
 /// Runs a sled operation, which may panic on damaged files. All errors count as damage, which a
-/// rebuild repairs. The exception is a disk that rejects writes, since it would also reject the
-/// rebuilt state.
+/// reload repairs. The exception is a disk that rejects writes, since it would also reject the
+/// reloaded state.
 pub fn guarded<T>(work: impl FnOnce() -> sled::Result<T>) -> Result<T, StorageError> {
     match catch_unwind(AssertUnwindSafe(work)) {
         Ok(Ok(done)) => Ok(done),
