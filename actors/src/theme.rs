@@ -6,7 +6,7 @@ use std::fmt;
 /// Minimum contrast of text.
 const ENOUGH: f64 = 4.5;
 
-/// Backgrounds of links with the least contrast in light and dark mode, as in `pages.css`.
+/// The backgrounds in `pages.css` on which links are hardest to read: one for light mode, one for dark mode.
 const PAPER: Colour = Colour(0xee, 0xf0, 0xf3);
 const NIGHT: Colour = Colour(0x26, 0x2a, 0x33);
 
@@ -19,7 +19,7 @@ const INK: Colour = Colour(0, 0, 0);
 pub struct Colour(u8, u8, u8);
 
 impl Colour {
-    /// The colour of a tenant without one, as in `pages.css`.
+    /// Default colour of a tenant. `pages.css` has the same value.
     pub const DEFAULT: Self = Self(0x2f, 0x5b, 0xd8);
 
     /// Parses a colour from six hexadecimal digits.
@@ -52,8 +52,8 @@ impl Colour {
         Self(mix(self.0, other.0), mix(self.1, other.1), mix(self.2, other.2))
     }
 
-    /// Returns the colour if it is readable on `ground`. Otherwise returns the nearest readable
-    /// shade towards `towards`.
+    /// Returns the colour if it is readable on `ground`. Otherwise mixes in just enough of
+    /// `towards` to make it readable.
     fn readable_on(self, ground: Self, towards: Self) -> Self {
         let shades = (0..=50).map(|step| self.mixed(towards, f64::from(step) / 50.0));
         shades.into_iter().find(|shade| shade.contrast(ground) >= ENOUGH).unwrap_or(towards)

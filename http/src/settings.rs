@@ -1,5 +1,4 @@
-//! Settings of the HTTP layer. `Default` has the default configuration; the program sets the values
-//! from its configuration.
+//! Settings of the HTTP layer. The program fills them from the node's configuration.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -20,7 +19,7 @@ pub struct Settings {
     pub admin_url: Option<String>,
     /// Name of this node, sent as `X-Janua-Node`.
     pub node_name: String,
-    /// Tenant of requests that name none. Without it, every request must name its tenant.
+    /// Tenant for requests that do not name a tenant. If `None`, every request must name its tenant.
     pub default_tenant: Option<TenantId>,
     /// True if a separate listener serves `/admin/*`, `/metrics` and the console.
     pub separate_admin: bool,
@@ -36,9 +35,9 @@ pub struct Settings {
     pub timeouts: Timeouts,
     /// Limits on connections.
     pub connections: Connections,
-    /// Maximum memory for the responses to token checks, in bytes.
+    /// Maximum size of the cache of responses to token checks, in bytes.
     pub check_cache_bytes: usize,
-    /// Hash of the token in the link that opens the console of a trial; `None` on every other node.
+    /// Hash of the token in a trial's sign-in link to the console. `None` unless the node runs a trial.
     pub trial_token: Option<SecretHash>,
 }
 
@@ -96,11 +95,11 @@ pub struct Rates {
     /// Limit for one client address over all tenants, as a multiple of `authentication`. Each node
     /// counts the requests for the tenants that it leads. 0 disables the limit.
     pub tenants_per_address: u32,
-    /// Factor of `api` for all sessions of a user together; 0 disables this limit.
+    /// Limit for all sessions of one user together, as a multiple of `api`. 0 disables the limit.
     pub api_per_user: u32,
-    /// Limit for all other endpoints, for each API key, session or client address.
+    /// Limit for general API requests, for each API key, session or client address.
     pub api: Rate,
-    /// Limits for each client of a protocol or secret key, by the name of their bucket.
+    /// Limits by bucket name. Each secret key or protocol client, such as a SCIM client, is counted separately.
     pub clients: BTreeMap<&'static str, Rate>,
 }
 
@@ -121,7 +120,7 @@ impl Default for Rates {
 pub struct Sizes {
     /// Maximum size of a body, in bytes.
     pub body: usize,
-    /// Maximum size of a streamed body of lines, in bytes.
+    /// Maximum size of a body that is streamed line by line, such as an import, in bytes.
     pub import: u64,
     /// Maximum size of the request line and the headers together, in bytes.
     pub head: usize,
@@ -145,7 +144,7 @@ pub struct Timeouts {
     /// Timeout from the head to the response. It must exceed the timeout of the body. Otherwise a
     /// late body looks like a slow server.
     pub request: Duration,
-    /// Timeout from the head to the response, for a streamed body of lines.
+    /// Timeout that replaces `request` if the body is streamed line by line.
     pub import: Duration,
     /// Maximum time that a connection may stay open without a request.
     pub idle: Duration,

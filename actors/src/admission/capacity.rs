@@ -1,10 +1,10 @@
-//! Capacity of a shard: the work in flight of all its tenants, counted as time of `apply`.
+//! Capacity of a shard: the limit on the commands in flight of all its tenants. A command's cost is its time in `apply`.
 //!
-//! A class may use the part that the higher ones leave, and at least a quarter. Lower classes therefore never keep a
-//! command from the log, and are never starved.
+//! Each class has an *allowance*: the capacity that higher classes are not using, but at least a quarter of the total.
+//! A lower class therefore never blocks a higher one, and never starves.
 //!
-//! The tenants with work of a class divide its allowance into equal windows. A command that fits into the window of its
-//! tenant starts at once. Any other waits for its turn, and for room in the allowance.
+//! An allowance is divided into equal *windows*, one for each tenant with commands of that class. A command that fits
+//! into its tenant's window starts at once. Other commands wait in a queue until the allowance has room.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -63,10 +63,10 @@ impl Capacity {
         Arc::new(Self { backlog, commit_time: Box::new(commit_time), state: Mutex::default() })
     }
 
-    /// The current size of the capacity.
+    /// Returns the current capacity: the backlog plus 1.5 times the commit time.
     ///
-    /// Decision: it covers the commit time, so that `apply` has work while other entries are being replicated. An entry
-    /// also waits for half of the previous batch on average.
+    /// Decision: one commit time keeps `apply` busy while other entries are being replicated. The other half covers an
+    /// entry's average wait for the previous batch.
     pub fn limit(&self) -> Duration {
         self.backlog + (self.commit_time)() * 3 / 2
     }
@@ -95,7 +95,7 @@ impl Capacity {
                 }
             }
         }
-        // A grant that cannot be sent is dropped, which needs the lock.
+        // Unlock first: a failed send drops its grant, and `Grant::drop` takes the lock.
         drop(state);
         for (tenant, grant) in granted {
             drop(tenant.send(grant));
@@ -124,7 +124,7 @@ impl Window {
         may_start.then(|| self.capacity.grant(&mut state, self.class, cost))
     }
 
-    /// Requests a grant after those of the tenants that already wait.
+    /// Queues a request for a grant, behind the tenants that are already waiting.
     pub fn request_turn(&self, cost: Duration) -> oneshot::Receiver<Grant> {
         let (tenant, grant) = oneshot::channel();
         let mut state = self.capacity.state.lock();
@@ -135,7 +135,7 @@ impl Window {
 }
 
 impl Grant {
-    /// Counts at least this cost.
+    /// Raises the grant's cost to `cost`, unless it is already higher.
     pub(super) fn raise_to(&mut self, cost: Duration) {
         if cost > self.cost {
             self.capacity.state.lock().loads[self.class as usize].in_flight += cost - self.cost;

@@ -1,4 +1,4 @@
-//! A user as the pages show it: picture, name and address.
+//! A user as the pages show it: picture, name, and email address or username.
 
 use janua_state::identity::users::Profile;
 
@@ -7,31 +7,31 @@ use janua_state::identity::users::Profile;
 pub struct Person {
     /// Full name; empty if the user has none.
     pub name: String,
-    /// The email address, else the username.
+    /// Email address, or the username if the user has no email address.
     pub login_name: String,
     /// URL of the picture.
     pub avatar: Option<String>,
 }
 
 impl Person {
-    /// Describes the visitor.
+    /// Describes the signed-in user who views the page.
     pub fn visitor(profile: &Profile) -> Self {
         Self { avatar: profile.avatar.clone(), ..Self::other(profile) }
     }
 
     /// Describes another user.
     ///
-    /// Decision: the picture is omitted. Its server, which that user has chosen, would learn the visitor's IP address.
+    /// Decision: the picture is omitted. The other user chooses its URL, and could log the visitor's IP address there.
     pub fn other(profile: &Profile) -> Self {
         Self { name: profile.full_name(), login_name: profile.login_name().into(), avatar: None }
     }
 
-    /// Returns the name, else the address.
+    /// Returns the full name, or the login name if the full name is empty.
     pub fn title(&self) -> &str {
         if self.name.is_empty() { &self.login_name } else { &self.name }
     }
 
-    /// Returns the letters that replace a picture.
+    /// Returns up to two initials, which a page shows if there is no picture.
     pub fn initials(&self) -> String {
         let mut letters = self.title().split(' ').filter_map(|word| word.chars().next());
         [letters.next(), letters.next_back()]

@@ -29,7 +29,7 @@ impl Key {
         Self(bytes)
     }
 
-    /// The bytes, to encrypt the key itself.
+    /// Returns the raw bytes, for example to encrypt this key with another key.
     pub const fn expose(&self) -> &[u8; 32] {
         &self.0
     }
@@ -64,7 +64,7 @@ impl Key {
         Ok(Encrypted { nonce, content })
     }
 
-    /// Decrypts a value, if key and context are the same as at its encryption.
+    /// Decrypts a value. Fails unless it was encrypted with the same key and `context`.
     pub fn decrypt(&self, context: &[u8], encrypted: &Encrypted) -> Result<Vec<u8>, StorageError> {
         let mut content = encrypted.content.clone();
         let nonce = Nonce::assume_unique_for_key(encrypted.nonce);

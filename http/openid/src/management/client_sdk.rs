@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 
 use super::client_types::set;
 
-/// The fields of a client with `sdk` that a configuration document describes. The others keep their defaults.
+/// Fields that a configuration document can set if the client has `sdk`. All other fields keep their defaults.
 pub(super) const FIELDS: [&str; 9] = [
     "clientId",
     "name",
@@ -32,7 +32,7 @@ pub struct ClientSdk {
 }
 
 impl ClientSdk {
-    /// Applies the sent fields. A `homeUrl` that equals the origin is removed, so that it follows the new one.
+    /// Applies the fields of the request. Removes a `homeUrl` that equals the old origin, so that it defaults to the new origin.
     pub fn apply(&self, client: &mut ClientSettings) {
         let Sdk { origin, callback_path } = client.sdk.get_or_insert_default();
         client.home_url.take_if(|url| url == origin);

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, ser};
 
-/// Decodes in place of a `String`, without a copy and without a check of its characters. It cannot be encoded.
+/// Placeholder for a `String` field. Decoding skips the text without copying it or validating its UTF-8. It cannot be encoded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SkippedText;
 

@@ -1,10 +1,9 @@
 //! Recovery key: 32 bytes that decrypt backups, an X25519 private key (RFC 7748).
 //!
-//! Decision: the public half is enough to encrypt, but not to write a backup that a restore
-//! accepts. That also takes the authentication key, which is derived from the recovery key and
-//! encrypted in the cluster. Every backup contains the public half; the authentication key never
-//! leaves the cluster. So the holder of the recovery key can recognize the cluster's backups, and
-//! needs no other secret. This is the pre-shared key mode of HPKE (RFC 9180 §5.1.2).
+//! Decision: a restore accepts only backups that were written with a second key, the authentication
+//! key. The public half proves nothing about the author, because every backup contains it.
+//! The authentication key is derived from the recovery key, so the operator needs no other secret.
+//! The cluster stores it encrypted. This is the pre-shared key mode of HPKE (RFC 9180 §5.1.2).
 
 use std::fmt;
 use std::str::FromStr;
@@ -32,11 +31,11 @@ pub struct InvalidRecoveryKey;
 #[derive(Clone, PartialEq, Eq, Zeroize, ZeroizeOnDrop)]
 pub struct RecoveryKey([u8; 32]);
 
-/// Public half of a recovery key, which encrypts.
+/// Public half of a recovery key. The cluster encrypts backups with it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RecoveryPublicKey(pub [u8; 32]);
 
-/// Holder of a recovery key, to whom the cluster encrypts its backups.
+/// The two keys with which the cluster writes backups for the holder of a recovery key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Recipient {
     /// Public half of the recovery key.
@@ -110,8 +109,8 @@ impl Recipient {
         Ok((self.derive(&once.private()?, &self.public.0, &ephemeral)?, ephemeral))
     }
 
-    /// Derives a key by HKDF-SHA-256 (RFC 5869 §2), one block, from the shared secret and the
-    /// authentication key.
+    /// Derives the key of an archive from the X25519 shared secret and the authentication key.
+    /// This is HKDF-SHA-256 (RFC 5869 §2) with one block of output.
     fn derive(
         &self,
         own: &PrivateKey,

@@ -1,8 +1,8 @@
 //! The assertion consumer service (SAML Profiles §4.1.4).
 //!
 //! Invariant: the response to a flow changes no account here, because the browser posts it without cookies. The callback
-//! needs the flow's cookie and a secret that only this browser has received. Neither the sender of a foreign response
-//! nor the starter of a foreign login has both.
+//! completes the login. It needs the cookie of the browser that started the flow, and the code of the browser that posted
+//! the response. A login therefore fails if an attacker takes one of these steps, and the victim the other.
 
 use std::sync::Arc;
 
@@ -30,13 +30,13 @@ use super::{Saml, request_id};
 use crate::single_sign_on::Connections;
 use crate::upstream::{CallbackRedirect, Outcome, UpstreamLogins};
 
-/// Maximum size of a response that cannot lead to a login, and is validated only for `lastFailure`.
+/// Size limit for responses that cannot lead to a login. They are validated only to report the reason in `lastFailure`.
 const MAX_DIAGNOSED_BYTES: usize = 32 * 1024;
 
 const IDP_INITIATED_OFF: &str =
     "Expected InResponseTo, received none: IdP-initiated login needs idpInitiatedRedirectUri";
 
-/// The form that a browser posts for an identity provider (SAML Bindings §3.5).
+/// The form in which a browser delivers the response of an identity provider (SAML Bindings §3.5).
 #[derive(Clone)]
 pub struct PostedResponse {
     /// `SAMLResponse`, in Base64.
@@ -49,7 +49,7 @@ pub struct PostedResponse {
 pub enum NextPage {
     /// The callback of the flow, or the page of an IdP-initiated login. The URL contains a code.
     Url(Secret),
-    /// The page of a valid IdP-initiated login that a rule about accounts has rejected.
+    /// The page of an IdP-initiated login, with an error: the response is valid, but the account may not sign in.
     Rejected(Box<CallbackRedirect>),
 }
 
@@ -59,7 +59,7 @@ enum Verdict {
     Invalid(janua_saml::Failure),
 }
 
-/// A signed response that answers no request.
+/// The validation result of a signed IdP-initiated response, kept to record why its login failed.
 enum Unsolicited {
     Valid(Box<VerifiedLogin>),
     Invalid(Reason, String),
@@ -68,8 +68,8 @@ enum Unsolicited {
 impl Saml<'_> {
     /// Receives a response. Without an open flow, every invalid response is `InvalidToken`.
     ///
-    /// Invariant: one flow has one validation. Further responses wait at the leader until the first one has ended the
-    /// flow, in a task that outlives its client.
+    /// Invariant: only one response is validated for each flow. Further responses wait at the leader until the first has
+    /// ended the flow. The validation runs in its own task, so a client cannot cancel it by disconnecting.
     pub async fn receive_response(
         self,
         context: &Context,
@@ -101,7 +101,7 @@ impl Saml<'_> {
         connection: Connection,
         posted: &PostedResponse,
     ) -> Result<NextPage, RequestError> {
-        // The tenant may have removed the page from its list.
+        // The tenant may have removed the page for IdP-initiated logins from its redirect URLs.
         let settings = self.tenant.settings().await?;
         let listed = settings.redirect_urls.iter().map(String::as_str);
         let page = connection.unsolicited_page().and_then(|page| ReturnUrl::find(listed, page));
@@ -118,7 +118,7 @@ impl Saml<'_> {
             (Err(RequestError::Rejected(Rejection::InvalidToken | Rejection::TokenUsed, _)), _) => {
                 Err(Rejection::InvalidToken.into())
             }
-            // Only the command of an IdP-initiated login applies rules about accounts.
+            // Any other rejection concerns the account, which only an IdP-initiated login checks at this step.
             (Err(error @ RequestError::Rejected(..)), Some(page)) => {
                 let outcome = Outcome::Failed(error);
                 Ok(NextPage::Rejected(Box::new(CallbackRedirect {
@@ -151,7 +151,8 @@ impl Saml<'_> {
         self.record_failure(context, connection, reason.as_str(), message).await;
     }
 
-    /// Validates a response and prepares its command, whose secret is the next URL. `page` receives IdP-initiated logins.
+    /// Validates a response and prepares its command. The command's secret is the URL to which the browser continues.
+    /// `page` is the redirect target of IdP-initiated logins, if the connection allows them.
     async fn prepare_response(
         self,
         connection: &Connection,
@@ -288,7 +289,8 @@ impl Saml<'_> {
     }
 }
 
-/// Converts an assertion. Its address counts as verified here; the domains of the organization decide later.
+/// Converts an assertion into a login, and marks its email address as verified. A later step checks that email address
+/// against the organization's verified domains.
 fn verified(connection: &Connection, assertion: Assertion) -> VerifiedLogin {
     let Assertion { id, expires_at: expires, profile, .. } = assertion;
     let mapped = connection.role_mapping.iter().map(|(group, _)| group);
