@@ -55,8 +55,7 @@ impl Record for Member {
     type Key<'a> = (OrganizationId, UserId);
 
     fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
-        context.record(event(MEMBER_REMOVED, self.user, self.organization).without_origin());
-        self.delete(context)
+        self.end_with_organization(context)
     }
 }
 
@@ -192,6 +191,15 @@ impl Member {
     pub fn end(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         self.require_other_owner(context)?;
         self.end_regardless(context)
+    }
+
+    /// Ends the membership in a deleted organization.
+    pub(super) fn end_with_organization(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+    ) -> Result<(), ApplyError> {
+        context.record(event(MEMBER_REMOVED, self.user, self.organization).without_origin());
+        self.delete(context)
     }
 
     /// Ends the membership, also that of the last owner.

@@ -224,6 +224,22 @@ impl Command for Expire {
 }
 
 impl Session {
+    /// Ends the session after its expiry. `key` is the key of its record.
+    pub(super) fn end_expired(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        key: &[u8],
+    ) -> Result<(), ApplyError> {
+        match context.get::<User>(self.user)? {
+            Some(mut user) => {
+                end(context, &mut user, &self, EndReason::Expired)?;
+                user.save(context)?;
+            }
+            None => context.delete_key(key.to_vec()),
+        }
+        Ok(())
+    }
+
     /// True if an end has an event and logout tokens: it precedes the expiry, as that by an idle timeout does.
     ///
     /// Decision: the expiry of an impersonation is announced too. An application's own session would outlast it.

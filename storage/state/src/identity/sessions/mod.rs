@@ -53,7 +53,7 @@ use crate::identity::hooks::Hooks;
 use crate::identity::organizations::access::SessionRequest;
 use crate::identity::organizations::{Timeouts, access};
 use crate::identity::roles::Grants;
-use crate::identity::users::{Activity, User};
+use crate::identity::users::Activity;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -249,14 +249,7 @@ impl Record for Session {
     }
 
     fn remove(self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
-        match context.get::<User>(self.user)? {
-            Some(mut user) => {
-                end::end(context, &mut user, &self, EndReason::Expired)?;
-                user.save(context)?;
-            }
-            None => context.delete_key(key.to_vec()),
-        }
-        Ok(())
+        self.end_expired(context, key)
     }
 }
 
