@@ -1,37 +1,36 @@
 //! API keys: publishable keys identify a tenant to its applications, secret keys authorize servers.
 
 mod authority;
-mod queries;
+pub(super) mod records;
 mod revocation;
 mod routes;
 mod usage;
 
+use authority::Generation;
+pub use authority::KeyAuthority;
 use janua_base::error::StorageError;
-use janua_base::ids::{ApiKeyId, UserId};
+use janua_base::ids::ApiKeyId;
 use janua_base::rate::Rate;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
+use records::ReplacedSecret;
+pub use records::{ApiKey, ApiKeyKind, CurrentSecret, KeyRoute, RevokedSecret, RoutedKeys, Usage};
 use serde::{Deserialize, Serialize};
 
-pub use self::revocation::{Revoke, RevokedSecret};
-pub use self::routes::{AddRoutes, KeyRoute, RoutedKeys};
-pub use self::usage::{RecordUse, Usage};
+pub use self::revocation::Revoke;
+pub use self::routes::AddRoutes;
+pub use self::usage::RecordUse;
 use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, CommandType, RecordType};
-use crate::frame::command::{ApplyError, Class, Command, Narrowing, Rejection, Reply};
+use crate::frame::command::{ApplyError, Class, Command, Narrowing, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::definition::{Define, Definition};
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
 use crate::frame::permission::{Permission, Permissions};
-use crate::frame::record::{Bound, Record, Restoration};
-use crate::identity::applications::ApplicationId;
 use crate::identity::audit::resources;
 use crate::identity::authorship::Ending;
 use crate::identity::sessions::Impersonation;
 use crate::identity::tenants::Tenant;
-use authority::Generation;
-pub use authority::KeyAuthority;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -78,83 +77,6 @@ pub const UPDATED: EventType = EventType::new("api_key.updated", "API key change
 pub const REVOKED: EventType =
     EventType::new("api_key.revoked", "API key revoked").about("apiKeyId").with(&[API_KEY_ID]);
 
-/// The kind of an API key. Append-only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ApiKeyKind {
-    /// Identifies the tenant; safe in a browser.
-    Publishable,
-    /// Authorizes a server.
-    Secret,
-}
-
-/// An API key with one of its secrets.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ApiKey {
-    pub id: ApiKeyId,
-    pub kind: ApiKeyKind,
-    pub name: String,
-    /// Permissions of a secret key.
-    pub scopes: Permissions,
-    pub hash: SecretHash,
-    pub created: Timestamp,
-    /// Expiry of the secret.
-    pub expires: Option<Timestamp>,
-    /// Own rate limit of the key.
-    pub rate_limit: Option<Rate>,
-    /// False for the initial keys of a tenant and for a replaced secret, which no document contains.
-    pub is_configurable: bool,
-    /// The application whose secret this is.
-    pub application: Option<ApplicationId>,
-}
-
-impl Record for ApiKey {
-    const KIND: u16 = 18;
-    const BOUND: Bound = Bound::Servers;
-    const RESTORATION: Restoration = Restoration::ApiKey;
-    const DEFINE: Option<Define<Self>> = Some(|key, _| {
-        // An export has whole seconds, and must describe the same key.
-        let expires = key.expires.map(Timestamp::unix_seconds);
-        let values = (&key.name, key.kind, &key.scopes, expires, key.rate_limit);
-        let mut definition = Definition::new(Self::SECTION, key.id, &values)?;
-        definition.is_revocable = true;
-        Ok(Vec::from_iter(key.is_configurable.then_some(definition)))
-    });
-    type Key<'a> = SecretHash;
-
-    /// The key of an application is the secret of its client, and must stay equal to it.
-    fn check(&self, _: &[u8]) -> Result<Restoration, StorageError> {
-        Ok(self.application.map_or(Restoration::ApiKey, |_| Restoration::Restored))
-    }
-}
-
-/// Hash of the current secret of a key, by the id of the key.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CurrentSecret(pub SecretHash);
-
-impl Record for CurrentSecret {
-    const KIND: u16 = 19;
-    const BOUND: Bound = Bound::Per("ApiKey");
-    const RESTORATION: Restoration = Restoration::ApiKey;
-    type Key<'a> = ApiKeyId;
-}
-
-/// Hash of the secret that the last rotation has replaced, by the id of the key.
-#[derive(Debug, Serialize, Deserialize)]
-struct ReplacedSecret(SecretHash);
-
-impl Record for ReplacedSecret {
-    const KIND: u16 = 21;
-    const BOUND: Bound = Bound::Per("ApiKey");
-    const RESTORATION: Restoration = Restoration::ApiKey;
-    type Key<'a> = ApiKeyId;
-}
-
-impl Reply for ApiKey {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
-
 /// Creates a key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Create {
@@ -189,32 +111,6 @@ pub struct Rotate {
 }
 
 impl ApiKey {
-    /// Name of the section in a configuration document.
-    pub const SECTION: &str = "apiKeys";
-
-    /// The permissions of the key. A publishable key has none.
-    pub fn permissions(&self) -> Permissions {
-        match self.kind {
-            ApiKeyKind::Publishable => Permissions::default(),
-            ApiKeyKind::Secret => self.scopes.clone(),
-        }
-    }
-
-    fn is_live(&self, now: Timestamp) -> bool {
-        self.expires.is_none_or(|expires| expires > now)
-    }
-
-    /// Rejects a secret that is revoked or has expired.
-    pub(crate) fn require_live(
-        context: &ApplyContext<'_, '_>,
-        id: ApiKeyId,
-        secret: &SecretHash,
-    ) -> Result<(), ApplyError> {
-        let key = context.get::<Self>(*secret)?;
-        let is_live = key.is_some_and(|key| key.id == id && key.is_live(context.now));
-        if is_live { Ok(()) } else { Err(Rejection::InvalidToken.into()) }
-    }
-
     /// Finds a key with its current secret, for a principal that manages keys.
     fn managed(context: &ApplyContext<'_, '_>, id: ApiKeyId) -> Result<Self, ApplyError> {
         require_current_secret(context)?;
@@ -235,11 +131,6 @@ impl ApiKey {
         self.save(context)?;
         record(context, CREATED, self.id);
         context.record_author::<Self>(self.hash, Ending::listed("api_key", self.id))
-    }
-
-    fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
-        context.put::<Self>(self.hash, self)?;
-        context.put::<CurrentSecret>(self.id, &CurrentSecret(self.hash))
     }
 
     /// The other secret of the key, which a rotation has replaced.

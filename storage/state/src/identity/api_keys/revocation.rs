@@ -1,25 +1,13 @@
 //! Revocation of API keys.
 
 use janua_base::ids::ApiKeyId;
-use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
-use super::{ApiKey, CurrentSecret, Generation, REVOKED, ReplacedSecret, Usage, record};
+use super::records::ReplacedSecret;
+use super::{ApiKey, CurrentSecret, Generation, REVOKED, RevokedSecret, Usage, record};
 use crate::frame::command::{ApplyError, Class, Command};
 use crate::frame::context::ApplyContext;
-use crate::frame::record::{Bound, Record, Restoration};
 use crate::identity::sessions::Impersonation;
-
-/// A revoked or rotated secret. No document gives it again.
-#[derive(Debug, Serialize, Deserialize)]
-pub struct RevokedSecret(pub ApiKeyId);
-
-impl Record for RevokedSecret {
-    const KIND: u16 = 237;
-    const BOUND: Bound = Bound::Servers;
-    const RESTORATION: Restoration = Restoration::ApiKey;
-    type Key<'a> = SecretHash;
-}
 
 /// Revokes a key with all its secrets.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,36 +3,16 @@
 //! Invariant: a route grants nothing, and outlives its key and its tenant. No other tenant therefore receives the requests
 //! of applications that still send that key.
 
-use janua_base::ids::{TenantId, TenantNumber};
+use janua_base::ids::TenantId;
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
+use super::{KeyRoute, RoutedKeys};
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::record::{Bound, Record};
 
 /// Maximum number of routes to a tenant.
 const MAX_ROUTES: usize = 4000;
-
-/// The tenant of a given API key.
-#[derive(Debug, Serialize, Deserialize)]
-pub struct KeyRoute(pub TenantNumber);
-
-impl Record for KeyRoute {
-    const KIND: u16 = 5;
-    const BOUND: Bound = Bound::Servers;
-    type Key<'a> = SecretHash;
-}
-
-/// The keys that the documents of a tenant have given.
-#[derive(Debug, Default, Serialize, Deserialize)]
-pub struct RoutedKeys(Vec<SecretHash>);
-
-impl Record for RoutedKeys {
-    const KIND: u16 = 236;
-    const BOUND: Bound = Bound::Servers;
-    type Key<'a> = TenantNumber;
-}
 
 /// Routes given keys to a tenant, before its own shard stores them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,26 +4,9 @@ use janua_base::ids::ApiKeyId;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::CurrentSecret;
+use super::{CurrentSecret, Usage};
 use crate::frame::command::{ApplyError, Class, Command};
 use crate::frame::context::ApplyContext;
-use crate::frame::record::{Bound, Record, Restoration};
-
-/// Prefix and last use of a key.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Usage {
-    /// The first characters of the current secret, by which people recognize the key.
-    pub prefix: String,
-    /// Time of its last use, accurate to some minutes.
-    pub last_used: Option<Timestamp>,
-}
-
-impl Record for Usage {
-    const KIND: u16 = 24;
-    const BOUND: Bound = Bound::Per("ApiKey");
-    const RESTORATION: Restoration = Restoration::ApiKey;
-    type Key<'a> = ApiKeyId;
-}
 
 /// Records the last use of some keys.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,6 +4,7 @@
 //! [`ApplicationRules`].
 
 mod keys;
+pub(super) mod records;
 mod sessions;
 
 use std::net::IpAddr;
@@ -13,13 +14,12 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use serde::{Deserialize, Serialize};
+pub use records::{AdmittedLogin, Application, ApplicationId, ApplicationRef};
 
 pub use self::keys::ApplicationSecret;
 use crate::frame::capability::{Capability, JobType, RecordType};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::sessions::{Method, Session};
 use crate::identity::tenants::claims::ClaimDefinition;
@@ -27,37 +27,10 @@ use crate::identity::users::User;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
-    records: &[RecordType::of::<Application>(), RecordType::of::<sessions::ApplicationSession>()],
+    records: &[RecordType::of::<Application>(), RecordType::of::<records::ApplicationSession>()],
     jobs: &[JobType::of::<sessions::SessionReview>()],
     ..Capability::EMPTY
 };
-
-janua_base::declare_ids! {
-    /// An application. It has the id of its client.
-    ApplicationId = "cli_";
-}
-
-/// The part of a client that hosted pages and CORS need. It also exists while the client is disabled.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Application {
-    pub id: ApplicationId,
-    /// The `clientId`.
-    pub client_id: String,
-    pub name: String,
-    /// Scheme, host and port.
-    pub origin: String,
-    /// The URL that receives its codes.
-    pub callback: String,
-    /// The page to which the account page leads back.
-    pub home_url: String,
-}
-
-impl Record for Application {
-    const KIND: u16 = 238;
-    const BOUND: Bound = Bound::Servers;
-    /// Digest of the callback.
-    type Key<'a> = SecretHash;
-}
 
 impl Application {
     /// Creates, changes or removes an application.
@@ -87,24 +60,6 @@ impl Application {
         context.tenant_changed();
         Ok(())
     }
-}
-
-/// The application of a token.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ApplicationRef {
-    pub id: ApplicationId,
-    /// The claim `client_id`.
-    pub client_id: String,
-}
-
-/// A login that an application has admitted. A code carries it to the session.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AdmittedLogin {
-    pub application: ApplicationRef,
-    /// Number of changes of the client until then. A client that is enabled again accepts no earlier login.
-    pub epoch: u32,
-    /// IP address of the browser that has received the code.
-    pub address: Option<IpAddr>,
 }
 
 /// A condition of a client that a signed-in browser does not meet.

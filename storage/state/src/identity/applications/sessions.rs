@@ -4,31 +4,21 @@
 //! end the sessions that nobody uses, so that a wider rule restores none.
 
 use janua_base::error::StorageError;
-use janua_base::ids::{SessionId, UserId};
+use janua_base::ids::UserId;
 use serde::{Deserialize, Serialize};
 
-use super::{AdmittedLogin, Application, ApplicationId};
+use super::records::ApplicationSession;
+use super::{Application, ApplicationId};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::job::Job;
-use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::hooks::application_rules;
-use crate::identity::sessions::{EndReason, Holder, Session};
+use crate::identity::sessions::{EndReason, Session};
 use crate::identity::users::User;
 
 /// Maximum number of sessions that one step checks. Each check reads the client, which may be large.
 const SESSIONS_AT_ONCE: usize = 200;
-
-/// Index of the sessions by their application.
-#[derive(Debug, Serialize, Deserialize)]
-pub(super) struct ApplicationSession(UserId, SessionId);
-
-impl Record for ApplicationSession {
-    const KIND: u16 = 239;
-    const BOUND: Bound = Bound::Per("Session");
-    type Key<'a> = (ApplicationId, SessionId);
-}
 
 /// An application that may no longer admit some of its sessions.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,11 +62,6 @@ impl ApplicationId {
 }
 
 impl Application {
-    /// True if the tenant has an application.
-    pub fn exists(view: &View<'_>) -> Result<bool, StorageError> {
-        Ok(!view.first::<Self>((), 1)?.is_empty())
-    }
-
     /// Ends the sessions of a user that their applications no longer admit.
     pub fn review_user(
         context: &mut ApplyContext<'_, '_>,
@@ -93,14 +78,6 @@ impl Application {
 }
 
 impl Session {
-    /// The login that an application has admitted, if the session belongs to one.
-    pub fn admitted_login(&self) -> Option<&AdmittedLogin> {
-        match &self.holder {
-            Holder::Application { login, .. } => login.as_deref(),
-            _ => None,
-        }
-    }
-
     /// True if the session's application no longer admits it. `user` is the account, if the caller has read it.
     pub fn is_denied(&self, view: &View<'_>, user: Option<&User>) -> Result<bool, StorageError> {
         let Some(login) = self.admitted_login() else { return Ok(false) };

@@ -1,8 +1,11 @@
 //! Configuration documents: the command that applies one, and the rule that protects its resources.
 
+pub(super) mod records;
+
 use std::collections::BTreeMap;
 
 use janua_base::error::StorageError;
+pub use records::{DocumentCount, GivenSecrets, Mark, SourceRevision};
 use serde::{Deserialize, Serialize};
 
 use crate::frame::authorization::{Authorization, Principal};
@@ -12,9 +15,9 @@ use crate::frame::context::ApplyContext;
 use crate::frame::definition::{Define, Definition};
 use crate::frame::event::{Detail, EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
-use crate::frame::record::{self, Bound, Record};
+use crate::frame::record;
 use crate::frame::view::View;
-use crate::identity::tenants::{Erase, Tenant};
+use crate::identity::tenants::Erase;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -36,75 +39,6 @@ pub const APPLIED: EventType =
             DetailType::number("revision", "Its revision, if it has one", 42),
         ],
     );
-
-/// The mark of a resource or setting that a source manages. It outlives a revoked resource.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Mark {
-    /// The id of its [`Definition`].
-    pub id: String,
-    pub source: String,
-    /// Its key in the document.
-    pub key: String,
-    /// True if the document itself has disabled the resource.
-    pub is_disabled: bool,
-    pub given_secrets: GivenSecrets,
-    /// The ids of the directories' groups that it refers to, by their names in the document.
-    pub directory_groups: BTreeMap<String, String>,
-}
-
-/// Keyed digests of the last secrets that documents have given to a resource, newest first.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GivenSecrets(Vec<[u8; 32]>);
-
-impl GivenSecrets {
-    const MAX: usize = 8;
-
-    /// Records a secret as the newest one.
-    pub fn add(&mut self, digest: [u8; 32]) {
-        self.0.retain(|former| *former != digest);
-        self.0.insert(0, digest);
-        self.0.truncate(Self::MAX);
-    }
-
-    /// True if a document only repeats a secret. With the applied revision, any earlier one is an outdated variable.
-    pub fn is_repeated(&self, digest: &[u8; 32], has_applied_revision: bool) -> bool {
-        self.0.first() == Some(digest) || (has_applied_revision && self.0.contains(digest))
-    }
-}
-
-impl Record for Mark {
-    const KIND: u16 = 223;
-    const BOUND: Bound = Bound::Servers;
-    /// See [`Mark::path`].
-    type Key<'a> = &'a str;
-}
-
-impl Mark {
-    /// The key of the record.
-    pub fn path(section: &str, id: &str) -> String {
-        format!("{section}.{id}")
-    }
-}
-
-/// The highest revision that a source has applied.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SourceRevision(pub u64);
-
-impl Record for SourceRevision {
-    const KIND: u16 = 224;
-    const BOUND: Bound = Bound::Servers;
-    type Key<'a> = &'a str;
-}
-
-/// The number of applied documents. Marks and revisions change only together with it.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DocumentCount(pub u64);
-
-impl Record for DocumentCount {
-    const KIND: u16 = 225;
-    const BOUND: Bound = Bound::Single;
-    type Key<'a> = ();
-}
 
 /// The change of one resource, or of the settings.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -252,24 +186,5 @@ fn definitions(key: &[u8], value: Option<&[u8]>) -> Result<Vec<Definition>, Stor
     match (definer(key), value) {
         (Some(define), Some(value)) => define(value, record::rest_of(key)),
         _ => Ok(Vec::new()),
-    }
-}
-
-impl View<'_> {
-    /// The source that manages a resource.
-    pub fn managed_by(&self, section: &str, id: &str) -> Result<Option<String>, StorageError> {
-        Ok(self.get::<Mark>(Mark::path(section, id).as_str())?.map(|mark| mark.source))
-    }
-
-    /// The marks of a section, by the ids of their resources.
-    pub fn marks(&self, section: &str) -> Result<BTreeMap<String, Mark>, StorageError> {
-        let marks = self.list::<Mark>(Mark::path(section, "").as_str())?;
-        Ok(marks.into_iter().map(|mark| (mark.id.clone(), mark)).collect())
-    }
-
-    /// The sources of the managed settings, by paths such as `settings.login.mfa`.
-    pub fn managed_settings(&self) -> Result<BTreeMap<String, String>, StorageError> {
-        let marks = self.marks(Tenant::SECTION)?.into_values();
-        Ok(marks.map(|mark| (Mark::path(Tenant::SECTION, &mark.id), mark.source)).collect())
     }
 }

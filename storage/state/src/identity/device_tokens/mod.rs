@@ -1,12 +1,16 @@
 //! Device tokens. A completed login issues one. Later logins with it have their own counters of failed attempts, so a
 //! stranger who locks an account does not lock out its owner. A token alone grants no access.
 
+pub(super) mod records;
+
+use std::time::Duration;
+
 use janua_base::error::StorageError;
 use janua_base::ids::{DeviceId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
+pub use records::{DeviceToken, DeviceTokenHashes, DeviceTokens};
 use serde::{Deserialize, Serialize};
-use std::time::Duration;
 
 use super::organizations::access;
 use super::passwords::Lockout;
@@ -15,7 +19,7 @@ use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
-use crate::frame::record::{self, Bound, Record};
+use crate::frame::record;
 use crate::frame::view::View;
 use crate::identity::hooks::Hooks;
 use crate::identity::login_policy::LoginPolicy;
@@ -49,30 +53,6 @@ const MAX_COUNTERS: usize = 3;
 /// Maximum length of a stored user agent, in characters. Each login writes those of all devices.
 const MAX_USER_AGENT: usize = 160;
 
-/// The device tokens of a user, in the order of their logins.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DeviceTokens(pub Vec<DeviceToken>);
-
-impl Record for DeviceTokens {
-    const KIND: u16 = 73;
-    const BOUND: Bound = Bound::Per("User");
-    type Key<'a> = UserId;
-}
-
-/// A device with its token.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DeviceToken {
-    /// Identifies the counters, which outlast a replacement of the token.
-    pub device: DeviceId,
-    hashes: DeviceTokenHashes,
-    /// Time of the login.
-    pub issued: Timestamp,
-    /// The beginning of the login's user agent.
-    pub user_agent: Option<String>,
-    /// Time of the second factor that the token replaces, and `login.rememberMfaDays` at that time.
-    remembered: Option<(Timestamp, u32)>,
-}
-
 /// Ends a device token of the current user. The sessions of the device continue.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemoveDevice {
@@ -94,14 +74,6 @@ impl Command for RemoveDevice {
     }
 }
 
-/// The device tokens of one login.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DeviceTokenHashes {
-    pub new: SecretHash,
-    /// The token that the client has sent. It stays valid until a login with the new one, because a response may be lost.
-    pub presented: Option<SecretHash>,
-}
-
 impl DeviceToken {
     /// The time until which the token replaces the second factor, if it does now. A longer setting extends nothing.
     pub fn remembered_until(&self, policy: &LoginPolicy, now: Timestamp) -> Option<Timestamp> {
@@ -109,10 +81,6 @@ impl DeviceToken {
         let days = u64::from(days.min(policy.login.remember_mfa_days));
         Some(since.after(Duration::from_secs(days * 86_400)))
             .filter(|until| days > 0 && now < *until)
-    }
-
-    fn matches(&self, hash: SecretHash) -> bool {
-        self.hashes.new == hash || self.hashes.presented == Some(hash)
     }
 }
 
@@ -202,17 +170,6 @@ fn counter_prefix(user: UserId) -> String {
 }
 
 impl View<'_> {
-    /// The device of a token, if the token is valid for this user.
-    pub(crate) fn device_of_token(
-        &self,
-        user: UserId,
-        token: Option<SecretHash>,
-    ) -> Result<Option<DeviceToken>, StorageError> {
-        let Some(hash) = token else { return Ok(None) };
-        let DeviceTokens(tokens) = self.get(user)?.unwrap_or_default();
-        Ok(tokens.into_iter().find(|token| token.matches(hash)))
-    }
-
     /// The name under which a request for a mail counts: that of all devices of the user, else the email address.
     ///
     /// Invariant: a stranger who uses up the limit of an address does not keep its user from signing in.

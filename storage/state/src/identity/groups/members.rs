@@ -5,42 +5,15 @@ use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
 use super::counts::TenantGroupIds;
-use super::{Counter, GROUP_UPDATED, Group, GroupId, Scope, event};
+use super::{Counter, GROUP_UPDATED, Group, GroupId, GroupMember, Scope, UserGroup, event};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::job::Job;
-use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::organizations::Organization;
 
 /// The number of groups that one step reads.
 const CHUNK: usize = 500;
-
-/// A member of a group.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GroupMember {
-    pub user: UserId,
-    /// The name that the directory has sent with the member.
-    pub display: Option<String>,
-}
-
-impl Record for GroupMember {
-    const KIND: u16 = 103;
-    const BOUND: Bound = Bound::Quota;
-    const OF_ORGANIZATION: bool = true;
-    type Key<'a> = (Scope, (GroupId, UserId));
-}
-
-/// Entry of a user's groups.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct UserGroup(pub GroupId);
-
-impl Record for UserGroup {
-    const KIND: u16 = 104;
-    const BOUND: Bound = Bound::Quota;
-    const OF_ORGANIZATION: bool = true;
-    type Key<'a> = (Scope, (UserId, GroupId));
-}
 
 /// Adds a member to a group, or replaces the member's data. Returns true if the member is new.
 pub fn add_member(

@@ -4,35 +4,30 @@ mod claim_value;
 mod counts;
 pub mod index;
 mod members;
+pub(super) mod records;
 mod remapping;
 mod roles;
 mod tenant;
 
 pub use claim_value::{claim_value, claim_value_with, is_in_claims};
 pub use counts::{Counter, MAX_GROUPS, MAX_GROUPS_OF_USER, TenantGroupIds};
-use janua_base::ids::{LdapConnectionId, OrganizationId, UserId};
-use janua_base::key_part::KeyPart;
-use janua_base::timestamp::Timestamp;
+use janua_base::ids::UserId;
 pub(crate) use members::leave_all;
-pub use members::{
-    FormerGroups, GroupMember, UserGroup, add_member, record_members, remove_member,
+pub use members::{FormerGroups, add_member, record_members, remove_member};
+pub use records::{
+    Group, GroupId, GroupMember, GroupSource, IndexedAttribute, IndexedValues, Scope, UserGroup,
 };
 pub use remapping::Remapping;
 pub use roles::{default_role, role_sources};
-use serde::{Deserialize, Serialize};
 pub use tenant::{admit, is_reserved_name, set_member};
 pub(crate) use tenant::{apply_mapping, leave_mapped};
 
 use crate::frame::capability::{Capability, JobType, RecordType};
-use crate::frame::command::Rejection;
-use crate::frame::definition::{Define, Definition};
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
 use crate::frame::permission::Permission;
-use crate::frame::record::{Bound, Record};
 use crate::identity::audit::resources;
 use crate::identity::hooks::Hooks;
-use crate::identity::roles::RoleId;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -86,157 +81,10 @@ pub const GROUP_UPDATED: EventType =
 pub const GROUP_DELETED: EventType =
     EventType::new("group.deleted", "Group deleted").about("groupId").with(&[GROUP_ID]);
 
-/// The users and groups to which a directory has access.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Scope {
-    /// All users of the tenant.
-    Tenant,
-    /// The members of an organization.
-    Organization(OrganizationId),
-}
-
 impl Scope {
-    /// The organization, if the scope is one.
-    pub fn organization(self) -> Option<OrganizationId> {
-        match self {
-            Self::Organization(id) => Some(id),
-            Self::Tenant => None,
-        }
-    }
-
     /// Creates an event about a user or a group of the scope.
     pub fn event(self, event_type: EventType, user: Option<UserId>) -> PendingEvent {
         PendingEvent { organization: self.organization(), ..PendingEvent::new(event_type, user) }
-    }
-}
-
-impl From<Option<OrganizationId>> for Scope {
-    fn from(organization: Option<OrganizationId>) -> Self {
-        organization.map_or(Self::Tenant, Self::Organization)
-    }
-}
-
-impl KeyPart for Scope {
-    /// No organization has an id of zeros.
-    fn append(&self, key: &mut Vec<u8>) {
-        self.organization().unwrap_or(OrganizationId::from_bytes([0; 16])).append(key);
-    }
-}
-
-janua_base::declare_ids! {
-    /// A group of the tenant or of an organization.
-    GroupId = "grp_";
-}
-
-/// The route by which a group was created.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum GroupSource {
-    Api,
-    Scim,
-    /// An LDAP directory, which alone changes the group.
-    Ldap(LdapConnectionId),
-    /// The same, after the entry has vanished. A server may delete the group, to release its name.
-    MissingInLdap(LdapConnectionId),
-}
-
-impl GroupSource {
-    /// Name of the source in the API.
-    pub fn name(self) -> String {
-        match self {
-            Self::Api => "api".into(),
-            Self::Scim => "scim".into(),
-            Self::Ldap(connection) | Self::MissingInLdap(connection) => connection.to_string(),
-        }
-    }
-
-    /// True if nobody changes the group by hand.
-    pub const fn is_managed(self) -> bool {
-        matches!(self, Self::Ldap(_) | Self::MissingInLdap(_))
-    }
-}
-
-/// A group. Its members are records of their own.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Group {
-    pub id: GroupId,
-    /// Display name of the group.
-    pub name: String,
-    /// A note for administrators. SCIM neither shows nor changes it.
-    pub description: Option<String>,
-    pub source: GroupSource,
-    /// The attributes except the members: a JSON object in text form.
-    pub attributes: String,
-    /// The values by which the directory searches.
-    pub indexed: IndexedValues,
-    /// The role that its members have.
-    pub role: Option<RoleId>,
-    /// The number of changes.
-    pub version: u32,
-    /// Time of creation.
-    pub created: Timestamp,
-    /// Time of the last change.
-    pub modified: Timestamp,
-}
-
-impl Record for Group {
-    const KIND: u16 = 102;
-    const BOUND: Bound = Bound::Quota;
-    const OF_ORGANIZATION: bool = true;
-    const DEFINE: Option<Define<Self>> = Some(|group, key| {
-        // The scope of the tenant is an id of zeros.
-        if !key.starts_with(&[0; 16]) || group.source.is_managed() {
-            return Ok(Vec::new());
-        }
-        let values = (&group.name, &group.description, group.indexed.group_external_id());
-        Ok(vec![Definition::new(Self::SECTION, group.id, &values)?])
-    });
-    type Key<'a> = (Scope, GroupId);
-}
-
-impl Group {
-    /// Name of the groups in the configuration document.
-    pub const SECTION: &str = "groups";
-
-    /// Rejects the group of an LDAP directory.
-    pub fn require_unmanaged(&self) -> Result<(), Rejection> {
-        if self.source.is_managed() { Err(Rejection::ManagedResource) } else { Ok(()) }
-    }
-
-    /// The number of reads for which the record counts.
-    pub fn read_cost(&self) -> usize {
-        1 + self.attributes.len() / 1024
-    }
-}
-
-/// An attribute by which resources are found without a scan. Append-only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum IndexedAttribute {
-    /// `userName` of users, unique in the scope.
-    UserName,
-    /// `externalId` of users.
-    UserExternalId,
-    /// `emails.value` of users.
-    EmailValue,
-    /// `displayName` of groups.
-    GroupName,
-    /// `externalId` of groups.
-    GroupExternalId,
-}
-
-/// The values of the indexed attributes of a resource. The values of attributes that ignore case are in lower case.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct IndexedValues(pub Vec<(IndexedAttribute, String)>);
-
-impl IndexedValues {
-    /// The `externalId`, if these are the values of a group that has one.
-    pub fn group_external_id(&self) -> Option<&str> {
-        self.first(IndexedAttribute::GroupExternalId)
-    }
-
-    /// The first value of an attribute.
-    pub fn first(&self, attribute: IndexedAttribute) -> Option<&str> {
-        let found = self.0.iter().find(|(name, _)| *name == attribute);
-        found.map(|(_, value)| value.as_str())
     }
 }
 

@@ -5,7 +5,6 @@
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
-use serde::{Deserialize, Serialize};
 
 use super::credential_withdrawal::{Withdrawal, notify_owners};
 use super::{Invitation, InvitationId, Member, Organization};
@@ -15,21 +14,9 @@ use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::notice::NoticeKind;
 use crate::frame::permission::Permission;
-use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::roles::Grants;
 use crate::identity::users::{Status, User};
-
-/// Entry of the index of invitations by their authors.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AuthoredInvitation(pub UserId, pub InvitationId);
-
-impl Record for AuthoredInvitation {
-    const KIND: u16 = 111;
-    const BOUND: Bound = Bound::Quota;
-    const OF_ORGANIZATION: bool = true;
-    type Key<'a> = (OrganizationId, (UserId, InvitationId));
-}
 
 /// The author of everything that the principal issues: the current user, or the author of the setup link. `None` for a
 /// server.

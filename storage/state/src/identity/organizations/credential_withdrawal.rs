@@ -9,8 +9,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
-use super::authors::AuthoredInvitation;
-use super::counts::RoleHolder;
+use super::records::{AuthoredInvitation, RoleHolder};
 use super::{Admission, Invitation, InvitationId, Member, Organization};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;

@@ -7,31 +7,11 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
-use super::{Member, Memberships, event, search};
+use super::{Admission, Member, Memberships, event, search};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::users::{self, Profile, Status, User};
-
-/// Origin of a membership, as far as a proof of the address concerns it. Append-only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Admission {
-    /// The account has joined, or its organization has added it.
-    Ordinary,
-    /// A server has added the member. No proof changes the membership.
-    ByServer,
-    /// The membership precedes the proof. It counts for no limit.
-    BeforeProof,
-    /// As `BeforeProof`, and the user has not selected the organization since. The organization has other members.
-    Hidden,
-}
-
-impl Admission {
-    /// True if the membership counts for the limit of a user's organizations.
-    pub(super) fn is_counted(self) -> bool {
-        matches!(self, Self::Ordinary | Self::ByServer)
-    }
-}
 
 /// The account of a hidden member, as it was before the proof.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

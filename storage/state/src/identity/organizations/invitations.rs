@@ -5,81 +5,29 @@
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::secret::SecretHash;
-use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::access::Authentication;
-use super::authors::AuthoredInvitation;
-use super::invitees::Invitee;
+use super::access::{self, Authentication};
+use super::records::AuthoredInvitation;
 use super::{
-    INVITE_ACCEPTED, INVITE_CREATED, INVITE_REVOKED, InvitationId, InvitationLimits, Member,
-    MemberCounts, Organization, RoleSources, access, authors, credential_withdrawal, event, find,
-    invitees,
+    INVITE_ACCEPTED, INVITE_CREATED, INVITE_REVOKED, Invitation, InvitationId, InvitationLimits,
+    Invitee, Member, MemberCounts, Organization, RoleSources, authors, credential_withdrawal,
+    event, find, invitees,
 };
 use crate::frame::command::{ApplyError, Class, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::one_time_token::{OneTimeToken, TokenPayload};
 use crate::frame::outbox::{TokenMail, Urgency};
-use crate::frame::permission::Permissions;
-use crate::frame::record::{Bound, Record, Restoration};
-use crate::frame::subject_index;
-use crate::frame::subject_index::Subject;
+use crate::frame::subject_index::{self, Subject};
 use crate::identity::authorship::Ending;
 use crate::identity::login_policy::LoginMethod;
-use crate::identity::roles::RoleId;
-use crate::identity::sessions::{Login, LoginKind, LoginOutcome, Method, NewSession};
+use crate::identity::sessions::{self, Login, LoginKind, LoginOutcome, Method, NewSession};
 use crate::identity::users::{AccountSource, EmailOwner, NewUser, Profile, Status};
-use crate::identity::{email_verification, roles, sessions};
+use crate::identity::{email_verification, roles};
 
 /// Maximum number of invitations of an organization that wait for an answer.
 const MAX_WAITING: u32 = 10_000;
-
-/// An invitation that was not accepted yet.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Invitation {
-    pub id: InvitationId,
-    pub organization: OrganizationId,
-    /// Normalized address of the invited person.
-    pub email: String,
-    /// The main role of the new member.
-    pub role: RoleId,
-    /// Permissions of the new member that no role grants.
-    pub permissions: Permissions,
-    /// A message of the inviting person.
-    pub message: Option<String>,
-    /// The member who invites; `None` if a server does.
-    pub invited_by: Option<UserId>,
-    /// Hash of the mailed token.
-    pub token: SecretHash,
-    /// Time of creation.
-    pub created: Timestamp,
-    /// Time of expiry.
-    pub expires: Timestamp,
-}
-
-impl Record for Invitation {
-    const KIND: u16 = 30;
-    const BOUND: Bound = Bound::Quota;
-    const RESTORATION: Restoration = Restoration::Credential("invitations");
-    const OF_ORGANIZATION: bool = true;
-    type Key<'a> = (OrganizationId, InvitationId);
-
-    fn expires(&self) -> Option<Timestamp> {
-        Some(self.expires)
-    }
-
-    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
-        context.delete::<OneTimeToken>(self.token);
-        Ok(self.end(context)?)
-    }
-}
-
-impl Reply for Invitation {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
 
 /// Payload of a mailed invitation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -185,7 +133,7 @@ impl Invitation {
     }
 
     /// Removes the invitation, which is accepted or revoked. The used token remains until its expiry.
-    fn end(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+    pub(super) fn end(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         context.delete::<Self>((self.organization, self.id));
         context.delete::<Invitee>(invitees::key(&self.email, self.organization));
         if let Some(author) = self.invited_by {

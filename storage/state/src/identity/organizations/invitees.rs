@@ -10,28 +10,20 @@ use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{AcceptInvitation, AcceptedInvitation, Invitation, InvitationId, Member, Organization};
+use super::{
+    AcceptInvitation, AcceptedInvitation, Invitation, InvitationId, Invitee, Member, Organization,
+};
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::OneTimeToken;
 use crate::frame::pagination::{Page, PageBuilder, PageRequest};
-use crate::frame::record::{self, Bound, Record};
+use crate::frame::record;
 use crate::frame::subject_index::Subject;
 use crate::frame::view::View;
 use crate::identity::users::User;
 
 /// Maximum number of invitations that one page reads. Strangers can send any number to an address.
 const MAX_READ: usize = 200;
-
-/// Entry of the index of invitations by the digest of their address.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Invitee(pub OrganizationId, pub InvitationId);
-
-impl Record for Invitee {
-    const KIND: u16 = 142;
-    const BOUND: Bound = Bound::Per("Invitation");
-    type Key<'a> = ([u8; 17], OrganizationId);
-}
 
 pub(super) fn key(email: &str, organization: OrganizationId) -> ([u8; 17], OrganizationId) {
     (Subject::Invitee(email).to_bytes(), organization)

@@ -4,8 +4,8 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
-use super::counts::RoleHolder;
 use super::members::member;
+use super::records::RoleHolder;
 use super::{Member, Organization, access, find};
 use crate::frame::command::{ApplyError, Class, Command, Narrowing, Rejection};
 use crate::frame::context::ApplyContext;

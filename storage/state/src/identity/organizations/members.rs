@@ -8,84 +8,24 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::payer::Payer;
 use janua_base::timestamp::Timestamp;
+use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 
-use super::counts::MemberCounts;
-use super::earlier_memberships::Admission;
 use super::lifecycle::MAX_PER_USER;
-use super::role_sources::RoleSources;
 use super::{
-    MEMBER_ADDED, MEMBER_REMOVED, Memberships, Organization, ROLE_CHANGED, authors,
-    credential_withdrawal, demotions, earlier_memberships, event, invitees, search,
+    Admission, MEMBER_ADDED, MEMBER_REMOVED, Member, MemberCounts, Memberships, Organization,
+    ROLE_CHANGED, RoleSources, authors, credential_withdrawal, demotions, earlier_memberships,
+    event, invitees, search,
 };
-use crate::frame::command::{ApplyError, Rejection, Reply};
+use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
-use crate::frame::permission::Permissions;
-use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::roles::{Role, RoleId, SystemRole};
 use crate::identity::users::{Profile, User};
 use crate::identity::{linked_accounts, sessions};
 
-/// A member of an organization.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Member {
-    pub organization: OrganizationId,
-    pub user: UserId,
-    /// The main role. It follows from `sources`, like the further roles.
-    pub role: RoleId,
-    pub further_roles: Vec<RoleId>,
-    pub sources: RoleSources,
-    /// Permissions that no role grants.
-    pub permissions: Permissions,
-    /// True if the directory of the organization has suspended the member.
-    pub is_suspended: bool,
-    /// Origin of the membership.
-    pub admission: Admission,
-    /// Time at which the user joined.
-    pub joined: Timestamp,
-}
-
-impl Record for Member {
-    const KIND: u16 = 22;
-    const BOUND: Bound = Bound::Quota;
-    const OF_ORGANIZATION: bool = true;
-    type Key<'a> = (OrganizationId, UserId);
-
-    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
-        self.end_with_organization(context)
-    }
-}
-
-impl Reply for Member {
-    fn user(&self) -> Option<UserId> {
-        Some(self.user)
-    }
-}
-
 impl Member {
-    /// Creates a member with a role that is set by hand.
-    pub fn new(
-        organization: OrganizationId,
-        user: UserId,
-        role: RoleId,
-        joined: Timestamp,
-    ) -> Self {
-        Self {
-            organization,
-            user,
-            role,
-            further_roles: Vec::new(),
-            sources: RoleSources { by_hand: Some(role), ..RoleSources::default() },
-            permissions: Permissions::default(),
-            is_suspended: false,
-            admission: Admission::Ordinary,
-            joined,
-        }
-    }
-
     /// Creates a member with the roles of these sources.
     pub fn from_sources(
         organization: OrganizationId,
@@ -95,16 +35,6 @@ impl Member {
     ) -> Self {
         Self::new(organization, user, RoleId::System(SystemRole::Viewer), joined)
             .with_sources(sources)
-    }
-
-    /// True if the member owns the organization.
-    pub fn is_owner(&self) -> bool {
-        self.role == RoleId::OWNER
-    }
-
-    /// All roles of the member.
-    pub fn roles(&self) -> impl Iterator<Item = RoleId> {
-        std::iter::once(self.role).chain(self.further_roles.iter().copied())
     }
 
     /// Adds the user to the organization, and ends an invitation of the address.
@@ -339,11 +269,6 @@ impl View<'_> {
             found.push((organization, member));
         }
         Ok(found)
-    }
-
-    /// The number of members of an organization.
-    pub fn member_counts(&self, id: OrganizationId) -> Result<MemberCounts, StorageError> {
-        Ok(self.get::<MemberCounts>(id)?.unwrap_or_default())
     }
 
     /// True if a role exists in an organization.

@@ -2,7 +2,6 @@
 
 pub mod access;
 pub mod authors;
-mod counts;
 pub mod credential_withdrawal;
 mod deleted_accounts;
 mod deleted_organizations;
@@ -17,47 +16,43 @@ mod lifecycle;
 mod member_commands;
 mod members;
 mod membership_summary;
+pub(super) mod records;
 mod role_sources;
 pub(crate) mod search;
 pub(crate) mod suspensions;
 mod timeouts;
 
-pub use counts::MemberCounts;
-pub(crate) use counts::RoleHolder;
 pub use credential_withdrawal::Withdrawal;
 pub(crate) use deleted_accounts::require_other_owners;
 pub use deleted_organizations::Removal;
-pub use earlier_memberships::{Admission, FrozenAccount};
+pub use earlier_memberships::FrozenAccount;
 pub(crate) use earlier_memberships::{mark_earlier_memberships, reveal_membership};
 pub use invitation_limits::InvitationLimits;
 pub use invitations::{
-    AcceptInvitation, AcceptedInvitation, Invitation, InvitationToken, Invite,
-    RegisterByInvitation, ResendInvitation, RevokeInvitation,
+    AcceptInvitation, AcceptedInvitation, InvitationToken, Invite, RegisterByInvitation,
+    ResendInvitation, RevokeInvitation,
 };
+pub use invitees::AcceptListedInvitation;
 pub(crate) use invitees::revoke as revoke_invitation;
-pub use invitees::{AcceptListedInvitation, Invitee};
 use janua_base::ids::{OrganizationId, UserId};
-use janua_base::timestamp::Timestamp;
 pub use lifecycle::{Changes, Create, Delete, SettingsChanges, Update};
 pub use member_commands::{AddMember, Leave, RemoveMember, SetRole, Transfer};
-pub use members::Member;
 pub(crate) use members::member;
 pub use membership_summary::{Memberships, SummaryUpdate, SystemRoles};
-pub use role_sources::{LoginGroup, RoleSources};
+pub use records::{
+    Admission, ExternalIdOwner, Invitation, InvitationId, Invitee, LoginGroup, Member,
+    MemberCounts, Organization, RoleSources, Settings, SlugOwner,
+};
+pub(crate) use records::{RoleHolder, find};
 pub use search::{ListFilter, SearchEntry};
-use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 pub use timeouts::Timeouts;
 
 use super::single_sign_on::domain_of;
 use crate::frame::capability::{Capability, CommandType, JobType, RecordType, TokenType};
-use crate::frame::command::{ApplyError, Rejection, Reply};
-use crate::frame::context::ApplyContext;
+use crate::frame::command::Rejection;
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
 use crate::frame::event_type::details::{EMAIL, FIELDS};
-use crate::frame::feature_set::Features;
-use crate::frame::record::{Bound, Record};
 use crate::identity::audit::resources;
 use crate::identity::hooks::Hooks;
 
@@ -94,7 +89,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<demotions::DemotionKey>(),
         RecordType::of::<Invitation>(),
         RecordType::of::<Invitee>(),
-        RecordType::of::<authors::AuthoredInvitation>(),
+        RecordType::of::<records::AuthoredInvitation>(),
         // Behind the records that it counts: the removal of an organization follows this order.
         RecordType::of::<MemberCounts>(),
         RecordType::of::<suspensions::RetainedSuspension>(),
@@ -206,98 +201,6 @@ pub const INVITE_REVOKED: EventType =
         .about("inviteId")
         .with(&[INVITE_ID, EMAIL, AUTHOR_ID]);
 
-janua_base::declare_ids! {
-    /// An invitation to an organization.
-    InvitationId = "inv_";
-}
-
-/// An organization. With [`SkippedText`] as `Text`, decoding allocates none of its texts.
-///
-/// [`SkippedText`]: janua_base::codec::SkippedText
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Organization<Text = String> {
-    /// Permanent id of the organization.
-    pub id: OrganizationId,
-    /// Display name of the organization.
-    pub name: Text,
-    /// Name of the organization in URLs, unique in the tenant.
-    pub slug: Text,
-    /// The main domain of the organization, as its owner has entered it.
-    pub domain: Option<Text>,
-    /// URL of its logo.
-    pub logo: Option<Text>,
-    /// Name of its subscription plan.
-    pub plan: Text,
-    pub subscription_status: Text,
-    /// Id in the tenant's application, unique in the tenant.
-    pub external_id: Option<Text>,
-    /// A JSON object in text form.
-    pub metadata: Text,
-    /// The features that its members may set up, besides those of the tenant's `organizations.selfService`.
-    pub features: Features,
-    /// Maximum size of its records in bytes; `None` for the default of the tenant.
-    pub storage_quota: Option<u64>,
-    /// The number of members at which nobody else can join.
-    pub max_members: Option<u32>,
-    /// The rules for its members.
-    pub settings: Settings<Text>,
-    /// Time of creation.
-    pub created: Timestamp,
-}
-
-/// The rules for the members of an organization.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Settings<Text = String> {
-    /// The domains whose addresses may join. Any address may join if there are none.
-    pub allowed_domains: Vec<Text>,
-    /// True if members sign in by single sign-on only.
-    pub sso_required: bool,
-    /// True if members need a second factor.
-    pub mfa_required: bool,
-    /// True if impersonated sessions cannot act in the organization.
-    pub forbids_impersonation: bool,
-    /// Seconds without activity after which a session can no longer act in the organization.
-    pub session_timeout: Option<u32>,
-    /// Time of the last change of `session_timeout`.
-    pub session_timeout_changed: Option<Timestamp>,
-    /// An earlier timeout has elapsed for the sessions without activity after this time.
-    pub idle_cutoff: Option<Timestamp>,
-    /// The address ranges (CIDR) from which members may act. Every address is allowed if there are none.
-    pub allowed_ip_ranges: Vec<Text>,
-}
-
-impl<Text: Serialize + DeserializeOwned> Record for Organization<Text> {
-    const KIND: u16 = 23;
-    const BOUND: Bound = Bound::Rate(&["account_changes"]);
-    type Key<'a> = OrganizationId;
-}
-
-impl Reply for Organization {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
-
-/// The organization with a slug.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SlugOwner(pub OrganizationId);
-
-impl Record for SlugOwner {
-    const KIND: u16 = 26;
-    const BOUND: Bound = Bound::Per("Organization");
-    type Key<'a> = &'a str;
-}
-
-/// The organization with an external id.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ExternalIdOwner(pub OrganizationId);
-
-impl Record for ExternalIdOwner {
-    const KIND: u16 = 131;
-    const BOUND: Bound = Bound::Servers;
-    type Key<'a> = &'a str;
-}
-
 impl Organization {
     /// True if an address may join. A list of domains admits no account without an address.
     pub fn accepts_address(&self, email: Option<&str>) -> bool {
@@ -310,14 +213,6 @@ impl Organization {
     pub fn require_address(&self, email: Option<&str>) -> Result<(), Rejection> {
         if self.accepts_address(email) { Ok(()) } else { Err(Rejection::DomainNotAllowed) }
     }
-}
-
-/// Reads an organization that exists.
-pub(crate) fn find(
-    context: &ApplyContext<'_, '_>,
-    id: OrganizationId,
-) -> Result<Organization, ApplyError> {
-    Ok(context.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?)
 }
 
 /// Creates an event about an organization.

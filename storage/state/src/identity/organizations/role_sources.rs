@@ -3,40 +3,10 @@
 //! Invariant: each writer changes only its own source, and [`Member::with_sources`] alone computes the roles. A login
 //! therefore takes no role away that a directory or a person has given.
 
-use janua_base::ids::ConnectionId;
-use serde::{Deserialize, Serialize};
-
-use super::Member;
+use super::{Member, RoleSources};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::identity::roles::{RoleId, SystemRole};
-
-/// The roles of a member by their source.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RoleSources {
-    /// The main role that a member or a server has set.
-    pub by_hand: Option<RoleId>,
-    /// The further roles that a member or a server has added.
-    pub further: Vec<RoleId>,
-    /// The role of the invitation, until a role is set by hand.
-    pub invitation: Option<RoleId>,
-    /// The roles of the SCIM groups.
-    pub scim: Vec<RoleId>,
-    /// The mapped groups of the last login with each connection, by connection and in the order of its mapping.
-    pub logins: Vec<LoginGroup>,
-    /// Roles of groups that were taken away by hand. An entry ends when no group gives its role.
-    pub overruled: Vec<RoleId>,
-    /// The `defaultRole` of a connection, which applies without another main role.
-    pub default: Option<RoleId>,
-}
-
-/// A group of a login, with the role that its connection maps to it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LoginGroup {
-    pub connection: ConnectionId,
-    pub name: String,
-    pub role: RoleId,
-}
 
 impl RoleSources {
     /// The roles of all groups, also of those that do not count.

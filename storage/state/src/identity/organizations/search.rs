@@ -7,7 +7,7 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_base::search::searchable;
 use serde::{Deserialize, Serialize};
 
-use super::counts::RoleHolder;
+use super::records::RoleHolder;
 use super::{FrozenAccount, Member};
 use crate::frame::context::ApplyContext;
 use crate::frame::pagination::{Page, PageBuilder, PageRequest};

@@ -1,13 +1,14 @@
 //! Passwords: failed attempts and changes of the password. Nodes verify and hash passwords; the commands
 //! contain the result, with the generation of the password that was verified.
 
-use std::time::Duration;
+pub(super) mod records;
 
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::password::Password;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
+pub use records::{Lockout, LockoutPolicy};
 use serde::{Deserialize, Serialize};
 
 use crate::frame::capability::{Capability, CommandType, RecordType};
@@ -16,15 +17,13 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
 use crate::frame::event_type::details::{EMAIL, METHOD, REASON, USERNAME};
-use crate::frame::record::{Bound, Record};
-use crate::frame::view::View;
 use crate::identity::audit::resources;
 use crate::identity::hooks::Hooks;
 use crate::identity::login_policy::LoginMethod;
 use crate::identity::reset::ResetCause;
-use crate::identity::sessions::{EndReason, NewCookie, wrong_proof};
+use crate::identity::sessions::{self, EndReason, NewCookie, wrong_proof};
 use crate::identity::users::User;
-use crate::identity::{device_tokens, proofs, sessions};
+use crate::identity::{device_tokens, proofs};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -57,39 +56,6 @@ pub const ACCOUNT_LOCKED: EventType =
             METHOD,
             DetailType::text("until", "End of the lockout", "2025-01-15T10:45:00Z"),
         ]);
-
-/// The number of failed attempts after which an account is locked, and for how long.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LockoutPolicy {
-    /// Number of failed attempts that lock an account; 0 disables the lockout.
-    pub attempts: u32,
-    /// Time within which the failures are counted.
-    pub window: Duration,
-    pub duration: Duration,
-}
-
-/// Failed attempts for one email address or username, whether it has an account or not.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Lockout {
-    /// Times of the failures, oldest first. For a locked address, the time of the failure that
-    /// locked it.
-    pub failures: Vec<Timestamp>,
-    /// End of the lockout.
-    pub locked_until: Option<Timestamp>,
-    /// Time at which the record expires.
-    pub expires: Timestamp,
-}
-
-impl Record for Lockout {
-    const KIND: u16 = 34;
-    const BOUND: Bound = Bound::Expiry(&["authentication"]);
-    /// The name of `View::login_counter` or of `in_session`.
-    type Key<'a> = &'a str;
-
-    fn expires(&self) -> Option<Timestamp> {
-        Some(self.expires)
-    }
-}
 
 /// Counts a wrong password at a login.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -131,38 +97,6 @@ impl std::fmt::Debug for SetPassword {
     }
 }
 
-impl Lockout {
-    /// The end of the lockout, if the address is locked. A failure in the future, recorded before
-    /// the clock was set back, locks nothing.
-    pub fn closed(&self, now: Timestamp) -> Option<Timestamp> {
-        self.locked_until.filter(|until| *until > now && self.failures.iter().all(|at| *at <= now))
-    }
-
-    /// Rejects an attempt during the lockout.
-    pub fn require_open(&self, now: Timestamp) -> Result<(), Rejection> {
-        match self.closed(now) {
-            Some(until) => Err(Rejection::AccountLocked { retry_after: until.since(now) }),
-            None => Ok(()),
-        }
-    }
-
-    /// Adds one failure at the time `now`, which may lock the account or address.
-    pub fn with_one_more(before: Option<Self>, policy: &LockoutPolicy, now: Timestamp) -> Self {
-        // An expired lockout clears the earlier failures.
-        let before = before.filter(|old| old.locked_until.is_none());
-        let mut failures = before.map_or_else(Vec::new, |old| old.failures);
-        failures.retain(|at| now.distance(*at) < policy.window);
-        // Limits the stored failures to the number that locks the address.
-        failures.truncate(policy.attempts.saturating_sub(1) as usize);
-        failures.push(now);
-        if policy.attempts == 0 || failures.len() < policy.attempts as usize {
-            return Self { failures, locked_until: None, expires: now.after(policy.window) };
-        }
-        let until = now.after(policy.duration);
-        Self { failures: vec![now], locked_until: Some(until), expires: until }
-    }
-}
-
 impl User {
     /// Invariant: a verified password authorizes a command only while it is the user's password.
     pub(crate) fn require_password(&self, verified: Option<u32>) -> Result<(), Rejection> {
@@ -186,11 +120,6 @@ impl User {
         };
         self.password = Some(Password::new(phc, generation, now));
         self.password_migration = false;
-    }
-
-    /// Generation of the current password.
-    pub fn password_generation(&self) -> Option<u32> {
-        self.password.as_ref().map(|password| password.generation)
     }
 }
 
@@ -355,13 +284,6 @@ pub fn unlock(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<bool, S
         context.delete::<Lockout>(name);
     }
     Ok(had_any)
-}
-
-impl View<'_> {
-    /// The failed attempts for a normalized address, or in the sessions of a user.
-    pub fn lockout(&self, name: &str) -> Result<Option<Lockout>, StorageError> {
-        self.get(name)
-    }
 }
 
 impl User {

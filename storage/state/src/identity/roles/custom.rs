@@ -1,18 +1,17 @@
 //! Custom roles of organizations.
 
 use janua_base::ids::{OrganizationId, UserId};
-use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    CREATED, CustomRoleId, DELETED, RoleId, SystemRole, UPDATED, require_grantable, require_known,
+    CREATED, CustomRoleId, DELETED, Role, RoleId, SystemRole, UPDATED, require_grantable,
+    require_known,
 };
-use crate::frame::command::{ApplyError, Class, Command, Narrowing, Rejection, Reply};
+use crate::frame::command::{ApplyError, Class, Command, Narrowing, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::EventType;
 use crate::frame::job::Job;
 use crate::frame::permission::Permissions;
-use crate::frame::record::{Bound, Record};
 use crate::identity::organizations::{self, Member, RoleHolder, SetRole};
 
 /// Maximum number of custom roles of an organization.
@@ -23,32 +22,6 @@ const CHANGED_AT_ONCE: usize = 200;
 
 /// Maximum number of further roles of one member.
 const MAX_ADDITIONAL_ROLES: usize = 20;
-
-/// A role that an organization has created.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Role {
-    pub id: CustomRoleId,
-    /// Display name of the role.
-    pub name: String,
-    pub description: String,
-    /// The permissions that it grants.
-    pub permissions: Permissions,
-    /// Time of creation.
-    pub created: Timestamp,
-}
-
-impl Record for Role {
-    const KIND: u16 = 25;
-    const BOUND: Bound = Bound::Quota;
-    const OF_ORGANIZATION: bool = true;
-    type Key<'a> = (OrganizationId, CustomRoleId);
-}
-
-impl Reply for Role {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
 
 /// A deleted role that members still refer to. It grants nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

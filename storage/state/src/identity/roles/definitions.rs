@@ -1,52 +1,24 @@
 //! Permissions that a tenant defines for its own application.
 
 use janua_base::error::StorageError;
-use janua_base::ids::{OrganizationId, UserId};
+use janua_base::ids::OrganizationId;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Definitions, PERMISSION_CREATED, PERMISSION_DELETED, PERMISSION_UPDATED, Role, SystemRole,
-    UPDATED, catalogue, custom,
+    Definitions, PERMISSION_CREATED, PERMISSION_DELETED, PERMISSION_UPDATED, PermissionDefinition,
+    Role, SystemRole, UPDATED, catalogue, custom,
 };
-use crate::frame::command::{ApplyError, Class, Command, Rejection, Reply};
+use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::definition::{Define, Definition};
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::job::Job;
 use crate::frame::permission::Permission;
-use crate::frame::record::{self, Bound, Record};
+use crate::frame::record;
 use crate::identity::organizations::Organization;
 use crate::identity::organizations::credential_withdrawal::TenantWithdrawal;
 
 /// The number of custom roles that one step of a [`PermissionRemoval`] reads.
 const READ_AT_ONCE: usize = 200;
-
-/// A permission of a tenant's application.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PermissionDefinition {
-    pub permission: Permission,
-    /// Display name of the permission.
-    pub name: String,
-    pub description: String,
-    /// The group in which it is listed.
-    pub category: String,
-    /// The system roles that have it, with the higher ones. Without any, administrators and owners have it.
-    pub roles: Vec<SystemRole>,
-}
-
-impl Record for PermissionDefinition {
-    const KIND: u16 = 31;
-    const BOUND: Bound = Bound::Servers;
-    const DEFINE: Option<Define<Self>> =
-        Some(|one, _| Ok(vec![Definition::new(Self::SECTION, one.permission.as_str(), one)?]));
-    type Key<'a> = &'a str;
-}
-
-impl Reply for PermissionDefinition {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
 
 /// Defines a permission.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -126,9 +98,6 @@ impl Command for DeletePermission {
 }
 
 impl PermissionDefinition {
-    /// Name of the section in a configuration document.
-    pub const SECTION: &str = "permissions";
-
     fn save(&self, context: &mut ApplyContext<'_, '_>, event: EventType) -> Result<(), ApplyError> {
         let (id, mut definitions) = (self.permission.as_str(), context.view().definitions()?);
         definitions.set(self)?;

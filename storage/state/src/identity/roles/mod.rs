@@ -7,18 +7,19 @@ mod catalogue;
 mod custom;
 mod definitions;
 mod grants;
-mod index;
+pub(super) mod records;
 mod resources;
-mod system;
 
 pub use custom::{
-    AssignRole, CreateRole, DeleteRole, DeletedRole, Role, UnassignRole, UpdateRole, require_role,
+    AssignRole, CreateRole, DeleteRole, DeletedRole, UnassignRole, UpdateRole, require_role,
 };
-pub use definitions::{DefinePermission, DeletePermission, PermissionDefinition, UpdatePermission};
+pub use definitions::{DefinePermission, DeletePermission, UpdatePermission};
 pub use grants::{Grants, Source, require_grantable};
-pub use index::{Definitions, require_known};
-pub use resources::{GrantResource, ResourceGrant, RevokeResource};
-pub use system::{CustomRoleId, RoleId, SystemRole};
+pub use records::{
+    CustomRoleId, Definitions, PermissionDefinition, ResourceGrant, Role, RoleId, SystemRole,
+    require_known,
+};
+pub use resources::{GrantResource, RevokeResource};
 
 use crate::frame::capability::{Capability, CommandType, JobType, RecordType};
 use crate::frame::event::EventType;
@@ -48,7 +49,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<Role>(),
         RecordType::of::<PermissionDefinition>(),
         RecordType::of::<Definitions>(),
-        RecordType::of::<resources::ResourceList>(),
+        RecordType::of::<records::ResourceList>(),
         RecordType::of::<ResourceGrant>(),
     ],
     jobs: &[

@@ -9,54 +9,19 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
-use super::{RESOURCE_GRANTED, RESOURCE_REVOKED, require_grantable, require_known};
-use crate::frame::command::{ApplyError, Class, Command, Narrowing, Rejection, Reply};
+use super::records::ResourceList;
+use super::{RESOURCE_GRANTED, RESOURCE_REVOKED, ResourceGrant, require_grantable, require_known};
+use crate::frame::command::{ApplyError, Class, Command, Narrowing, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::Detail;
 use crate::frame::job::Job;
 use crate::frame::pagination::{MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
-use crate::frame::permission::Permissions;
-use crate::frame::record::{self, Bound, Record};
+use crate::frame::record;
 use crate::frame::view::View;
 use crate::identity::organizations::{self, Member};
 
 /// The number of grants that one step removes.
 const REMOVED_AT_ONCE: usize = 500;
-
-/// The permissions of a member for one resource.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ResourceGrant {
-    /// Id of the resource in the application.
-    pub resource: String,
-    pub permissions: Permissions,
-}
-
-impl Record for ResourceGrant {
-    const KIND: u16 = 136;
-    const BOUND: Bound = Bound::Quota;
-    /// Organization and number of the list, and the resource.
-    type Key<'a> = ((OrganizationId, u64), &'a str);
-}
-
-impl Reply for ResourceGrant {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
-
-/// The list of a member's grants.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ResourceList {
-    /// Sequence of the event of its first grant.
-    number: u64,
-    length: u32,
-}
-
-impl Record for ResourceList {
-    const KIND: u16 = 135;
-    const BOUND: Bound = Bound::Quota;
-    type Key<'a> = (OrganizationId, UserId);
-}
 
 /// The list of an ended membership whose grants still exist.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

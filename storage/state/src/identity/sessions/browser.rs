@@ -11,13 +11,12 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{EndReason, Session, end, start};
+use super::{Browser, EndReason, Holder, Session, end, start};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
-use crate::identity::applications::AdmittedLogin;
-use crate::identity::organizations::access::Authentication;
-use crate::identity::organizations::{Timeouts, access};
+use crate::identity::organizations::Timeouts;
+use crate::identity::organizations::access::{self, Authentication};
 use crate::identity::users::User;
 
 /// Time after a login in which the replaced cookie still identifies the browser.
@@ -28,57 +27,6 @@ const MIN_VISIT_INTERVAL: u64 = 1000;
 
 /// Maximum number of new cookies after one login; then the browser must sign in again. No rate limit bounds them.
 const MAX_REPLACEMENTS: u8 = 10;
-
-/// The holder of a session. Append-only.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Holder {
-    /// A client that has logged in through the API.
-    Client,
-    /// A browser that has logged in on a hosted page. It has a cookie and no tokens.
-    Browser(Box<Browser>),
-    /// An application that has redeemed a code of a browser's session.
-    Application {
-        browser: SessionId,
-        /// `None` if the code went to one of `redirectUrls`.
-        login: Option<Box<AdmittedLogin>>,
-    },
-    /// An OAuth client with offline access. The session outlives that of the browser in which the user has granted it.
-    Offline {
-        client_id: String,
-        /// Name of the client at the time of the grant.
-        client_name: String,
-        browser: SessionId,
-    },
-}
-
-/// State of a browser's session.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Browser {
-    /// Hash of the cookie's secret. Each login replaces it. `None` if the session remains only for its applications.
-    pub cookie: Option<SecretHash>,
-    /// The cookie that the last login has presented. It is briefly valid for a login, because a form may be sent twice.
-    pub previous_cookie: Option<SecretHash>,
-    /// Number of times that a [`NewCookie`] has replaced the cookie since the login.
-    pub replacements: u8,
-    /// Time of the last [`RecordVisit`].
-    pub visited: Timestamp,
-    /// The sessions of applications, and the browser's session before a restricted login. Those that have ended are
-    /// removed when another one is added.
-    pub applications: Vec<SessionId>,
-}
-
-impl Browser {
-    /// Creates the state after a first login.
-    pub fn new(cookie: SecretHash, visited: Timestamp) -> Self {
-        Self {
-            cookie: Some(cookie),
-            previous_cookie: None,
-            replacements: 0,
-            visited,
-            applications: Vec::new(),
-        }
-    }
-}
 
 /// A cookie that a browser has presented. It is not verified.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -286,44 +234,12 @@ impl Command for RecordVisit {
 }
 
 impl Session {
-    /// The state of the browser, if this is the session of one.
-    pub fn as_browser(&self) -> Option<&Browser> {
-        match &self.holder {
-            Holder::Browser(browser) => Some(browser),
-            _ => None,
-        }
-    }
-
-    /// Hash of the secret of the session's cookie, if it has one.
-    pub fn cookie(&self) -> Option<SecretHash> {
-        self.as_browser()?.cookie
-    }
-
-    /// Id of the browser's session to which this one belongs.
-    pub fn browser_session(&self) -> Option<SessionId> {
-        match self.holder {
-            Holder::Application { browser, .. } => Some(browser),
-            _ => None,
-        }
-    }
-
     /// True if this session has a restriction that another one of the same user lacks.
     fn restricts(&self, view: &View<'_>, other: &Self) -> Result<bool, StorageError> {
         let restriction = access::restriction(view, self.user, self.connection)?;
         Ok(self.user == other.user
             && restriction.is_some()
             && restriction != access::restriction(view, other.user, other.connection)?)
-    }
-
-    /// Reads the browser's session to which this one belongs.
-    pub(super) fn read_browser(&self, view: &View<'_>) -> Result<Option<Self>, StorageError> {
-        self.browser_session().map_or(Ok(None), |id| view.get::<Self>((self.user, id)))
-    }
-
-    /// Reads the sessions that belong to this one. The limit of sessions per user bounds their number.
-    pub(super) fn applications(&self, view: &View<'_>) -> Result<Vec<Self>, StorageError> {
-        let ids = self.as_browser().into_iter().flat_map(|browser| &browser.applications);
-        ids.filter_map(|id| view.get::<Self>((self.user, *id)).transpose()).collect()
     }
 
     /// Reads the sessions that end with this one.

@@ -6,16 +6,16 @@ use std::time::Duration;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, SessionId, UserId};
 use janua_base::refresh_token::PresentedToken;
-use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{Impersonation, LOGGED_OUT, NewCookie, REVOKED, Session, refresh};
+use super::{
+    EndReason, EndedSession, Impersonation, LOGGED_OUT, NewCookie, REVOKED, Session, refresh,
+};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
-use crate::frame::record::{Bound, Record};
-use crate::frame::view::View;
+use crate::frame::record::Record;
 use crate::frame::{capability, record};
 use crate::identity::organizations::{Timeouts, access};
 use crate::identity::users::User;
@@ -23,76 +23,6 @@ use crate::identity::{device_tokens, proofs};
 
 /// Minimum time for which the tokens of an ended session are distinguished from unknown ones.
 const MIN_MARKER_LIFETIME: Duration = Duration::from_secs(3600);
-
-/// The reason for which a session has ended.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum EndReason {
-    /// The user logged out.
-    LoggedOut,
-    /// The user revoked the session.
-    Revoked,
-    /// The user changed their password.
-    PasswordChanged,
-    /// The account was deleted.
-    AccountDeleted,
-    /// A refresh token was used a second time.
-    ReuseDetected,
-    /// The user has started newer sessions than the limit allows.
-    Displaced,
-    /// It has expired, or its idle timeout has elapsed.
-    Expired,
-    /// The user set a new password by a mailed token.
-    PasswordReset,
-    /// The user was suspended.
-    Suspended,
-    /// The cluster was restored to an earlier state, which may not contain the end of the session.
-    Restored,
-}
-
-impl EndReason {
-    /// Name of the reason in events.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::LoggedOut => "logout",
-            Self::Revoked => "revoked",
-            Self::PasswordChanged => "password_changed",
-            Self::AccountDeleted => "account_deleted",
-            Self::ReuseDetected => "reuse_detected",
-            Self::Displaced => "displaced",
-            Self::Expired => "expired",
-            Self::PasswordReset => "password_reset",
-            Self::Suspended => "suspended",
-            Self::Restored => "restored",
-        }
-    }
-
-    /// The rejection of the session's tokens.
-    pub(super) const fn rejection(self) -> Rejection {
-        match self {
-            Self::Expired => Rejection::SessionExpired,
-            _ => Rejection::SessionRevoked,
-        }
-    }
-}
-
-/// Marker of a session that has ended.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct EndedSession {
-    pub reason: EndReason,
-    /// Hash of the family secret of its refresh tokens.
-    pub family: SecretHash,
-    pub expires: Timestamp,
-}
-
-impl Record for EndedSession {
-    const KIND: u16 = 51;
-    const BOUND: Bound = Bound::Per("Event");
-    type Key<'a> = SessionId;
-
-    fn expires(&self) -> Option<Timestamp> {
-        Some(self.expires)
-    }
-}
 
 /// Ends a session because its user logs out. The logout of an application is that of its browser.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -379,12 +309,4 @@ pub(super) fn make_room(
         }
     }
     Ok(())
-}
-
-impl View<'_> {
-    /// The rejection of a token whose session has ended or never existed.
-    pub fn rejection_of_ended(&self, session: SessionId) -> Result<Rejection, StorageError> {
-        let ended = self.get::<EndedSession>(session)?;
-        Ok(ended.map_or(Rejection::InvalidToken, |ended| ended.reason.rejection()))
-    }
 }

@@ -13,6 +13,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::records::Impersonation;
 use super::{EndReason, Method, NewSession, Session, start};
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Class, Command, Rejection, Reply};
@@ -22,7 +23,6 @@ use crate::frame::event_type::DetailType;
 use crate::frame::event_type::details::SESSION_ID;
 use crate::frame::one_time_token::{CODE_TTL_MS, Grant, OneTimeToken, TokenPayload};
 use crate::frame::permission::IMPERSONATE_USERS;
-use crate::frame::record::{Bound, Record};
 use crate::frame::subject_index::Subject;
 use crate::frame::view::View;
 use crate::identity::api_keys::ApiKey;
@@ -45,39 +45,7 @@ pub const REQUESTED: EventType =
 pub const STARTED: EventType =
     EventType::new("user.impersonation_started", "Impersonation started").with(DETAILS);
 
-/// An impersonation, under the id of its browser's session.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Impersonation {
-    user: UserId,
-    session: SessionId,
-    actor: Principal,
-    /// True if it has ended, and a later entry removes its sessions.
-    is_ended: bool,
-    /// Expiry of the link, and then of the session.
-    expires: Timestamp,
-}
-
-impl Record for Impersonation {
-    const KIND: u16 = 249;
-    const BOUND: Bound = Bound::Servers;
-    type Key<'a> = SessionId;
-
-    fn expires(&self) -> Option<Timestamp> {
-        Some(self.expires)
-    }
-
-    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
-        let reason = if self.is_ended { EndReason::Revoked } else { EndReason::Expired };
-        Ok(self.remove_sessions(context, reason)?)
-    }
-}
-
 impl Impersonation {
-    /// Reads an impersonation that has not ended.
-    pub(super) fn open(view: &View<'_>, session: SessionId) -> Result<Option<Self>, StorageError> {
-        Ok(view.get::<Self>(session)?.filter(|found| !found.is_ended))
-    }
-
     /// Ends the impersonations that would outlast their authority, after a change of a key or of the settings.
     pub(crate) fn review(context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         for open in context.list::<Self>(())? {
@@ -96,7 +64,7 @@ impl Impersonation {
         context.put::<Self>(self.session, &Self { is_ended: true, expires: context.now, ..self })
     }
 
-    fn remove_sessions(
+    pub(super) fn remove_sessions(
         &self,
         context: &mut ApplyContext<'_, '_>,
         reason: EndReason,
@@ -258,13 +226,6 @@ impl Command for StartImpersonation {
         session.save(context)?;
         user.save(context)?;
         Ok(link)
-    }
-}
-
-impl Session {
-    /// True if another party than the user holds the session.
-    pub fn is_impersonated(&self) -> bool {
-        self.impersonator.is_some()
     }
 }
 

@@ -6,6 +6,7 @@ mod factors;
 pub mod impersonation;
 mod offline;
 mod providers;
+pub(super) mod records;
 mod refresh;
 mod refusals;
 mod rotation;
@@ -15,22 +16,22 @@ mod steps;
 mod terms;
 mod transfer;
 
-pub use browser::{Browser, BrowserLogin, Holder, NewCookie, PresentedCookie, RecordVisit};
-pub(crate) use end::end_some;
-pub use end::{EndReason, EndedSession, Expire, LogOut, Revoke, RevokeOthers};
-pub(crate) use end::{end_all, end_restricted, revoke};
-pub(crate) use impersonation::Impersonation;
+pub use browser::{BrowserLogin, NewCookie, PresentedCookie, RecordVisit};
+pub use end::{Expire, LogOut, Revoke, RevokeOthers};
+pub(crate) use end::{end_all, end_restricted, end_some, revoke};
 use janua_base::error::StorageError;
-use janua_base::ids::{ConnectionId, DeviceId, OrganizationId, SessionId, UserId};
-use janua_base::refresh_token::TokenHashes;
+use janua_base::ids::{OrganizationId, SessionId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-pub use providers::ProviderEnd;
 pub(crate) use providers::assign_provider;
+pub(crate) use records::Impersonation;
+pub use records::{
+    Browser, EndReason, EndedSession, Holder, Method, ProviderEnd, Rotation, Session,
+};
 pub use refresh::{Refresh, RefreshedSession};
 pub(crate) use refusals::refusals;
 pub use refusals::{refusal, wrong_proof};
-pub use rotation::{PREDECESSOR_GRACE, Rotation, Successor, TokenUse};
+pub use rotation::{PREDECESSOR_GRACE, Successor, TokenUse};
 pub use selection::SelectOrganization;
 use serde::{Deserialize, Serialize};
 pub use start::{LoginOutcome, NewSession, StartedSession, start};
@@ -41,17 +42,16 @@ pub use transfer::{OrganizationChoice, SessionTransfer, Transfer};
 use crate::frame::capability::{Capability, CommandType, RecordType, TokenType};
 use crate::frame::command::{ApplyError, Rejection, Reply};
 use crate::frame::context::ApplyContext;
-use crate::frame::event::{EventType, Origin};
+use crate::frame::event::EventType;
 use crate::frame::event_type::DetailType;
 use crate::frame::event_type::details::{
     EMAIL, METHOD, PROVIDER, REASON, SESSION_ID, SUCCESS, USERNAME,
 };
-use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::applications::ApplicationRef;
 use crate::identity::hooks::Hooks;
-use crate::identity::organizations::access::SessionRequest;
-use crate::identity::organizations::{Timeouts, access};
+use crate::identity::organizations::Timeouts;
+use crate::identity::organizations::access::{self, SessionRequest};
 use crate::identity::roles::Grants;
 use crate::identity::users::Activity;
 
@@ -74,7 +74,7 @@ pub const CAPABILITY: Capability = Capability {
     records: &[
         RecordType::of::<Session>(),
         RecordType::of::<EndedSession>(),
-        RecordType::of::<providers::ProviderSession>(),
+        RecordType::of::<records::ProviderSession>(),
         RecordType::of::<ProviderEnd>(),
         RecordType::of::<Impersonation>(),
     ],
@@ -135,123 +135,6 @@ pub const REUSE_DETECTED: EventType =
     EventType::new("session.reuse_detected", "Refresh token used a second time")
         .about("sessionId")
         .with(&[SESSION_ID]);
-
-/// Authentication method of a login (RFC 8176). Append-only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Method {
-    /// `pwd`
-    Password,
-    /// `otp`: a code of an authenticator app (RFC 6238).
-    Totp,
-    /// `otp`: a backup code, for users who have lost the other factor.
-    BackupCode,
-    /// `pop`: a passkey that has verified its user.
-    Passkey,
-    /// `email`: a link that was sent to their address.
-    MagicLink,
-    /// `fed`: another identity provider authenticated the user.
-    Federated,
-    /// `email`: a code that was sent to their address.
-    EmailCode,
-    /// The provider has `trustMfa`. It meets the rules of the tenant and of its clients.
-    ProviderMfa,
-    /// A device token has replaced the second factor. It meets only the rules of the tenant.
-    RememberedDevice,
-    /// The link of an impersonation. No rule for login methods or second factors applies to it.
-    Impersonation,
-}
-
-impl Method {
-    /// True if the method is a second factor. A passkey that has verified its user is two factors in one.
-    pub const fn is_second_factor(self) -> bool {
-        matches!(self, Self::Totp | Self::BackupCode | Self::Passkey)
-    }
-
-    /// The `amr` claim of a login (RFC 8176 §2).
-    pub fn amr(methods: &[Self]) -> Vec<&'static str> {
-        let names = methods.iter().filter_map(|method| match method {
-            Self::Password => Some("pwd"),
-            Self::Totp | Self::BackupCode => Some("otp"),
-            Self::Passkey => Some("pop"),
-            Self::MagicLink | Self::EmailCode => Some("email"),
-            Self::Federated => Some("fed"),
-            Self::ProviderMfa | Self::RememberedDevice | Self::Impersonation => None,
-        });
-        let is_mfa = methods.iter().any(|method| method.is_second_factor());
-        let mut names: Vec<_> = names.chain(is_mfa.then_some("mfa")).collect();
-        names.dedup();
-        names
-    }
-
-    /// The name that events and clients use.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Password => "password",
-            Self::Totp => "totp",
-            Self::BackupCode => "backup_code",
-            Self::Passkey => "passkey",
-            Self::MagicLink => "magic_link",
-            Self::EmailCode => "email_code",
-            Self::Federated | Self::ProviderMfa => "oauth",
-            Self::RememberedDevice => "device",
-            Self::Impersonation => "impersonation",
-        }
-    }
-}
-
-/// An active session.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Session {
-    /// Id of the session, the `sid` of its tokens.
-    pub id: SessionId,
-    pub user: UserId,
-    /// The device of the login.
-    pub device: DeviceId,
-    /// Address and user agent of the login.
-    pub origin: Origin,
-    /// The authentication methods of the login.
-    pub methods: Vec<Method>,
-    /// The connection with its organization, if the login was a single sign-on.
-    pub connection: Option<(OrganizationId, ConnectionId)>,
-    /// The name of the provider or connection with which the session ends, and the time of that login.
-    pub provider: Option<(String, Timestamp)>,
-    /// The organization in which the session acts, if the user has selected one.
-    pub organization: Option<OrganizationId>,
-    /// True if its tokens name no organization until the user selects one, not even the only one.
-    pub is_personal: bool,
-    /// The organizations whose `sessionTimeout` has elapsed between two activities.
-    pub timed_out: Vec<OrganizationId>,
-    pub holder: Holder,
-    /// Id of the key or administrator who acts as the user. Derived sessions inherit it.
-    pub impersonator: Option<String>,
-    pub created: Timestamp,
-    /// Time of the login. A browser may log in again, and an application inherits the login of its browser.
-    pub authenticated: Timestamp,
-    /// `auth_time`: the same time, or the earlier one that an upstream provider has reported.
-    pub auth_time: Timestamp,
-    /// Time of the last use, with a resolution of some minutes.
-    pub last_active: Timestamp,
-    /// Time of expiry.
-    pub expires: Timestamp,
-    /// Hashes of the current refresh token.
-    pub token: TokenHashes,
-    /// The last rotation, for clients that did not receive its response.
-    pub rotation: Option<Rotation>,
-}
-
-impl Record for Session {
-    const KIND: u16 = 20;
-    const BOUND: Bound = Bound::Setting("sessions.per_user");
-    type Key<'a> = (UserId, SessionId);
-
-    fn expires(&self) -> Option<Timestamp> {
-        Some(self.expires)
-    }
-
-    fn remove(self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
-        self.end_expired(context, key)
-    }
-}
 
 /// Claims of an access token, except those that are the same for the whole tenant (RFC 7519 §4.1).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -357,10 +240,6 @@ impl Session {
         }
         let timeouts = Timeouts::of(&context.view(), self.user)?;
         self.save_activity(context, &timeouts, context.now)
-    }
-
-    fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
-        context.put::<Self>((self.user, self.id), self)
     }
 
     /// The claims of the next access token, which never outlives the session.

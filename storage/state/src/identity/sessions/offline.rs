@@ -57,20 +57,4 @@ impl Session {
         end::end(context, &mut user, self, reason)?;
         user.save(context)
     }
-
-    /// The `client_id` of the holder, if this is an offline session.
-    pub fn client_id(&self) -> Option<&str> {
-        match &self.holder {
-            Holder::Offline { client_id, .. } => Some(client_id),
-            _ => None,
-        }
-    }
-
-    /// Id of the browser's session in which the holder has obtained this one.
-    pub(super) fn origin_session(&self) -> Option<SessionId> {
-        match self.holder {
-            Holder::Offline { browser, .. } => Some(browser),
-            _ => self.browser_session(),
-        }
-    }
 }

@@ -8,14 +8,14 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::end::{self, EndReason, EndedSession, Expire};
-use super::rotation::{Rotation, Successor, TokenUse};
-use super::{AccessGrant, Claims, Session};
+use super::end::{self, Expire};
+use super::rotation::{Successor, TokenUse};
+use super::{AccessGrant, Claims, EndReason, EndedSession, Rotation, Session};
 use crate::frame::command::{ApplyError, Class, Command, Narrowing, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
-use crate::identity::organizations::access::{Authentication, SessionRequest};
-use crate::identity::organizations::{Timeouts, access};
+use crate::identity::organizations::Timeouts;
+use crate::identity::organizations::access::{self, Authentication, SessionRequest};
 use crate::identity::users::User;
 
 /// Exchanges a refresh token for the next one.

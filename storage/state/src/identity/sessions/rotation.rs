@@ -6,24 +6,13 @@ use std::time::Duration;
 use janua_base::refresh_token::TokenHashes;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use serde::{Deserialize, Serialize};
 
-use super::{REUSE_DETECTED, Session};
+use super::{REUSE_DETECTED, Rotation, Session};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 
 /// Time for which the previous token still returns the current one, for two concurrent tabs or a lost response.
 pub const PREDECESSOR_GRACE: Duration = Duration::from_secs(10);
-
-/// The rotation that has created the current refresh token.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Rotation {
-    /// Hash of the previous token's secret.
-    predecessor: SecretHash,
-    at: Timestamp,
-    salt: [u8; 32],
-    idempotency_key: Option<[u8; 32]>,
-}
 
 /// The values with which a request replaces a refresh token.
 #[derive(Debug, Clone, Copy)]

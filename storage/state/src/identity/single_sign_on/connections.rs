@@ -3,87 +3,32 @@
 //! Decision: a connection is a provider like any other one (`features/upstream`). Its id is the name of the provider.
 
 use janua_base::error::StorageError;
-use janua_base::ids::{ConnectionId, OrganizationId, UserId};
+use janua_base::ids::{ConnectionId, OrganizationId};
 use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
 use serde::{Deserialize, Serialize};
 
+use super::records::MAX_CONNECTIONS;
 use super::{
-    CONNECTION_CREATED, CONNECTION_DELETED, CONNECTION_UPDATED, ConnectionChanges, OidcSettings,
-    Protocol, TestLogin, saml,
+    CONNECTION_CREATED, CONNECTION_DELETED, CONNECTION_UPDATED, Connection, ConnectionChanges,
+    ConnectionOwner, OidcSettings, Protocol, TestLogin, saml,
 };
 use crate::frame::authorization::Principal;
-use crate::frame::command::{ApplyError, Class, Command, Narrowing, Rejection, Reply};
+use crate::frame::command::{ApplyError, Class, Command, Narrowing, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::feature_set::Feature;
 use crate::frame::notice::Item;
 use crate::frame::permission::Permissions;
-use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::authorship::Ending;
 use crate::identity::groups::Remapping;
-use crate::identity::organizations::{Member, Withdrawal};
-use crate::identity::roles::{Grants, RoleId, SystemRole};
+use crate::identity::organizations::{self, Member, Withdrawal};
+use crate::identity::roles::{self, Grants, RoleId, SystemRole};
 use crate::identity::sessions::ProviderEnd;
-use crate::identity::{organizations, roles};
-
-/// Maximum number of connections of an organization.
-const MAX_CONNECTIONS: usize = 10;
 
 /// The role that a connection may give to everybody, whoever creates it.
 const BASIC_ROLE: RoleId = RoleId::System(SystemRole::Member);
-
-/// A connection to an identity provider.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Connection {
-    pub id: ConnectionId,
-    pub organization: OrganizationId,
-    /// The member who has chosen the issuer or its metadata; `None` if a server did.
-    pub author: Option<UserId>,
-    /// The source of the issuer, or of the URL of the metadata.
-    pub url_source: UrlSource,
-    pub protocol: Protocol,
-    /// The role of members who join by their first login or by SCIM.
-    pub default_role: RoleId,
-    /// Roles by the groups of the provider. The first entry with a group of the user counts.
-    pub role_mapping: Vec<(String, RoleId)>,
-    /// True if a login adds a user who is neither a member nor invited.
-    pub allows_jit_provisioning: bool,
-    /// True if its logins meet the tenant's rule for second factors. Only a server sets it.
-    pub trusts_mfa: bool,
-    /// True if members can sign in with it.
-    pub is_enabled: bool,
-    /// Time of creation.
-    pub created: Timestamp,
-}
-
-impl Record for Connection {
-    const KIND: u16 = 53;
-    const BOUND: Bound = Bound::Quota;
-    const OF_ORGANIZATION: bool = true;
-    type Key<'a> = (OrganizationId, ConnectionId);
-
-    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
-        Ok(self.delete(context)?)
-    }
-}
-
-impl Reply for Connection {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
-
-/// The organization of a connection.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ConnectionOwner(pub OrganizationId);
-
-impl Record for ConnectionOwner {
-    const KIND: u16 = 54;
-    const BOUND: Bound = Bound::Per("Connection");
-    type Key<'a> = ConnectionId;
-}
 
 /// Creates a connection in the organization of the request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -147,7 +92,7 @@ impl Connection {
         if self.is_enabled { &self.role_mapping } else { &[] }
     }
 
-    fn delete(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+    pub(super) fn delete(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         context.delete::<Self>((self.organization, self.id));
         context.delete::<ConnectionOwner>(self.id);
         saml::update_timers(context, self.id, self.metadata(), None)
@@ -332,39 +277,6 @@ impl Command for DeleteConnection {
         TestLogin::forget(context, &connection)?;
         context.record(connection.event(CONNECTION_DELETED));
         Ok(())
-    }
-}
-
-impl View<'_> {
-    /// The connections of an organization, in the order of their creation.
-    pub fn connections_of(
-        &self,
-        organization: OrganizationId,
-    ) -> Result<Vec<Connection>, StorageError> {
-        self.list(organization)
-    }
-
-    /// The connections with which members can sign in.
-    pub fn enabled_connections(&self, id: OrganizationId) -> Result<Vec<Connection>, StorageError> {
-        Ok(self.connections_of(id)?.into_iter().filter(|one| one.is_enabled).collect())
-    }
-
-    /// Adds the organization to the connection of a login, if it has one. The connection must still exist.
-    pub(crate) fn connection_key(
-        &self,
-        id: Option<ConnectionId>,
-    ) -> Result<Option<(OrganizationId, ConnectionId)>, ApplyError> {
-        let Some(id) = id else { return Ok(None) };
-        let ConnectionOwner(organization) = self.get(id)?.ok_or(Rejection::InvalidToken)?;
-        Ok(Some((organization, id)))
-    }
-
-    /// The connection with an id.
-    pub fn connection(&self, id: ConnectionId) -> Result<Option<Connection>, StorageError> {
-        match self.get::<ConnectionOwner>(id)? {
-            Some(ConnectionOwner(organization)) => self.get((organization, id)),
-            None => Ok(None),
-        }
     }
 }
 

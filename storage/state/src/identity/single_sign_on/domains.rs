@@ -2,64 +2,15 @@
 //!
 //! Invariant: a verified domain belongs to one organization of a tenant.
 
-use janua_base::error::StorageError;
-use janua_base::ids::{OrganizationId, UserId};
-use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{DOMAIN_ADDED, DOMAIN_REMOVED, DOMAIN_VERIFIED};
-use crate::frame::command::{ApplyError, Class, Command, Rejection, Reply};
+use super::records::MAX_DOMAINS;
+use super::{DOMAIN_ADDED, DOMAIN_REMOVED, DOMAIN_VERIFIED, Domain, DomainOwner};
+use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::EventType;
 use crate::frame::feature_set::Features;
-use crate::frame::record::{Bound, Record};
-use crate::frame::view::View;
-use crate::identity::organizations;
-use crate::identity::organizations::Organization;
-
-/// Maximum number of domains of an organization.
-const MAX_DOMAINS: usize = 100;
-
-/// A domain that an organization has verified, or is about to verify.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Domain {
-    pub organization: OrganizationId,
-    /// The domain in the form that it has in normalized addresses: Unicode, in lower case.
-    pub domain: String,
-    /// The content of the TXT record.
-    pub txt_value: String,
-    /// Time of creation.
-    pub created: Timestamp,
-    /// Time at which the TXT record was found.
-    pub verified: Option<Timestamp>,
-}
-
-impl Record for Domain {
-    const KIND: u16 = 55;
-    const BOUND: Bound = Bound::Quota;
-    const OF_ORGANIZATION: bool = true;
-    type Key<'a> = (OrganizationId, &'a str);
-
-    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
-        self.delete(context)
-    }
-}
-
-impl Reply for Domain {
-    fn user(&self) -> Option<UserId> {
-        None
-    }
-}
-
-/// The organization that has verified a domain.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DomainOwner(pub OrganizationId);
-
-impl Record for DomainOwner {
-    const KIND: u16 = 56;
-    const BOUND: Bound = Bound::Per("Domain");
-    type Key<'a> = &'a str;
-}
+use crate::identity::organizations::{self, Organization};
 
 /// Adds a domain to the organization of the request. A domain that was added before keeps its TXT record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -86,11 +37,6 @@ pub struct RemoveDomain {
     pub domain: String,
 }
 
-/// The domain of a normalized email address.
-pub fn domain_of(email: &str) -> &str {
-    email.rsplit_once('@').map_or("", |(_, domain)| domain)
-}
-
 impl Domain {
     /// Assigns the domain to its organization, unless another one has it.
     fn verify(mut self, context: &mut ApplyContext<'_, '_>) -> Result<Self, ApplyError> {
@@ -112,7 +58,7 @@ impl Domain {
         Ok(self)
     }
 
-    fn delete(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+    pub(super) fn delete(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         context.delete::<Self>((self.organization, &self.domain));
         if context.get::<DomainOwner>(&self.domain)? == Some(DomainOwner(self.organization)) {
             context.delete::<DomainOwner>(&self.domain);
@@ -186,24 +132,5 @@ impl Command for RemoveDomain {
         domain.delete(context)?;
         domain.record(context, DOMAIN_REMOVED);
         Ok(())
-    }
-}
-
-impl View<'_> {
-    /// The domains of an organization, in alphabetical order.
-    pub fn domains_of(&self, organization: OrganizationId) -> Result<Vec<Domain>, StorageError> {
-        self.list(organization)
-    }
-
-    /// The organization that has verified the domain of a normalized address.
-    pub fn organization_by_address(
-        &self,
-        email: Option<&str>,
-    ) -> Result<Option<OrganizationId>, StorageError> {
-        let Some(email) = email else { return Ok(None) };
-        match self.get::<DomainOwner>(domain_of(email))? {
-            Some(DomainOwner(id)) => Ok(self.contains::<Organization>(id)?.then_some(id)),
-            None => Ok(None),
-        }
     }
 }

@@ -4,15 +4,17 @@ mod connections;
 mod domains;
 mod login;
 mod protocol;
+pub(super) mod records;
 pub mod saml;
 mod test_logins;
 
-pub use connections::{
-    Connection, ConnectionOwner, CreateConnection, DeleteConnection, UpdateConnection,
-};
-pub use domains::{AddDomain, Domain, DomainOwner, RemoveDomain, VerifyDomain, domain_of};
+pub use connections::{CreateConnection, DeleteConnection, UpdateConnection};
+pub use domains::{AddDomain, RemoveDomain, VerifyDomain};
 pub(crate) use login::{enabled_connection, remap};
-pub use protocol::{ConnectionChanges, OidcSettings, Protocol};
+pub use protocol::ConnectionChanges;
+pub use records::{
+    Connection, ConnectionOwner, Domain, DomainOwner, OidcSettings, Protocol, domain_of,
+};
 pub use test_logins::{TestLogin, TestResult};
 
 use crate::frame::capability::{Capability, CommandType, RecordType};

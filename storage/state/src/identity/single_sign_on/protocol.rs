@@ -1,35 +1,11 @@
-//! The settings of a connection that depend on its protocol, and changes of connections.
+//! Changes of connections.
 
 use janua_base::encryption::Encrypted;
 use serde::{Deserialize, Serialize};
 
-use super::Connection;
-use super::saml::{AttributeMapping, IdpMetadata, SamlSettings};
+use super::saml::{AttributeMapping, IdpMetadata};
+use super::{Connection, Protocol};
 use crate::identity::roles::RoleId;
-
-/// The protocol of a connection, with its settings. Append-only.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Protocol {
-    /// OpenID Connect.
-    Oidc(OidcSettings),
-    /// SAML 2.0.
-    Saml(Box<SamlSettings>),
-}
-
-/// The client at an OpenID provider.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OidcSettings {
-    /// The issuer (OpenID Connect Discovery §3); empty if it is not known yet.
-    pub issuer: String,
-    /// The client id at the provider; empty if it is not known yet.
-    pub client_id: String,
-    /// The client secret, encrypted with the tenant's key.
-    pub client_secret: Option<Encrypted>,
-    /// Further audiences that an ID token may have.
-    pub trusted_audiences: Vec<String>,
-    /// The claim with the groups, instead of the usual ones.
-    pub groups_claim: Option<String>,
-}
 
 /// Changes of a connection. `None` leaves a value. The values of another protocol have no effect.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,60 +35,6 @@ pub struct ConnectionChanges {
     pub allows_jit_provisioning: Option<bool>,
     /// True if members can sign in with it.
     pub is_enabled: Option<bool>,
-}
-
-impl Connection {
-    /// The settings of an OpenID Connect connection.
-    pub fn oidc(&self) -> Option<&OidcSettings> {
-        match &self.protocol {
-            Protocol::Oidc(oidc) => Some(oidc),
-            Protocol::Saml(_) => None,
-        }
-    }
-
-    /// The settings of a SAML connection.
-    pub fn saml(&self) -> Option<&SamlSettings> {
-        match &self.protocol {
-            Protocol::Oidc(_) => None,
-            Protocol::Saml(saml) => Some(saml),
-        }
-    }
-
-    /// The metadata of a SAML connection, if it is known.
-    pub fn metadata(&self) -> Option<&IdpMetadata> {
-        self.saml()?.metadata.as_ref()
-    }
-
-    /// The OpenID issuer or the SAML entity id of the provider; empty if it is not known yet.
-    pub fn issuer(&self) -> &str {
-        match &self.protocol {
-            Protocol::Oidc(oidc) => &oidc.issuer,
-            Protocol::Saml(saml) => saml.metadata.as_ref().map_or("", |idp| &idp.entity_id),
-        }
-    }
-
-    /// The URL from which the node reads the documents of the provider, if there is one.
-    pub fn called_url(&self) -> Option<&String> {
-        self.oidc().map(|oidc| &oidc.issuer).or_else(|| self.metadata()?.url.as_ref())
-    }
-
-    /// The client id at the provider. It is empty for SAML.
-    pub fn client_id(&self) -> &str {
-        self.oidc().map_or("", |oidc| &oidc.client_id)
-    }
-
-    /// True if users can be sent to the provider.
-    pub fn is_complete(&self) -> bool {
-        !self.issuer().is_empty() && self.oidc().is_none_or(|oidc| !oidc.client_id.is_empty())
-    }
-
-    /// The claim or attribute with the groups, unless the usual ones apply.
-    pub(super) fn groups_source(&self) -> Option<&str> {
-        match &self.protocol {
-            Protocol::Oidc(oidc) => oidc.groups_claim.as_deref(),
-            Protocol::Saml(saml) => saml.attribute_mapping.groups.as_deref(),
-        }
-    }
 }
 
 impl ConnectionChanges {

@@ -1,22 +1,14 @@
 //! Definitions of custom claims, and their last failures. No command evaluates an expression.
 
-use std::time::Duration;
-
 use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
-use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
+pub use super::records::ClaimOwner;
+use super::records::LastClaimFailure;
 use crate::frame::command::{ApplyError, Class, Command};
 use crate::frame::context::ApplyContext;
-use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
-
-/// Time for which a failure is shown.
-const FAILURE_TTL: Duration = Duration::from_secs(7 * 24 * 3600);
-
-/// The id of the client or resource server that defines some claims.
-pub type ClaimOwner = [u8; 16];
 
 /// The owner of the setting `tokens.claims`.
 pub const SESSION_TOKENS: ClaimOwner = [0; 16];
@@ -84,23 +76,6 @@ impl ClaimDefinition {
     /// The key of the claim's last failure. A changed expression starts without one.
     pub fn failure_key(&self, owner: ClaimOwner) -> (ClaimOwner, SecretHash) {
         (owner, SecretHash::of(&format!("{} {}", self.name, self.value)))
-    }
-}
-
-/// The last failure of a claim. A record of its own changes no revision, and so conflicts with no change of the owner.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct LastClaimFailure {
-    time: Timestamp,
-    message: String,
-}
-
-impl Record for LastClaimFailure {
-    const KIND: u16 = 251;
-    const BOUND: Bound = Bound::Servers;
-    type Key<'a> = (ClaimOwner, SecretHash);
-
-    fn expires(&self) -> Option<Timestamp> {
-        Some(self.time.after(FAILURE_TTL))
     }
 }
 

@@ -6,10 +6,9 @@
 use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
 use janua_base::records::Records;
-use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{Create, SigningKey, TENANT_ID, Tenant};
+use super::{Cause, Create, LostTenant, PendingEpochChange, SigningKey, TENANT_ID, Tenant};
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
@@ -17,7 +16,7 @@ use crate::frame::event::EventType;
 use crate::frame::event_type::DetailType;
 use crate::frame::expiry::PartialErasure;
 use crate::frame::record;
-use crate::frame::record::{Bound, Record};
+use crate::frame::record::Record;
 use crate::frame::residence::{Residence, ResidenceState};
 use crate::frame::view::View;
 use crate::identity::audit::Epoch;
@@ -32,53 +31,6 @@ pub const RESTORED: EventType =
             DetailType::text("cause", "The reason: `restored` or `recovered`", "restored"),
             DetailType::number("epoch", "Number of the new epoch of the audit log", 2),
         ]);
-
-/// The reason for which a tenant starts a new epoch. Append-only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Cause {
-    /// The cluster was restored from a backup.
-    Restored,
-    /// The shard has lost its quorum, and continues from one replica.
-    Recovered,
-}
-
-impl Cause {
-    /// Name of the cause in events.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Restored => "restored",
-            Self::Recovered => "recovered",
-        }
-    }
-}
-
-/// The unfinished epoch change of a shard. It belongs to the shard's own records.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PendingEpochChange {
-    /// The tenant whose epoch changes next. Those with lower numbers are done.
-    pub tenant: TenantNumber,
-    pub cause: Cause,
-}
-
-impl Record for PendingEpochChange {
-    const KIND: u16 = 189;
-    const BOUND: Bound = Bound::Single;
-    type Key<'a> = ();
-}
-
-/// Mark of a registered tenant whose records a recovery has not found. It belongs to the shard's own records.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LostTenant {
-    pub number: TenantNumber,
-    /// Time of the recovery.
-    pub since: Timestamp,
-}
-
-impl Record for LostTenant {
-    const KIND: u16 = 192;
-    const BOUND: Bound = Bound::Servers;
-    type Key<'a> = TenantNumber;
-}
 
 /// A step of the epoch change of a tenant. It ends sessions and single-use tokens.
 ///

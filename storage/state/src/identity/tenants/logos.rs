@@ -1,23 +1,10 @@
 //! The logos that a tenant has uploaded.
 
-use janua_base::codec;
 use serde::{Deserialize, Serialize};
 
-use super::Tenant;
+use super::{Logo, Tenant};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::record::{Bound, Record};
-
-/// The content of an image file.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Logo(#[serde(with = "codec::bytes")] pub Vec<u8>);
-
-impl Record for Logo {
-    const KIND: u16 = 231;
-    const BOUND: Bound = Bound::Servers;
-    /// The colour scheme: `light` or `dark`.
-    type Key<'a> = &'a str;
-}
 
 /// Replaces a logo. Its event names only the scheme.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

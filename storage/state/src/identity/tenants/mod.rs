@@ -4,32 +4,32 @@ pub mod claims;
 mod configuration;
 mod epoch_change;
 mod logos;
+pub(super) mod records;
 mod suspension;
 mod texts;
 
 pub use configuration::{Configure, is_secret_setting, is_switched_off, setting_values};
-pub use epoch_change::{Cause, ChangeEpoch, Erase, LostTenant, PendingEpochChange, RESTORED};
-use janua_base::encryption::{Encrypted, Key};
+pub use epoch_change::{ChangeEpoch, Erase, RESTORED};
 use janua_base::error::StorageError;
-use janua_base::ids::{TenantId, TenantNumber};
-use janua_base::timestamp::Timestamp;
-pub use logos::{Logo, RemoveLogo, SetLogo};
+use janua_base::ids::TenantNumber;
+pub use logos::{RemoveLogo, SetLogo};
+pub use records::{
+    Algorithm, Cause, Logo, LostTenant, OwnLanguages, OwnTexts, Pause, PendingEpochChange,
+    SigningKey, Suspension, Tenant,
+};
 use serde::{Deserialize, Serialize};
-pub use suspension::{Pause, Reactivate, Resume, Suspend, Suspension};
-pub use texts::{OwnLanguages, OwnTexts, SetTexts};
+pub use suspension::{Reactivate, Resume, Suspend};
+pub use texts::SetTexts;
 
 use super::audit;
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::definition::Define;
 use crate::frame::event::{Detail, EventType, PendingEvent};
 use crate::frame::event_type::DetailType;
 use crate::frame::event_type::details::FIELDS;
 use crate::frame::expiry::PartialErasure;
 use crate::frame::outbox::OwnDelivery;
-use crate::frame::record::{Bound, Record, Restoration};
-use crate::frame::view::View;
 use crate::identity::api_keys::ApiKey;
 use crate::identity::audit::resources;
 use crate::identity::login_policy::{DomainRule, LoginPolicy};
@@ -57,7 +57,7 @@ pub const CAPABILITY: Capability = Capability {
     ],
     records: &[
         RecordType::of::<Tenant>(),
-        RecordType::of::<claims::LastClaimFailure>(),
+        RecordType::of::<records::LastClaimFailure>(),
         RecordType::of::<LoginPolicy>(),
         RecordType::of::<DomainRule>(),
         RecordType::of::<OwnLanguages>(),
@@ -121,86 +121,6 @@ const BACKED_UP: EventType =
         DetailType::text("keyFingerprint", "Fingerprint of its recovery key", "300c9c9603b92a4b"),
     ]);
 
-/// A tenant.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Tenant {
-    /// Public id of the tenant.
-    pub id: TenantId,
-    /// Internal number of the tenant.
-    pub number: TenantNumber,
-    /// The display name.
-    pub name: String,
-    /// The name in URLs.
-    pub slug: String,
-    /// Time of creation.
-    pub created: Timestamp,
-    /// Settings that differ from the deployment's configuration, as a JSON object.
-    pub settings: String,
-    /// Number of changes of `name` and `settings`.
-    pub revision: u64,
-    /// The tenant's key, encrypted with the cluster key.
-    pub key: Encrypted,
-    /// Number of the current signing key.
-    pub signing_key: u32,
-}
-
-impl Record for Tenant {
-    const KIND: u16 = 16;
-    const BOUND: Bound = Bound::Single;
-    const DEFINE: Option<Define<Self>> = Some(|tenant, _| tenant.definitions());
-    type Key<'a> = ();
-}
-
-/// Signature algorithm of a token (RFC 7518 §3.1, RFC 8037). Append-only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Algorithm {
-    /// ECDSA on P-256 with SHA-256.
-    ES256,
-    /// Ed25519.
-    EdDSA,
-    /// RSASSA-PKCS1-v1_5 with SHA-256.
-    RS256,
-    /// HMAC with SHA-256; never published.
-    HS256,
-}
-
-/// A key that signs access tokens.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SigningKey {
-    /// Number of the key in the tenant: 1, 2, 3 …
-    pub number: u32,
-    /// `kid` of its tokens.
-    pub kid: String,
-    /// The signature algorithm.
-    pub algorithm: Algorithm,
-    /// Time of creation.
-    pub created: Timestamp,
-    /// Time at which its last token has expired and it is no longer published. `None` while it
-    /// signs.
-    pub retires: Option<Timestamp>,
-    /// The private key (PKCS #8), or the secret of HMAC, encrypted with the tenant's key.
-    pub private: Encrypted,
-    /// The public key as a JWK (RFC 7517) in text form; `None` for HMAC.
-    pub public: Option<String>,
-}
-
-impl Record for SigningKey {
-    const KIND: u16 = 17;
-    const BOUND: Bound = Bound::Servers;
-    const RESTORATION: Restoration = Restoration::Omitted;
-    type Key<'a> = u32;
-
-    fn expires(&self) -> Option<Timestamp> {
-        self.retires
-    }
-
-    fn remove(self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
-        context.delete_key(key.to_vec());
-        context.tenant_changed();
-        Ok(())
-    }
-}
-
 /// A new tenant with its first keys.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Create {
@@ -243,17 +163,6 @@ pub struct RecordBackup {
 }
 
 impl Tenant {
-    /// Context under which the cluster key encrypts a tenant's key.
-    pub const KEY_CONTEXT: &[u8] = b"tenant key";
-
-    /// Decrypts the key of a tenant with the cluster key.
-    pub fn decrypt_key(cluster: &Key, key: &Encrypted) -> Result<Key, StorageError> {
-        let bytes = cluster.decrypt(Self::KEY_CONTEXT, key)?.try_into();
-        bytes
-            .map(Key::new)
-            .map_err(|_| StorageError::Damaged("a tenant key of wrong length".into()))
-    }
-
     pub(super) fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         context.put::<Self>((), self)?;
         context.tenant_changed();
@@ -369,12 +278,5 @@ impl Command for RecordBackup {
         let tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
         context.record(tenant.event(BACKED_UP).with("keyFingerprint", self.fingerprint.as_str()));
         Ok(())
-    }
-}
-
-impl View<'_> {
-    /// The tenant itself.
-    pub fn tenant(&self) -> Result<Option<Tenant>, StorageError> {
-        self.get(())
     }
 }

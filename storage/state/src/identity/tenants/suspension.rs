@@ -2,19 +2,14 @@
 
 use std::time::Duration;
 
-use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{TENANT_ID, Tenant};
+use super::{Pause, Suspension, TENANT_ID, Tenant};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::effect::Effect;
 use crate::frame::event::EventType;
 use crate::frame::event_type::DetailType;
-use crate::frame::record::{Bound, Record, Restoration};
-
-/// Time after which an erasure that has not started is attempted again.
-const PURGE_AGAIN: Duration = Duration::from_secs(60);
 
 pub(super) const SUSPENDED: EventType =
     EventType::new("tenant.suspended", "Tenant suspended").about("tenantId").with(&[
@@ -33,47 +28,6 @@ pub(super) const RESUMED: EventType =
     EventType::new("tenant.resumed", "Outgoing calls of a restored copy resumed")
         .about("tenantId")
         .with(&[TENANT_ID]);
-
-/// The suspension of a tenant. The record exists only while it lasts. Its expiry is the timer of the erasure.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Suspension {
-    /// Time of the erasure, if the tenant was deleted.
-    pub purge_at: Option<Timestamp>,
-    /// Time of the next attempt, once the erasure is due. It can then no longer be cancelled.
-    purge_again: Option<Timestamp>,
-}
-
-impl Suspension {
-    /// True if the waiting time is over.
-    pub fn is_purging(self) -> bool {
-        self.purge_again.is_some()
-    }
-}
-
-impl Record for Suspension {
-    const KIND: u16 = 195;
-    const BOUND: Bound = Bound::Single;
-    const RESTORATION: Restoration = Restoration::Status;
-    type Key<'a> = ();
-
-    fn expires(&self) -> Option<Timestamp> {
-        self.purge_again.or(self.purge_at)
-    }
-
-    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
-        Ok(context.put((), &Self { purge_again: Some(context.now.after(PURGE_AGAIN)), ..self })?)
-    }
-}
-
-/// The pause of a restored copy. It calls no receiver or directory, because its original may still do so.
-#[derive(Debug, Serialize, Deserialize)]
-pub struct Pause;
-
-impl Record for Pause {
-    const KIND: u16 = 179;
-    const BOUND: Bound = Bound::Single;
-    type Key<'a> = ();
-}
 
 /// Ends the pause of a restored copy.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

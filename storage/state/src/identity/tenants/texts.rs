@@ -1,50 +1,13 @@
 //! The texts of hosted pages and mails that a tenant has written itself.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use serde::{Deserialize, Serialize};
 
-use super::Tenant;
+use super::{OwnLanguages, OwnTexts, Tenant};
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::definition::{Define, Definition};
-use crate::frame::record::{Bound, Record};
 
 /// Maximum number of languages in which a tenant has its own texts.
 const MAX_LANGUAGES: usize = 30;
-
-/// The languages in which a tenant has its own texts.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OwnLanguages {
-    /// BCP 47 tags.
-    pub tags: BTreeSet<String>,
-    /// Number of changes of the texts.
-    pub revision: u64,
-}
-
-impl Record for OwnLanguages {
-    const KIND: u16 = 232;
-    const BOUND: Bound = Bound::Single;
-    type Key<'a> = ();
-}
-
-/// The tenant's own texts in one language, by their keys.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OwnTexts(pub BTreeMap<String, String>);
-
-impl OwnTexts {
-    /// Name of the section in a configuration document.
-    pub const SECTION: &str = "texts";
-}
-
-impl Record for OwnTexts {
-    const KIND: u16 = 233;
-    const BOUND: Bound = Bound::Servers;
-    const DEFINE: Option<Define<Self>> = Some(|texts, language| {
-        Ok(vec![Definition::new(Self::SECTION, String::from_utf8_lossy(language), texts)?])
-    });
-    type Key<'a> = &'a str;
-}
 
 /// Replaces the tenant's own texts in a language.
 ///

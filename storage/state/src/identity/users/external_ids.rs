@@ -1,32 +1,23 @@
-//! Index of users by their id in another system.
+//! The ids of users in other systems, and the updates of their index.
 //!
 //! Invariant: such an id can be the `sub` of tokens. It has one holder, and differs from the id of every user.
 
 use std::time::Duration;
 
 use janua_base::error::StorageError;
-use janua_base::ids::{OrganizationId, UserId};
+use janua_base::ids::OrganizationId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::User;
+use super::records::ExternalIdHolder;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
 use crate::frame::snapshot::Snapshot;
 use crate::frame::view::View;
 use crate::identity::groups::Scope;
-
-/// Entry of the index.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ExternalIdHolder(UserId);
-
-impl Record for ExternalIdHolder {
-    const KIND: u16 = 132;
-    const BOUND: Bound = Bound::Per("User");
-    type Key<'a> = &'a str;
-}
 
 impl User {
     /// True for a text that is no valid external id, because it resembles the id of a user.
@@ -113,13 +104,6 @@ impl User {
             context.delete::<ExternalIdHolder>(&id);
         }
         Ok(())
-    }
-}
-
-impl View<'_> {
-    /// The user with an external id.
-    pub fn external_id_holder(&self, id: &str) -> Result<Option<UserId>, StorageError> {
-        Ok(self.get::<ExternalIdHolder>(id)?.map(|holder| holder.0))
     }
 }
 

@@ -4,38 +4,16 @@
 //! the link to a provider and `sessions::start` reject everything else, whatever the route.
 
 use janua_base::error::StorageError;
-use janua_base::ids::LdapConnectionId;
-use serde::{Deserialize, Serialize};
 
-use super::{UPDATED, User, approve};
+use super::{LdapIdentity, UPDATED, User, approve};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::view::View;
-use crate::identity::sessions::{EndReason, Method};
-use crate::identity::{device_tokens, email_verification, passwords, proofs, reset, sessions};
-
-/// The entry of a directory to which an account belongs.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LdapIdentity {
-    pub connection: LdapConnectionId,
-    /// The permanent id of the entry, such as its `objectGUID`.
-    pub entry: Vec<u8>,
-}
+use crate::identity::sessions::{self, EndReason, Method};
+use crate::identity::{device_tokens, email_verification, passwords, proofs, reset};
 
 impl LdapIdentity {
-    /// The identity of an imported account, until a connection finds the entry with this id. No connection has its id.
-    pub fn imported(id: &str) -> Self {
-        let connection = LdapConnectionId::from_bytes([0; 16]);
-        Self { connection, entry: id.to_ascii_lowercase().into() }
-    }
-
-    /// The key of the entry's failed logins, with or without an account. No username or email address has this form.
-    pub fn counter(&self) -> String {
-        let prefix = format!("@{}/", self.connection);
-        self.entry.iter().fold(prefix, |text, byte| text + &format!("{byte:02x}"))
-    }
-
     /// The rule that refuses a login with this first factor, if there is one.
     pub(crate) fn refusal(
         &self,

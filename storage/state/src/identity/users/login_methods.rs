@@ -1,54 +1,14 @@
-//! The login methods of an account. Resets and snapshots count them, so the record of a passkey is here.
+//! The login methods of an account. Resets and snapshots count them, so the record of a passkey is in `users`.
 
 use janua_base::error::StorageError;
-use janua_base::ids::{ConnectionId, CredentialId, UserId};
-use janua_base::timestamp::Timestamp;
-use serde::{Deserialize, Serialize};
+use janua_base::ids::ConnectionId;
 
+use super::Passkey;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::login_policy::LoginMethod;
 use crate::identity::users::User;
-
-/// Maximum number of passkeys of one account.
-pub const MAX_PASSKEYS: usize = 50;
-
-/// A passkey of a user.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Passkey {
-    /// The server's id of the passkey.
-    pub id: CredentialId,
-    /// The owner of the passkey.
-    pub user: UserId,
-    /// The authenticator's credential id: at most 1023 bytes (WebAuthn §5.8.3).
-    pub credential: Vec<u8>,
-    /// The display name that its owner chose.
-    pub name: String,
-    /// The public key and the other data that the verifier stores, as JSON.
-    pub verifier: String,
-    /// The authenticator's signature counter when it was last used; 0 where it has none.
-    pub counter: u32,
-    /// True if the passkey can be copied to other devices of its owner.
-    pub backup_eligible: bool,
-    /// True if the passkey was copied.
-    pub backed_up: bool,
-    /// The transports of the authenticator, as it reported them.
-    pub transports: Vec<String>,
-    /// True from a reset by mail until the passkey has completed a login as its second factor. Its holder may be a stranger.
-    pub needs_first_factor: bool,
-    /// Time of the registration.
-    pub created: Timestamp,
-    /// Time of the last use.
-    pub last_used: Option<Timestamp>,
-}
-
-impl Record for Passkey {
-    const KIND: u16 = 38;
-    const BOUND: Bound = Bound::Count(MAX_PASSKEYS);
-    type Key<'a> = (UserId, CredentialId);
-}
 
 impl User {
     /// The method of each credential. Mail does not count, because its delivery depends on other

@@ -2,28 +2,14 @@
 //!
 //! Invariant: a suspension belongs to its author. A directory ends only its own; a server ends all.
 
-use serde::{Deserialize, Serialize};
-
-use super::{REACTIVATED, SUSPENDED, Status, UPDATED, User};
+use super::{REACTIVATED, SUSPENDED, Status, SuspendedBy, UPDATED, User};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::notice::{Notice, NoticeKind};
-use crate::identity::groups::Scope;
 use crate::identity::organizations::{credential_withdrawal, suspensions};
-use crate::identity::sessions::EndReason;
-use crate::identity::{device_tokens, proofs, sessions};
-
-/// The author of a suspension.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum SuspendedBy {
-    /// A server that may end all suspensions.
-    Server,
-    /// The SCIM directory of the tenant, or of the organization that managed the user.
-    Directory(Scope),
-    /// The LDAP directory of the account, in which its entry is disabled, expired or missing.
-    Ldap,
-}
+use crate::identity::sessions::{self, EndReason};
+use crate::identity::{device_tokens, proofs};
 
 /// Suspends an account. The caller saves the user.
 ///

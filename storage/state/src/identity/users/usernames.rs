@@ -1,4 +1,4 @@
-//! Usernames: their index, and the rules for a name that a person chooses.
+//! Usernames: the updates of their index, and the rules for a name that a person chooses.
 //!
 //! Invariant: applications use a username as a key. Only a server gives an account a name that another one has had.
 
@@ -6,24 +6,13 @@ use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::secret::SecretHash;
 use janua_base::username::Username;
-use serde::{Deserialize, Serialize};
 
+use super::records::UsernameHolder;
 use super::{AccountSource, User, erasure};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::login_policy::AssignedBy;
-
-/// The present or last holder of a username. The record outlives the account, so its key is a digest of the name.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct UsernameHolder(UserId);
-
-impl Record for UsernameHolder {
-    const KIND: u16 = 222;
-    const BOUND: Bound = Bound::Rate(&["authentication"]);
-    type Key<'a> = SecretHash;
-}
 
 /// Makes a user the holder of a name, if there is one.
 pub(super) fn hold(
@@ -35,22 +24,6 @@ pub(super) fn hold(
 }
 
 impl View<'_> {
-    /// True if an account of the tenant has had a username.
-    pub fn has_usernames(&self) -> Result<bool, StorageError> {
-        Ok(!self.first::<UsernameHolder>((), 1)?.is_empty())
-    }
-
-    /// The account that has a normalized username, or that had it last. It may be deleted.
-    pub fn last_username_holder(&self, name: &str) -> Result<Option<UserId>, StorageError> {
-        Ok(self.get::<UsernameHolder>(SecretHash::of(name))?.map(|holder| holder.0))
-    }
-
-    /// The user with a normalized username.
-    pub fn user_by_username(&self, name: &str) -> Result<Option<User>, StorageError> {
-        let Some(id) = self.last_username_holder(name)? else { return Ok(None) };
-        Ok(self.get::<User>(id)?.filter(|user| user.profile.username.as_deref() == Some(name)))
-    }
-
     /// The user who signs in with a normalized email address or username.
     ///
     /// Invariant: the username of a hidden registration is unknown until the address is verified. Their common lockout

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use janua_base::error::StorageError;
 use janua_base::ids::ConnectionId;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -10,58 +9,14 @@ use serde::{Deserialize, Serialize};
 use super::{IdpMetadata, SamlSettings};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::record::{Bound, Record};
+use crate::identity::single_sign_on::records::RefreshTimer;
 use crate::identity::single_sign_on::{CONNECTION_UPDATED, Protocol};
-
-/// Time between two scheduled refreshes.
-const INTERVAL: Duration = Duration::from_secs(6 * 3600);
-
-/// Time after which a scheduled refresh without a recorded result starts again.
-const RETRY: Duration = Duration::from_secs(60);
 
 /// Maximum number of refreshes that unknown keys cause in any `WINDOW`.
 const MAX_REFRESHES: usize = 4;
 
 /// See `MAX_REFRESHES`.
 const WINDOW: Duration = Duration::from_secs(60);
-
-/// The next scheduled refresh of a connection. The leader starts it when the record expires.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RefreshTimer {
-    pub connection: ConnectionId,
-    pub due: Timestamp,
-}
-
-impl Record for RefreshTimer {
-    const KIND: u16 = 153;
-    const BOUND: Bound = Bound::Per("Connection");
-    type Key<'a> = ConnectionId;
-
-    fn expires(&self) -> Option<Timestamp> {
-        Some(self.due)
-    }
-
-    /// Invariant: the timer remains until a result is recorded, so a failed leader loses no refresh.
-    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
-        let due = context.now.after(RETRY);
-        Ok(context.put::<Self>(self.connection, &Self { due, ..self })?)
-    }
-}
-
-impl RefreshTimer {
-    /// Starts the interval again, or ends the refreshes of metadata without a URL.
-    pub(super) fn set(
-        context: &mut ApplyContext<'_, '_>,
-        connection: ConnectionId,
-        has_url: bool,
-    ) -> Result<(), StorageError> {
-        if !has_url {
-            context.delete::<Self>(connection);
-            return Ok(());
-        }
-        context.put::<Self>(connection, &Self { connection, due: context.now.after(INTERVAL) })
-    }
-}
 
 impl SamlSettings {
     /// True if a signature with an unknown key may cause a refresh now.

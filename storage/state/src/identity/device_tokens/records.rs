@@ -1,0 +1,61 @@
+//! Records of device tokens.
+
+use janua_base::error::StorageError;
+use janua_base::ids::{DeviceId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+
+/// The device tokens of a user, in the order of their logins.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeviceTokens(pub Vec<DeviceToken>);
+
+impl Record for DeviceTokens {
+    const KIND: u16 = 73;
+    const BOUND: Bound = Bound::Per("User");
+    type Key<'a> = UserId;
+}
+
+/// A device with its token.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeviceToken {
+    /// Identifies the counters, which outlast a replacement of the token.
+    pub device: DeviceId,
+    pub(super) hashes: DeviceTokenHashes,
+    /// Time of the login.
+    pub issued: Timestamp,
+    /// The beginning of the login's user agent.
+    pub user_agent: Option<String>,
+    /// Time of the second factor that the token replaces, and `login.rememberMfaDays` at that time.
+    pub(super) remembered: Option<(Timestamp, u32)>,
+}
+
+impl DeviceToken {
+    pub(super) fn matches(&self, hash: SecretHash) -> bool {
+        self.hashes.new == hash || self.hashes.presented == Some(hash)
+    }
+}
+
+/// The device tokens of one login.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeviceTokenHashes {
+    pub new: SecretHash,
+    /// The token that the client has sent. It stays valid until a login with the new one, because a response may be lost.
+    pub presented: Option<SecretHash>,
+}
+
+impl View<'_> {
+    /// The device of a token, if the token is valid for this user.
+    pub(crate) fn device_of_token(
+        &self,
+        user: UserId,
+        token: Option<SecretHash>,
+    ) -> Result<Option<DeviceToken>, StorageError> {
+        let Some(hash) = token else { return Ok(None) };
+        let DeviceTokens(tokens) = self.get(user)?.unwrap_or_default();
+        Ok(tokens.into_iter().find(|token| token.matches(hash)))
+    }
+}

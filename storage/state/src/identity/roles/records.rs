@@ -1,0 +1,426 @@
+//! Records of roles, permission definitions and resource grants.
+//!
+//! Invariant: a grant ends with its permission, and a new permission with the same id does not restore it. Each deletion
+//! starts a revision. A list of granted permissions has the revision of its grant, and a later definition is not in it.
+//!
+//! Decision: no change of a permission visits its holders, so that it applies at once in every organization.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::str::FromStr;
+
+use janua_base::error::StorageError;
+use janua_base::ids::{InvalidId, OrganizationId, UserId};
+use janua_base::key_part::KeyPart;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::frame::command::{ApplyError, Rejection, Reply};
+use crate::frame::context::ApplyContext;
+use crate::frame::definition::{Define, Definition};
+use crate::frame::permission::{Permission, Permissions};
+use crate::frame::record::{Bound, Record};
+use crate::frame::view::View;
+
+janua_base::declare_ids! {
+    /// A role that an organization has created.
+    CustomRoleId = "role_";
+}
+
+/// A role that every organization has. It cannot be changed. Each role holds the permissions of those below it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum SystemRole {
+    /// Reads.
+    Viewer,
+    /// Works with content.
+    Member,
+    /// Manages everything but the existence of the organization.
+    Admin,
+    /// May do everything.
+    Owner,
+}
+
+impl SystemRole {
+    /// All system roles, from the highest to the lowest.
+    pub const ALL: [Self; 4] = [Self::Owner, Self::Admin, Self::Member, Self::Viewer];
+
+    /// Name of the role in members and invitations. With the prefix `role_` it is the id of the role.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Owner => "owner",
+            Self::Admin => "admin",
+            Self::Member => "member",
+            Self::Viewer => "viewer",
+        }
+    }
+
+    /// True if an application could take a name for that of a system role: it differs only in case and outer spaces.
+    pub fn reserves(name: &str) -> bool {
+        let name = name.trim_matches(|one: char| one.is_whitespace() || one == '\u{feff}');
+        // Some languages convert the Turkish forms of the letter to ASCII.
+        let fold =
+            |one: char| if matches!(one, 'ı' | 'İ') { 'i' } else { one.to_ascii_lowercase() };
+        Self::ALL.iter().any(|role| name.chars().map(fold).eq(role.name().chars()))
+    }
+
+    /// Display name of the role.
+    pub const fn title(self) -> &'static str {
+        match self {
+            Self::Owner => "Owner",
+            Self::Admin => "Administrator",
+            Self::Member => "Member",
+            Self::Viewer => "Viewer",
+        }
+    }
+
+    /// Description of the role.
+    pub const fn description(self) -> &'static str {
+        match self {
+            Self::Owner => "Full access, including the deletion of the organization",
+            Self::Admin => "Full access to organization",
+            Self::Member => "Read members, and work with content",
+            Self::Viewer => "Read members and content",
+        }
+    }
+
+    /// True if the role grants a permission by default. A tenant chooses the roles of its own permissions.
+    pub fn includes(self, permission: &Permission) -> bool {
+        match self {
+            Self::Owner => true,
+            Self::Admin => !permission.covers(&DELETE_ORGANIZATION),
+            Self::Member => OF_MEMBERS.iter().any(|held| held.covers(permission)),
+            Self::Viewer => OF_VIEWERS.iter().any(|held| held.covers(permission)),
+        }
+    }
+}
+
+/// Id of a role.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum RoleId {
+    /// A role that every organization has.
+    System(SystemRole),
+    /// A role of one organization.
+    Custom(CustomRoleId),
+}
+
+/// The only permission that an owner has and an administrator lacks.
+const DELETE_ORGANIZATION: Permission = Permission::new("organizations:delete");
+
+static OF_MEMBERS: [Permission; 7] = [
+    Permission::new("organizations:read"),
+    Permission::new("members:read"),
+    Permission::new("roles:read"),
+    Permission::new("content:read"),
+    Permission::new("content:write"),
+    Permission::new("analytics:read"),
+    Permission::new("campaigns:read"),
+];
+
+static OF_VIEWERS: [Permission; 6] = [
+    Permission::new("organizations:read"),
+    Permission::new("members:read"),
+    Permission::new("roles:read"),
+    Permission::new("content:read"),
+    Permission::new("analytics:read"),
+    Permission::new("campaigns:read"),
+];
+
+impl fmt::Display for RoleId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::System(role) => write!(f, "{}{}", CustomRoleId::PREFIX, role.name()),
+            Self::Custom(id) => write!(f, "{id}"),
+        }
+    }
+}
+
+impl FromStr for RoleId {
+    type Err = InvalidId;
+
+    /// Accepts the id of a role, and the name of a system role.
+    fn from_str(text: &str) -> Result<Self, InvalidId> {
+        let name = text.strip_prefix(CustomRoleId::PREFIX).unwrap_or(text);
+        match SystemRole::ALL.into_iter().find(|role| role.name() == name) {
+            Some(role) => Ok(Self::System(role)),
+            None => text.parse().map(Self::Custom),
+        }
+    }
+}
+
+impl KeyPart for RoleId {
+    fn append(&self, key: &mut Vec<u8>) {
+        match self {
+            Self::System(role) => {
+                let mut bytes = [0; 17];
+                bytes[1] = *role as u8;
+                bytes.append(key);
+            }
+            Self::Custom(id) => (1_u8, *id).append(key),
+        }
+    }
+}
+
+impl RoleId {
+    /// The role `owner`.
+    pub const OWNER: Self = Self::System(SystemRole::Owner);
+
+    /// Name of the role in members and invitations: the name of a system role, or the id of a custom one.
+    pub fn name(self) -> String {
+        match self {
+            Self::System(role) => role.name().into(),
+            Self::Custom(id) => id.to_string(),
+        }
+    }
+}
+
+/// A role that an organization has created.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Role {
+    pub id: CustomRoleId,
+    /// Display name of the role.
+    pub name: String,
+    pub description: String,
+    /// The permissions that it grants.
+    pub permissions: Permissions,
+    /// Time of creation.
+    pub created: Timestamp,
+}
+
+impl Record for Role {
+    const KIND: u16 = 25;
+    const BOUND: Bound = Bound::Quota;
+    const OF_ORGANIZATION: bool = true;
+    type Key<'a> = (OrganizationId, CustomRoleId);
+}
+
+impl Reply for Role {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+/// A permission of a tenant's application.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PermissionDefinition {
+    pub permission: Permission,
+    /// Display name of the permission.
+    pub name: String,
+    pub description: String,
+    /// The group in which it is listed.
+    pub category: String,
+    /// The system roles that have it, with the higher ones. Without any, administrators and owners have it.
+    pub roles: Vec<SystemRole>,
+}
+
+impl Record for PermissionDefinition {
+    const KIND: u16 = 31;
+    const BOUND: Bound = Bound::Servers;
+    const DEFINE: Option<Define<Self>> =
+        Some(|one, _| Ok(vec![Definition::new(Self::SECTION, one.permission.as_str(), one)?]));
+    type Key<'a> = &'a str;
+}
+
+impl Reply for PermissionDefinition {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+impl PermissionDefinition {
+    /// Name of the section in a configuration document.
+    pub const SECTION: &str = "permissions";
+}
+
+/// Maximum number of permissions that a tenant may define.
+const MAX_DEFINITIONS: usize = 500;
+
+/// Index of the permissions that a tenant defines.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Definitions {
+    /// The number of deletions so far.
+    revision: u32,
+    entries: BTreeMap<Permission, Entry>,
+    /// The permissions of the catalogue that the tenant has deleted. It may define them again as its own.
+    removed: BTreeSet<Permission>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+struct Entry {
+    /// The revision in which the permission was defined.
+    since: u32,
+    /// The lowest system role that has it.
+    lowest: SystemRole,
+}
+
+impl Record for Definitions {
+    const KIND: u16 = 133;
+    const BOUND: Bound = Bound::Single;
+    type Key<'a> = ();
+}
+
+impl Definitions {
+    /// Adds or changes a permission.
+    pub(super) fn set(&mut self, definition: &PermissionDefinition) -> Result<(), Rejection> {
+        let lowest = definition.roles.iter().copied().min().unwrap_or(SystemRole::Admin);
+        let entry = Entry { since: self.revision, lowest };
+        self.entries.entry(definition.permission.clone()).or_insert(entry).lowest = lowest;
+        if self.entries.len() > MAX_DEFINITIONS { Err(Rejection::TooMany) } else { Ok(()) }
+    }
+
+    pub(super) fn delete(&mut self, permission: &Permission) {
+        if self.entries.remove(permission).is_none() {
+            self.removed.insert(permission.clone());
+        }
+        self.revision += 1;
+    }
+
+    /// The permissions of the catalogue that the tenant has kept.
+    pub(super) fn predefined(&self) -> impl Iterator<Item = Permission> {
+        Permission::predefined().filter(|one| !self.removed.contains(one))
+    }
+
+    /// Those permissions, and the ones that the tenant defines.
+    pub fn into_known(self) -> Vec<Permission> {
+        let mut known: Vec<_> = self.predefined().collect();
+        known.extend(self.entries.into_keys());
+        known
+    }
+
+    /// True if a permission is in the catalogue, and the tenant has kept it.
+    pub fn is_predefined(&self, permission: &Permission) -> bool {
+        self.predefined().any(|known| known == *permission)
+    }
+
+    /// True if a permission is in the catalogue or defined by the tenant, or is a wildcard over such permissions.
+    pub fn is_known(&self, permission: &Permission) -> bool {
+        self.entries.contains_key(permission)
+            || self.predefined().any(|known| permission.covers(&known))
+            || (permission.is_wildcard() && self.entries.keys().any(|one| permission.covers(one)))
+    }
+
+    /// Removes the permissions that were deleted since their grant. Returns true if there were any.
+    pub fn remove_deleted(&self, granted: &mut Permissions) -> bool {
+        let revision = std::mem::replace(&mut granted.revision, self.revision);
+        let before = granted.iter().len();
+        if revision < self.revision {
+            granted.retain(|one| match self.entries.get(one) {
+                Some(entry) => entry.since <= revision,
+                None => one.is_wildcard() || self.is_predefined(one),
+            });
+        }
+        granted.iter().len() < before
+    }
+
+    /// The permissions that were not deleted since their grant.
+    pub fn effective(&self, mut granted: Permissions) -> Permissions {
+        self.remove_deleted(&mut granted);
+        granted
+    }
+
+    /// The defined permissions that a system role has.
+    pub(super) fn of_role(&self, role: SystemRole) -> impl Iterator<Item = &Permission> {
+        self.entries.iter().filter(move |(_, entry)| entry.lowest <= role).map(|(one, _)| one)
+    }
+
+    /// The defined permissions for which `SystemRole::includes` is wrong.
+    pub(super) fn exceptions(&self, role: SystemRole) -> BTreeSet<Permission> {
+        let differs =
+            |(one, entry): &(&Permission, &Entry)| (entry.lowest <= role) != role.includes(one);
+        self.entries.iter().filter(differs).map(|(one, _)| one.clone()).collect()
+    }
+}
+
+/// Prepares permissions of a request for a grant: rejects unknown ones, and sets the current revision.
+pub fn require_known(
+    context: &ApplyContext<'_, '_>,
+    permissions: &mut Permissions,
+) -> Result<(), ApplyError> {
+    let definitions = context.view().definitions()?;
+    if let Some(unknown) = permissions.iter().find(|one| !definitions.is_known(one)) {
+        return Err(Rejection::UnknownPermission(unknown.clone()).into());
+    }
+    permissions.revision = definitions.revision;
+    Ok(())
+}
+
+/// The permissions of a member for one resource.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ResourceGrant {
+    /// Id of the resource in the application.
+    pub resource: String,
+    pub permissions: Permissions,
+}
+
+impl Record for ResourceGrant {
+    const KIND: u16 = 136;
+    const BOUND: Bound = Bound::Quota;
+    /// Organization and number of the list, and the resource.
+    type Key<'a> = ((OrganizationId, u64), &'a str);
+}
+
+impl Reply for ResourceGrant {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+/// The list of a member's grants.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ResourceList {
+    /// Sequence of the event of its first grant.
+    pub(super) number: u64,
+    pub(super) length: u32,
+}
+
+impl Record for ResourceList {
+    const KIND: u16 = 135;
+    const BOUND: Bound = Bound::Quota;
+    type Key<'a> = (OrganizationId, UserId);
+}
+
+impl View<'_> {
+    /// The index of the permissions that the tenant defines.
+    pub fn definitions(&self) -> Result<Definitions, StorageError> {
+        Ok(self.get::<Definitions>(())?.unwrap_or_default())
+    }
+
+    /// The permissions of the catalogue, and those that the tenant defines.
+    pub fn known_permissions(&self) -> Result<Vec<Permission>, StorageError> {
+        Ok(self.definitions()?.into_known())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_role_holds_the_permissions_of_those_below_it() {
+        for (higher, lower) in SystemRole::ALL.into_iter().zip(SystemRole::ALL.into_iter().skip(1))
+        {
+            assert!(higher > lower);
+            for permission in Permission::predefined() {
+                assert!(higher.includes(&permission) || !lower.includes(&permission));
+            }
+        }
+    }
+
+    #[test]
+    fn an_administrator_cannot_delete_the_organization() {
+        for text in ["organizations:delete", "organizations:*", "*"] {
+            assert!(!SystemRole::Admin.includes(&Permission::new(text)), "{text}");
+            assert!(SystemRole::Owner.includes(&Permission::new(text)), "{text}");
+        }
+        assert!(SystemRole::Admin.includes(&Permission::new("billing:*")));
+    }
+
+    #[test]
+    fn a_role_is_found_by_its_id_and_a_system_role_by_its_name() {
+        let custom = RoleId::Custom(CustomRoleId::new(1, 1));
+        for role in [custom, RoleId::System(SystemRole::Admin)] {
+            assert_eq!(role.to_string().parse(), Ok(role));
+            assert_eq!(role.name().parse(), Ok(role));
+        }
+        assert_eq!("root".parse::<RoleId>(), Err(InvalidId));
+    }
+}
