@@ -1,6 +1,7 @@
-//! The floors of `storage/state`: each uses only itself and those below it.
+//! The floors of `storage/state`: each uses only itself and those below it. In `identity`, the records are below
+//! the commands.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
 use janua_tests::program::workspace;
@@ -16,10 +17,15 @@ const CYCLES: [&str; 2] = [
     "frame/capability/registry.rs uses composition::CORE",
 ];
 
-/// Returns the paths in a file that begin at the root of the crate. Comments and the module of tests do not count.
+/// Returns the lines of a file without its comments and its module of tests.
+fn code(text: &str) -> impl Iterator<Item = &str> {
+    let lines = text.lines().take_while(|line| *line != "mod tests {");
+    lines.filter(|line| !line.trim_start().starts_with("//"))
+}
+
+/// Returns the paths in the code of a file that begin at the root of the crate.
 fn paths(text: &str) -> impl Iterator<Item = &str> {
-    let code = text.lines().take_while(|line| *line != "mod tests {");
-    code.filter(|line| !line.trim_start().starts_with("//"))
+    code(text)
         .flat_map(|line| line.split("crate::").skip(1).chain(line.split("super::super::").skip(1)))
         .map(|path| path.trim_end_matches(';'))
 }
@@ -54,5 +60,42 @@ fn each_module_of_the_state_is_on_a_floor() {
         let name = entry.unwrap().file_name();
         let mut known = FLOORS.iter().chain(&["lib.rs", "testing"]);
         assert!(known.any(|known| name == *known), "{} is on no floor", name.display());
+    }
+}
+
+#[test]
+fn the_records_of_identity_import_only_records_and_form_no_cycle() {
+    let mut imports = BTreeMap::new();
+    let files = sources(&workspace().join("storage/state/src/identity"));
+    for file in files.iter().filter(|file| file.ends_with("records.rs")) {
+        let module = file.iter().nth_back(1).unwrap().to_str().unwrap();
+        let text = fs::read_to_string(file).unwrap();
+        let uses_parent = code(&text).any(|line| line.contains("super::"));
+        assert!(!uses_parent, "{module}/records.rs uses its parent module");
+        let mut used = BTreeSet::new();
+        for path in paths(&text).filter(|path| path.starts_with("identity")) {
+            let [_, other, "records", ..] = Vec::from_iter(path.split("::"))[..] else {
+                panic!("{module}/records.rs uses {path}, which is not in a module `records`");
+            };
+            used.insert(other.to_owned());
+        }
+        imports.insert(module, used);
+    }
+    assert!(imports["users"].contains("groups"), "the test misses imports");
+    while let Some((&lowest, _)) =
+        imports.iter().find(|(_, used)| used.iter().all(|one| !imports.contains_key(one.as_str())))
+    {
+        imports.remove(lowest);
+    }
+    assert!(imports.is_empty(), "these records form a cycle, or import one: {imports:?}");
+}
+
+#[test]
+fn no_file_of_identity_declares_both_a_record_and_a_command() {
+    for file in sources(&workspace().join("storage/state/src/identity")) {
+        let text = fs::read_to_string(&file).unwrap();
+        let has = |part| code(&text).any(|line| line.contains(part));
+        let has_both = has(" Record for ") && has(" Command for ");
+        assert!(!has_both, "move the records of {} to records.rs", file.display());
     }
 }
