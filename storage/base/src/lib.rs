@@ -7,6 +7,8 @@ pub mod dependencies;
 pub mod email;
 pub mod encryption;
 pub mod error;
+#[cfg(any(test, debug_assertions))]
+pub mod golden;
 pub mod ids;
 pub mod key_part;
 pub mod network;

@@ -6,10 +6,10 @@
 
 #[cfg(test)]
 mod hostile;
-mod sampler;
 
 use janua_base::codec;
 use janua_base::error::StorageError;
+use janua_base::golden::sampler;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 

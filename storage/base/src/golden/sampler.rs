@@ -1,12 +1,13 @@
 //! Samples of any type that can be decoded: a deserializer that makes up its input. All fields have different
 //! values, and each variant of each enum occurs.
 
-use janua_base::error::StorageError;
 use serde::de::value::{Error, U32Deserializer};
 use serde::de::{
     DeserializeOwned, DeserializeSeed, Deserializer, EnumAccess, IntoDeserializer, MapAccess,
     SeqAccess, VariantAccess, Visitor,
 };
+
+use crate::error::StorageError;
 
 /// The samples of a type, encoded.
 pub fn samples<T: DeserializeOwned>(

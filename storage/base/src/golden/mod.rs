@@ -1,0 +1,3 @@
+//! Golden files: encoded samples of types.
+
+pub mod sampler;
