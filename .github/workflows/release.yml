@@ -1,4 +1,4 @@
-# Builds the files of a release for a tag such as v0.1.0, and attaches them to a draft release.
+# Builds the files of a release for a tag such as v0.2.0, and attaches them to a draft release.
 # This workflow has never run.
 name: Release
 

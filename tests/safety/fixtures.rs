@@ -1,8 +1,9 @@
 //! The data directories and backups of all releases, in `tests/fixtures`. Every later program must
-//! open them, and accept the credentials in them.
+//! open them, and accept the credentials in them. It must refuse those of 0.1.0.
 
+use std::collections::BTreeMap;
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use janua_tests::browser::{location, parameter};
@@ -10,12 +11,18 @@ use janua_tests::command::{Backup, Janua};
 use janua_tests::issuer::Issuer;
 use janua_tests::node::answer;
 use janua_tests::oauth_client::{CALLBACK, OAuthClient};
-use janua_tests::program::workspace;
+use janua_tests::program::{janua, workspace};
+use janua_tests::requirements::{Requirement, require};
 use janua_tests::setup::OPERATOR;
 use janua_tests::{App, Browser, Node, Session, Setup, WebhookReceiver};
 use reqwest::{Method, Url};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use tempfile::TempDir;
+
+/// The version whose data no later program opens.
+const OBSOLETE: &str = "0.1.0";
+const REFUSAL: &str = "has the format of Janua 0.1.0, which later versions cannot read";
 
 /// The files of one release, and the content of its `test-secrets.json`.
 #[derive(Deserialize)]
@@ -23,6 +30,9 @@ use serde_json::{Value, json};
 struct Fixture {
     #[serde(skip)]
     directory: PathBuf,
+    /// Removes the directory of a fixture that the test has created.
+    #[serde(skip)]
+    _temporary: Option<TempDir>,
     wrapping_key: String,
     recovery_key: String,
     operator_token: String,
@@ -74,9 +84,7 @@ async fn the_snapshot_and_log_of_every_release_rebuild_its_database() {
 async fn the_backup_of_every_release_can_be_restored() {
     for fixture in Fixture::all() {
         let setup = fixture.prepare();
-        let backup =
-            Backup { file: fixture.directory.join("backup"), key: fixture.recovery_key.clone() };
-        let restore = backup.restore(&setup.data_dir());
+        let restore = fixture.backup().restore(&setup.data_dir());
         let restore = restore.with("JANUA_STORAGE__KEY_SECRET", &fixture.wrapping_key);
         restore.run().await.expect_success();
         let node = setup.start().await;
@@ -85,18 +93,87 @@ async fn the_backup_of_every_release_can_be_restored() {
     }
 }
 
+#[tokio::test]
+#[ignore = "needs to run alone"]
+async fn the_data_directory_of_0_1_0_is_refused_untouched() {
+    let fixture = Fixture::read(fixtures().join(OBSOLETE));
+    let setup = fixture.unpack();
+    let before = contents(&setup.data_dir());
+    for words in ["serve", "cluster init", "cluster recover --yes", "operator-token reset"] {
+        let command = Janua::command(words.split(' '))
+            .and("--data-dir")
+            .and(setup.data_dir())
+            .with("JANUA_HTTP__LISTEN", "127.0.0.1:0")
+            .with("JANUA_CLUSTER__LISTEN", "127.0.0.1:0")
+            .with("JANUA_STORAGE__KEY_SECRET", &fixture.wrapping_key);
+        command.run().await.expect_failure(1, REFUSAL).expect_failure(1, "janua users export");
+        assert!(contents(&setup.data_dir()) == before, "`{words}` has changed the directory");
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs to run alone"]
+async fn the_backup_of_0_1_0_is_refused_before_anything_is_written() {
+    let backup = Fixture::read(fixtures().join(OBSOLETE)).backup();
+    let node = Node::start().await;
+    let target = node.directory().join("restored");
+    for command in [
+        backup.restore(&target),
+        backup.restore(&target).and("--check"),
+        backup.restore_tenant(&node, "default").and("--replace"),
+    ] {
+        command.run().await.expect_failure(1, REFUSAL).expect_failure(1, "restore it with 0.1.0");
+        assert!(!target.exists());
+    }
+}
+
+fn fixtures() -> PathBuf {
+    workspace().join("tests/fixtures")
+}
+
+/// Returns all paths below a directory, with the content of each file.
+fn contents(directory: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
+    let mut found = BTreeMap::new();
+    for entry in fs::read_dir(directory).expect("a directory").flatten() {
+        if entry.path().is_dir() {
+            found.extend(contents(&entry.path()));
+        }
+        found.insert(entry.path(), fs::read(entry.path()).ok());
+    }
+    found
+}
+
 impl Fixture {
+    /// Returns the fixtures that the program must open. One of them has its own version.
     fn all() -> Vec<Self> {
-        let entries = fs::read_dir(workspace().join("tests/fixtures")).expect("a directory");
-        let directories = entries.flatten().map(|entry| entry.path()).filter(|path| path.is_dir());
-        let fixtures: Vec<_> = directories.map(Self::read).collect();
-        assert!(!fixtures.is_empty());
-        fixtures
+        let entries = fs::read_dir(fixtures()).expect("a directory");
+        let paths = entries.flatten().map(|entry| entry.path());
+        let directories = paths.filter(|path| path.is_dir() && !path.ends_with(OBSOLETE));
+        let mut all: Vec<_> = directories.map(Self::read).collect();
+        if !fixtures().join(env!("CARGO_PKG_VERSION")).exists() {
+            all.push(Self::create());
+        }
+        all
+    }
+
+    /// Creates a fixture with the program under test.
+    fn create() -> Self {
+        require(Requirement::Pip);
+        let temporary = tempfile::tempdir().expect("a directory");
+        let mut create = Command::new(fixtures().join("create"));
+        create.arg(env!("CARGO_PKG_VERSION")).arg(janua()).arg(temporary.path());
+        assert!(create.status().expect("Python runs").success());
+        let fixture = Self::read(temporary.path().into());
+        Self { _temporary: Some(temporary), ..fixture }
     }
 
     fn read(directory: PathBuf) -> Self {
         let secrets = fs::read(directory.join("test-secrets.json")).expect("a file");
         Self { directory, ..serde_json::from_slice(&secrets).expect("all secrets") }
+    }
+
+    fn backup(&self) -> Backup {
+        Backup { file: self.directory.join("backup"), key: self.recovery_key.clone() }
     }
 
     /// Prepares a node with the secrets of the fixture, and without a data directory.

@@ -82,11 +82,11 @@ async fn a_directory_of_a_newer_version_is_left_alone() {
     assert_eq!(node.stop().await, Some(0));
     let format = node.data_dir().join("format");
     let present = fs::read_to_string(&format).unwrap();
-    fs::write(&format, "janua data 4000000000\n").unwrap();
+    fs::write(&format, "janua data version 4000000000\n").unwrap();
     let (code, line) = run_until_exit(&Node::prepare().with_data_in(node.data_dir())).await;
     assert_eq!(code, Some(1));
     assert!(line.contains("4000000000") && line.contains("newer"), "{line}");
-    assert_eq!(fs::read_to_string(&format).unwrap(), "janua data 4000000000\n");
+    assert_eq!(fs::read_to_string(&format).unwrap(), "janua data version 4000000000\n");
     fs::write(&format, present).unwrap();
     node.restart().await;
     alice.session.expect_active().await;
@@ -95,7 +95,7 @@ async fn a_directory_of_a_newer_version_is_left_alone() {
 #[tokio::test]
 #[ignore = "needs to run alone"]
 async fn a_foreign_directory_is_not_changed() {
-    for format in ["janua data 4000000000\nshards 16\n", "a book\n"] {
+    for format in ["janua data version 4000000000\nshards 16\n", "a book\n"] {
         let directory = tempfile::tempdir().unwrap();
         let key = directory.path().join("cluster.key");
         fs::write(directory.path().join("format"), format).unwrap();

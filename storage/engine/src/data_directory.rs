@@ -22,7 +22,9 @@ const CLEAN: &str = "clean";
 const ALL: &[u8] = b"clean\n";
 /// Content of the marker if the state may have been written since the stop.
 const LOG_ALONE: &[u8] = b"log\n";
-const FORMAT: &str = "janua data ";
+const FORMAT: &str = "janua data version ";
+/// First line of the `format` file of Janua 0.1.0.
+const OBSOLETE_FORMAT: &[u8] = b"janua data 1\n";
 /// Line with the number of shards. Keys are assigned to shards by it, so it never changes.
 const SHARDS: &str = "shards ";
 
@@ -39,6 +41,7 @@ pub struct Claim {
 impl Claim {
     /// Locks the directory, and creates it if necessary. Changes none of its files.
     pub fn take(disk: &dyn Disk, dir: &Path) -> Result<Self, OpenError> {
+        reject_obsolete(dir)?;
         fs::create_dir_all(dir).map_err(|error| unusable(dir, &error))?;
         let claim = Self { dir: dir.into(), lock: lock(dir)? };
         claim.format(disk)?;
@@ -143,6 +146,14 @@ impl DataDirectory {
     }
 }
 
+/// Rejects a directory of Janua 0.1.0. Creates and changes no file.
+pub fn reject_obsolete(dir: &Path) -> Result<(), OpenError> {
+    if fs::read(dir.join("format")).is_ok_and(|content| content.starts_with(OBSOLETE_FORMAT)) {
+        return Err(OpenError::Obsolete(dir.into()));
+    }
+    Ok(())
+}
+
 /// Returns the number of shards with which a directory was created.
 pub fn shards_of(dir: &Path) -> Result<u16, OpenError> {
     let content = fs::read(dir.join("format"));
@@ -217,13 +228,13 @@ mod tests {
         let dir = tempfile::tempdir().expect("a directory");
         let says = || fs::read_to_string(dir.path().join("format")).expect("a file");
         let directory = DataDirectory::open(&disk, dir.path(), 4).expect("a new directory");
-        assert_eq!(says(), "janua data 1\nshards 4\n");
+        assert_eq!(says(), "janua data version 1\nshards 4\n");
         drop(directory);
         let directory = DataDirectory::open(&disk, dir.path(), 4).expect("the same directory");
         assert_eq!(shards_of(dir.path()).expect("shards"), 4);
         directory.raise(NEWEST + 1).expect("a written file");
         directory.raise(NEWEST).expect("nothing to write");
-        assert_eq!(says(), format!("janua data {}\nshards 4\n", NEWEST + 1));
+        assert_eq!(says(), format!("janua data version {}\nshards 4\n", NEWEST + 1));
         drop(directory);
         assert!(matches!(DataDirectory::open(&disk, dir.path(), 4), Err(OpenError::Newer { .. })));
     }

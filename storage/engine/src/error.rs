@@ -18,6 +18,14 @@ pub enum OpenError {
     /// Another process uses the directory.
     #[error("data directory {path} is in use by another process", path = .0.display())]
     Locked(PathBuf),
+    /// Janua 0.1.0 wrote the directory.
+    #[error(
+        "data directory {path} has the format of Janua 0.1.0, which later versions cannot read: use \
+         an empty directory; to keep configuration and users, first run `janua export` and \
+         `janua users export` with 0.1.0",
+        path = .0.display()
+    )]
+    Obsolete(PathBuf),
     /// A newer version of the program wrote the directory.
     #[error(
         "data directory {path} has data version {found}, this program reads up to {known}: start a \

@@ -54,7 +54,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub use self::applied::AppliedEntry;
-pub use self::data_directory::{Claim, VERSION as DATA_VERSION, is_in_use, shards_of};
+pub use self::data_directory::{
+    Claim, VERSION as DATA_VERSION, is_in_use, reject_obsolete, shards_of,
+};
 pub use self::error::{Cause, OpenError, Unavailable};
 pub use self::health::Health;
 pub use self::logic::{Change, Logic, Observer, ReadRecord, Timeline};

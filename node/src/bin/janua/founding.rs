@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use janua::serve::data_dir::{PERMISSION, make_private};
 use janua_engine::files::{RealDisk, write_durably};
-use janua_engine::is_in_use;
+use janua_engine::{is_in_use, reject_obsolete};
 use janua_storage::membership::node_identity::{NodeIdentity, hex};
 use serde_json::json;
 
@@ -29,6 +29,7 @@ pub fn run(settings: &Settings, as_json: bool) -> Result<(), Failure> {
     let config = settings.load()?;
     let directory = &config.node.data_dir;
     become_owner(directory)?;
+    reject_obsolete(directory).map_err(failed)?;
     let shown = directory.display();
     if let Some(identity) = NodeIdentity::read(directory).map_err(failed)? {
         let cluster = hex(&identity.cluster);

@@ -8,7 +8,7 @@ use janua::serve::membership::{NO_SECRET, known_secrets};
 use janua::serve::wiring;
 use janua_base::ids::TenantNumber;
 use janua_base::secret::{Purpose, Secret};
-use janua_engine::is_in_use;
+use janua_engine::{is_in_use, reject_obsolete};
 use janua_identity::tenants::Tenants;
 use janua_services::clock::{Clock, SystemClock};
 use janua_storage::cluster_key;
@@ -49,6 +49,7 @@ pub fn run(command: &OperatorTokenCommand) -> Result<(), Failure> {
     let config = command.settings.load()?;
     let wrapping = wiring::wrapping_keys(&config)?;
     become_owner(&config.node.data_dir)?;
+    reject_obsolete(&config.node.data_dir).map_err(failed)?;
     let token = block_on(replace(&config, &wrapping))?;
     let token = token.expose();
     let object = json!({ "event": "operatorToken", "operatorToken": token });

@@ -25,7 +25,7 @@ from .errors import (
 from .events import JanuaEvent
 from .webhooks import verify_hook, verify_webhook
 
-__version__ = "0.1.0"
+__version__ = "0.2.0"
 
 __all__ = [
     "APIConnectionError",

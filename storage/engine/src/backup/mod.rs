@@ -41,6 +41,12 @@ pub enum ArchiveError {
     /// The archive contains a range of keys instead of a cluster. The text says how to restore it.
     #[error("{0}")]
     OfRange(&'static str),
+    /// Janua 0.1.0 wrote the archive.
+    #[error(
+        "it has the format of Janua 0.1.0, which later versions cannot read: restore it with 0.1.0, \
+         then move configuration and users with `janua export` and `janua users export`"
+    )]
+    Obsolete,
     /// A newer version of the program wrote the archive.
     #[error("it has version {found}, this program reads up to {known}: use a newer version of it")]
     Newer {

@@ -25,8 +25,8 @@ use time::OffsetDateTime;
 use zeroize::Zeroizing;
 
 /// Protocol version between nodes.
-pub const PROTOCOL: u16 = 1;
-/// Supported protocol versions, newest first: the current one and the one before.
+pub const PROTOCOL: u16 = 2;
+/// Supported protocol versions, newest first.
 pub const UNDERSTOOD: &[u16] = &[PROTOCOL];
 
 const VERSIONS: &[&SupportedProtocolVersion] = &[&rustls::version::TLS13];

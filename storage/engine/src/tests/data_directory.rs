@@ -29,11 +29,20 @@ async fn a_directory_of_a_newer_version_is_rejected_untouched() {
     let dir = tempfile::tempdir().expect("a directory");
     open(dir.path(), 2).await.close().await;
     let (newest, newer) = (DATA_VERSION, DATA_VERSION + 1);
-    fs::write(dir.path().join("format"), format!("janua data {newer}\n")).expect("a file");
+    fs::write(dir.path().join("format"), format!("janua data version {newer}\n")).expect("a file");
     let text = refused(dir.path()).await;
     let wanted = format!("data version {newer}, this program reads up to {newest}");
     assert!(text.contains(&wanted), "{text}");
     assert!(dir.path().join("clean").exists());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_directory_of_0_1_0_is_rejected_untouched() {
+    let dir = tempfile::tempdir().expect("a directory");
+    fs::write(dir.path().join("format"), "janua data 1\nshards 2\n").expect("a file");
+    let text = refused(dir.path()).await;
+    assert!(text.contains("has the format of Janua 0.1.0"), "{text}");
+    assert_eq!(fs::read_dir(dir.path()).expect("a directory").count(), 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]

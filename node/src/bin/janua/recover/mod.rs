@@ -5,7 +5,7 @@ mod stopped;
 
 use clap::Args;
 use janua::serve::wiring;
-use janua_engine::is_in_use;
+use janua_engine::{is_in_use, reject_obsolete};
 
 use crate::cli::Settings;
 use crate::failure::{Failure, failed};
@@ -56,6 +56,7 @@ pub fn run(command: &Recover) -> Result<(), Failure> {
     let config = command.settings.load()?;
     let (directory, wrapping) = (&config.node.data_dir, wiring::wrapping_keys(&config)?);
     become_owner(directory)?;
+    reject_obsolete(directory).map_err(failed)?;
     if !directory.exists() {
         let problem = format!(
             "the directory {} does not exist: give this command the --config of a node",
