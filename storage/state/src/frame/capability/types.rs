@@ -2,6 +2,8 @@
 
 use janua_base::codec;
 use janua_base::error::StorageError;
+#[cfg(any(test, debug_assertions))]
+use janua_base::golden::Format;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 
@@ -98,7 +100,7 @@ pub struct RecordType {
     check: fn(&[u8], &[u8]) -> Result<Restoration, StorageError>,
     remove: RemoveRecord,
     #[cfg(any(test, debug_assertions))]
-    pub(crate) format: golden::Format,
+    pub(crate) format: Format,
 }
 
 /// Called with the key and the value of the record.
@@ -127,7 +129,7 @@ impl RecordType {
             expires: |value| Ok(record::decode::<R>(value)?.expires()),
             remove: |context, key, value| record::decode::<R>(value)?.remove(context, key),
             #[cfg(any(test, debug_assertions))]
-            format: golden::Format::of_record::<R>(),
+            format: golden::record_format::<R>(),
         }
     }
 
@@ -162,7 +164,7 @@ pub struct JobType {
     /// Reads the id of an encoded job.
     pub(crate) id: fn(&[u8]) -> Result<JobId, StorageError>,
     #[cfg(any(test, debug_assertions))]
-    pub(crate) format: golden::Format,
+    pub(crate) format: Format,
 }
 
 impl JobType {
@@ -173,7 +175,7 @@ impl JobType {
             resume: |context, cursor| context.run_job(codec::decode::<J>(cursor)?),
             id: |cursor| Ok(JobId::of::<J>(codec::decode::<J>(cursor)?.key())),
             #[cfg(any(test, debug_assertions))]
-            format: golden::Format::of_value::<J>(),
+            format: Format::of_value::<J>(),
         }
     }
 }
@@ -183,7 +185,7 @@ pub struct TokenType {
     /// Name of the type in tokens.
     pub name: &'static str,
     #[cfg(any(test, debug_assertions))]
-    pub(crate) format: golden::Format,
+    pub(crate) format: Format,
 }
 
 impl TokenType {
@@ -192,7 +194,7 @@ impl TokenType {
         Self {
             name: P::NAME,
             #[cfg(any(test, debug_assertions))]
-            format: golden::Format::of_value::<P>(),
+            format: Format::of_value::<P>(),
         }
     }
 }

@@ -1,9 +1,10 @@
 //! Random bytes in the place of proposals, outcomes and events.
 
 use janua_base::codec::{self, VERSION};
+use janua_base::golden::from_hex;
 use serde::de::DeserializeOwned;
 
-use super::{from_hex, read};
+use super::FILE;
 use crate::frame::command::{EncodedCommand, Outcome, Proposal};
 use crate::frame::event::Event;
 
@@ -43,7 +44,7 @@ fn hostile(dice: &mut u64, valid: &[Vec<u8>]) -> Vec<u8> {
 
 #[test]
 fn random_bytes_neither_panic_nor_cost_more_than_their_size() {
-    let golden = read();
+    let golden = std::fs::read_to_string(FILE).expect("a golden file");
     let lines = golden.lines().filter_map(|line| line.rsplit_once(' '));
     let valid: Vec<_> = lines.map(|(_, hex)| from_hex(hex)).collect();
     let costs: [(&str, Cost); 4] = [
