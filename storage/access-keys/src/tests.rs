@@ -274,7 +274,7 @@ fn a_user_has_at_most_50_keys_and_an_organization_200() {
 }
 
 #[test]
-fn formats_match_their_golden_samples() {
+fn everything_that_was_ever_written_is_read_and_written_alike() {
     golden::check(golden::formats([&CAPABILITY]));
 }
 

@@ -128,7 +128,7 @@ fn an_attempt_counts_from_before_its_call_until_it_succeeds() {
 }
 
 #[test]
-fn formats_match_their_golden_samples() {
+fn everything_that_was_ever_written_is_read_and_written_alike() {
     new_world();
     golden::check(golden::formats([&CAPABILITY]));
 }

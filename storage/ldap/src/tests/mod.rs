@@ -154,7 +154,7 @@ fn late_rejections_lock_an_entry_although_another_attempt_is_always_open() {
 }
 
 #[test]
-fn formats_match_their_golden_samples() {
+fn everything_that_was_ever_written_is_read_and_written_alike() {
     new_world();
     golden::check(golden::formats([&CAPABILITY]));
 }
