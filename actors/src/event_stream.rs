@@ -211,3 +211,16 @@ impl EventStream {
         Ok(batch)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use janua_base::golden::{self, Format};
+
+    use super::*;
+
+    #[test]
+    fn messages_are_read_and_written_alike() {
+        let formats = [("request", Format::of_value::<StreamRequest>())];
+        golden::check("golden/event_stream.txt", &formats);
+    }
+}

@@ -152,6 +152,8 @@ impl SecretFile {
 
 #[cfg(test)]
 mod tests {
+    use janua_base::golden::{self, Format};
+
     use super::*;
 
     const SECRET: &[u8] = b"what the members of a cluster share";
@@ -205,5 +207,11 @@ mod tests {
         rewrap(&keys(None, None)).expect_err("no key is given");
         rewrap(&keys(None, Some(2))).expect("a bare file");
         assert!(is_bare(directory));
+    }
+
+    #[test]
+    fn the_file_is_read_and_written_alike() {
+        let formats = [("content", Format::of_value::<Content>())];
+        golden::check("golden/secret_file.txt", &formats);
     }
 }

@@ -133,6 +133,8 @@ impl<'a> Loads<'a> {
 
 #[cfg(test)]
 mod tests {
+    use janua_base::golden::{self, Format};
+
     use super::*;
 
     #[test]
@@ -143,5 +145,11 @@ mod tests {
         assert_eq!(meters.report()[0].1.rates(), (0.0, 0.5));
         meters.sample();
         assert!(meters.0.is_empty());
+    }
+
+    #[test]
+    fn messages_are_read_and_written_alike() {
+        let formats = [("report", Format::of_value::<Vec<(TenantNumber, Load)>>())];
+        golden::check("golden/load.txt", &formats);
     }
 }

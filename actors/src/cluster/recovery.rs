@@ -261,3 +261,16 @@ pub(crate) async fn list_tenants(node: &LocalNode, question: &[u8]) -> Option<Ve
 async fn registry(first: &ShardHandle) -> Result<Vec<TenantRegistryEntry>, RequestError> {
     Ok(View::new(&first.read().await?, TenantNumber::CLUSTER).list(())?)
 }
+
+#[cfg(test)]
+mod tests {
+    use janua_base::golden::{self, Format};
+
+    use super::*;
+
+    #[test]
+    fn messages_are_read_and_written_alike() {
+        let formats = [("tenants", Format::of_value::<Option<ShardTenants>>())];
+        golden::check("golden/recovery.txt", &formats);
+    }
+}

@@ -156,3 +156,19 @@ async fn next_chunk(part: Option<Archive>) -> Option<(Chunk, Option<Archive>)> {
         None => ((END, Bytes::new()), None),
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use janua_base::golden::{self, Format};
+
+    use super::*;
+
+    #[test]
+    fn messages_are_read_and_written_alike() {
+        let formats = [
+            ("position", Format::of_value::<PartPosition>()),
+            ("part_follows", Format::of_value::<PartFollows>()),
+        ];
+        golden::check("golden/backup.txt", &formats);
+    }
+}

@@ -229,6 +229,8 @@ impl PartialMessages {
 
 #[cfg(test)]
 mod tests {
+    use janua_base::golden::{self, Format};
+
     use super::*;
 
     fn frame(call: u64, head: &[u8], body: Vec<u8>) -> Frame {
@@ -282,5 +284,18 @@ mod tests {
         for noise in [vec![], vec![1; 17], vec![250; 40], [vec![0; 14], vec![255; 9]].concat()] {
             assert!(received(vec![noise]).is_empty());
         }
+    }
+
+    #[test]
+    fn frames_are_written_alike() {
+        /// The content names the kind, so two kinds cannot swap their numbers.
+        fn batch(kind: Kind) -> Vec<u8> {
+            let mut batch = begin(1, 2);
+            let sample = Frame { kind, ..frame(3, b"kind ", format!("{kind:?}").into_bytes()) };
+            sample.append(&mut batch, |_| panic!("too early"));
+            batch
+        }
+        let formats = [("batch", Format::of_samples(|| Kind::ALL.map(batch).into()))];
+        golden::check("golden/frames.txt", &formats);
     }
 }

@@ -164,3 +164,17 @@ pub(super) async fn work(node: &Arc<LocalNode>, job: &[u8]) -> Option<Vec<u8>> {
     };
     codec::encode(&done.unwrap_or_else(|error| HashingReply::of(error.into()))).ok()
 }
+
+#[cfg(test)]
+mod tests {
+    use janua_base::golden::{self, Format};
+
+    use super::*;
+
+    #[test]
+    fn messages_are_read_and_written_alike() {
+        let formats =
+            [("job", Format::of_value::<Job>()), ("reply", Format::of_value::<HashingReply>())];
+        golden::check("golden/hashing.txt", &formats);
+    }
+}

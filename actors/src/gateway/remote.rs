@@ -32,12 +32,18 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 /// Delay between attempts.
 const PAUSE: Duration = Duration::from_millis(10);
 
+/// A proposal for the leader of a shard.
+type WriteRequest = (ShardId, Proposal, Ticket);
+
 #[derive(Serialize, Deserialize)]
 enum WriteReply {
     Done(Outcome),
     NotLeader,
     OutcomeUnknown(String),
 }
+
+/// The shard and the key of a record.
+type ReadRequest = (ShardId, Vec<u8>);
 
 #[derive(Serialize, Deserialize)]
 enum ReadReply {
@@ -269,7 +275,7 @@ fn busy() -> RequestError {
 
 /// Proposes a command for another node.
 pub(super) async fn write(node: &Arc<LocalNode>, question: &[u8]) -> Option<Vec<u8>> {
-    let (shard, proposal, ticket) = codec::decode(question).ok()?;
+    let (shard, proposal, ticket): WriteRequest = codec::decode(question).ok()?;
     let written = match node.write(node.shards.get(shard)?, proposal, ticket).await {
         Ok(outcome) => WriteReply::Done(outcome),
         Err(RequestError::Rejected(rejection, _)) => WriteReply::Done(Outcome::new(Err(rejection))),
@@ -281,10 +287,28 @@ pub(super) async fn write(node: &Arc<LocalNode>, question: &[u8]) -> Option<Vec<
 
 /// Reads a record for another node.
 pub(super) async fn read(node: &Arc<LocalNode>, question: &[u8]) -> Option<Vec<u8>> {
-    let (shard, key): (ShardId, Vec<u8>) = codec::decode(question).ok()?;
+    let (shard, key): ReadRequest = codec::decode(question).ok()?;
     let found = match node.shards.get(shard)?.read().await {
         Ok(records) => read_key(&records, &key).ok()?,
         Err(_) => ReadReply::NotLeader,
     };
     codec::encode(&found).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use janua_base::golden::{self, Format};
+
+    use super::*;
+
+    #[test]
+    fn messages_are_read_and_written_alike() {
+        let formats = [
+            ("write", Format::of_value::<WriteRequest>()),
+            ("write_reply", Format::of_value::<WriteReply>()),
+            ("read", Format::of_value::<ReadRequest>()),
+            ("read_reply", Format::of_value::<ReadReply>()),
+        ];
+        golden::check("golden/remote.txt", &formats);
+    }
 }

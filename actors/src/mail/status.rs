@@ -176,3 +176,16 @@ impl LocalNode {
 pub(crate) async fn answer(node: &Arc<LocalNode>) -> Option<Vec<u8>> {
     codec::encode(&node.mail_report().await).ok()
 }
+
+#[cfg(test)]
+mod tests {
+    use janua_base::golden::{self, Format};
+
+    use super::*;
+
+    #[test]
+    fn messages_are_read_and_written_alike() {
+        let formats = [("report", Format::of_value::<Report>())];
+        golden::check("golden/mail_status.txt", &formats);
+    }
+}

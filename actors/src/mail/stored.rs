@@ -50,6 +50,9 @@ pub struct StoredMail {
     pub created: Timestamp,
 }
 
+/// A request for mails to the leader of a shard.
+type MailsRequest = (ShardId, Selection);
+
 /// The newest mails of a shard, newest first, and the total number.
 type NewestMails = (Vec<StoredMail>, usize);
 
@@ -177,7 +180,7 @@ impl LocalNode {
 
 /// Handles the request of another node for the mails of a shard that this node leads.
 pub(crate) async fn answer(node: &Arc<LocalNode>, question: &[u8]) -> Option<Vec<u8>> {
-    let (shard, selection): (ShardId, Selection) = codec::decode(question).ok()?;
+    let (shard, selection): MailsRequest = codec::decode(question).ok()?;
     let selection = Selection { max: selection.max.min(MAX_MAILS), ..selection };
     let mails = node.read_local(node.shards.get(shard)?, None, &selection).await.ok();
     codec::encode(&mails).ok()
@@ -215,5 +218,21 @@ impl TenantRef {
         let list = notice.map(|notice| notices::lines(notice, &t)).unwrap_or_default();
         let rendered = render_with_list(content, &list, settings, &t)?;
         Ok(rendered.with_branded_sender(settings, &self.node().defaults))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use janua_base::golden::{self, Format};
+
+    use super::*;
+
+    #[test]
+    fn messages_are_read_and_written_alike() {
+        let formats = [
+            ("request", Format::of_value::<MailsRequest>()),
+            ("reply", Format::of_value::<Option<NewestMails>>()),
+        ];
+        golden::check("golden/stored_mails.txt", &formats);
     }
 }

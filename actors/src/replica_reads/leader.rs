@@ -26,6 +26,9 @@ impl Request {
     }
 }
 
+/// A request, after its shard and the position that is visible at the replica.
+type ShardRequest = (ShardId, u64, Request);
+
 /// Reply of the leader.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Reply {
@@ -48,7 +51,7 @@ impl Runtime {
         message: &[u8],
         judge: impl Fn(&[u8]) -> Option<Vec<u8>>,
     ) -> Option<Vec<u8>> {
-        let (shard, visible, request): (ShardId, u64, Request) = codec::decode(message).ok()?;
+        let (shard, visible, request): ShardRequest = codec::decode(message).ok()?;
         let node = self.node();
         for (number, activity) in request.activity {
             if let Ok(Some(tenant)) = self.tenant(number).await {
@@ -61,5 +64,21 @@ impl Runtime {
         }
         let verdicts = request.counts.iter().map(|count| judge(count.as_deref()?)).collect();
         codec::encode(&Reply { position, time: node.clock.now(), verdicts }).ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use janua_base::golden::{self, Format};
+
+    use super::*;
+
+    #[test]
+    fn messages_are_read_and_written_alike() {
+        let formats = [
+            ("request", Format::of_value::<ShardRequest>()),
+            ("reply", Format::of_value::<Reply>()),
+        ];
+        golden::check("golden/replica_reads.txt", &formats);
     }
 }

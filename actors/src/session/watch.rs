@@ -169,3 +169,19 @@ pub(crate) fn serve_watcher(node: &Arc<LocalNode>, question: &[u8]) -> Option<Re
     };
     Some(ReplyContent::Chunks(Bytes::new(), stream::once(ended).boxed()))
 }
+
+#[cfg(test)]
+mod tests {
+    use janua_base::golden::{self, Format};
+
+    use super::*;
+
+    #[test]
+    fn messages_are_read_and_written_alike() {
+        let formats = [
+            ("request", Format::of_value::<SessionKey>()),
+            ("reply", Format::of_value::<Option<EndReason>>()),
+        ];
+        golden::check("golden/session_watch.txt", &formats);
+    }
+}

@@ -132,3 +132,16 @@ impl TenantRef {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use janua_base::golden::{self, Format};
+
+    use super::*;
+
+    #[test]
+    fn messages_are_read_and_written_alike() {
+        let formats = [("job", Format::of_value::<SignatureJob>())];
+        golden::check("golden/signatures.txt", &formats);
+    }
+}

@@ -33,6 +33,9 @@ struct EncodedRejection {
     retry_after: Duration,
 }
 
+/// The name of a limit, and its subject.
+type EncodedCount = (String, RateLimitSubject);
+
 type EncodedVerdict = (Option<EncodedStatus>, Option<EncodedRejection>);
 
 /// Encodes the count of a request.
@@ -43,7 +46,7 @@ pub(crate) fn encode_count(limit: Limit, subject: &RateLimitSubject) -> Option<V
 impl Limits {
     /// Counts a request of a replica, and returns the encoded verdict.
     pub(crate) fn judge(&self, count: &[u8]) -> Option<Vec<u8>> {
-        let (name, subject): (String, RateLimitSubject) = codec::decode(count).ok()?;
+        let (name, subject): EncodedCount = codec::decode(count).ok()?;
         let (status, taken) = self.take(*self.declared.get(name.as_str())?, &subject);
         let status = status.map(|RateLimitStatus { bucket, limit, remaining, reset }| {
             EncodedStatus { bucket: bucket.into(), limit, remaining, reset }
@@ -66,5 +69,21 @@ impl Limits {
             Error::rate_limited(retry_after).with_message(message)
         });
         Some(Verdict { status, rejection })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use janua_base::golden::{self, Format};
+
+    use super::*;
+
+    #[test]
+    fn messages_are_read_and_written_alike() {
+        let formats = [
+            ("count", Format::of_value::<EncodedCount>()),
+            ("verdict", Format::of_value::<EncodedVerdict>()),
+        ];
+        golden::check("golden/limits.txt", &formats);
     }
 }

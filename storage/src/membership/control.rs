@@ -129,3 +129,19 @@ pub struct Report {
     /// Size of the records that the disk can hold; 0 if it has only its reserve left.
     pub capacity_bytes: u64,
 }
+
+#[cfg(test)]
+mod tests {
+    use janua_base::golden::{self, Format};
+
+    use super::*;
+
+    #[test]
+    fn messages_are_read_and_written_alike() {
+        let formats = [
+            ("request", Format::of_value::<ControlRequest>()),
+            ("response", Format::of_value::<ControlResponse>()),
+        ];
+        golden::check("golden/membership.txt", &formats);
+    }
+}

@@ -258,3 +258,16 @@ fn emptiest_shard(node: &LocalNode, home: ShardId) -> Result<ShardId, RequestErr
     }
     Ok(counts.into_iter().min().ok_or(Rejection::InvalidInput)?.1)
 }
+
+#[cfg(test)]
+mod tests {
+    use janua_base::golden::{self, Format};
+
+    use super::*;
+
+    #[test]
+    fn the_plan_is_read_and_written_alike() {
+        let formats = [("plan", Format::of_value::<Plan>())];
+        golden::check("golden/restore.txt", &formats);
+    }
+}

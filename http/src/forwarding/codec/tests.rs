@@ -1,5 +1,7 @@
 //! Tests of the encoding of forwarded requests.
 
+use janua_base::golden::{self, Format};
+
 use super::*;
 
 fn head() -> RequestHead {
@@ -112,4 +114,46 @@ fn each_kind_of_reply_is_decoded_as_itself() {
         Some(Reply::OutcomeUnknown(ShardId(3)))
     ));
     assert!(reply(whole(Bytes::new()), BUCKETS).is_none());
+}
+
+fn sample_requests() -> Vec<Vec<u8>> {
+    let mut samples = vec![request(&head(), &context(), None)];
+    // The flags occur in different combinations, so two flags cannot swap their bits.
+    let credentials = VerifiedCredentials { token: None, operator: true };
+    for (listener, context) in [
+        (Listener::Public, RequestContext { credentials, ..Default::default() }),
+        (Listener::Admin, RequestContext { counted: Some(None), ..Default::default() }),
+        (Listener::Admin, RequestContext { counted: Some(Some(SHOWN)), ..Default::default() }),
+        (Listener::Internal, RequestContext { admitted: true, ..Default::default() }),
+        (Listener::Bootstrap, RequestContext { has_replica: true, ..Default::default() }),
+    ] {
+        let head = RequestHead { listener, client: [192, 0, 2, 1].into(), ..head() };
+        samples.push(request(&head, &context, None));
+    }
+    for fault in (0..=u8::MAX).filter_map(BodyError::from_code) {
+        let body = format!("{fault:?}");
+        samples.push(sent(&head(), &RequestContext::default(), Some(fault), body.as_bytes()));
+    }
+    samples.into_iter().map(Vec::from).collect()
+}
+
+fn sample_replies() -> Vec<Vec<u8>> {
+    let response = http::Response::builder().status(409).header("x-a", "b").body(()).unwrap();
+    let (head, ()) = response.into_parts();
+    let not_leader = NotLeader { shard: ShardId(9), credentials: VerifiedCredentials::default() };
+    vec![
+        answer(&head, false).into(),
+        answer(&head, true).into(),
+        reply_not_leader(&NotLeaderReply::of(not_leader, Some(2), &context())).into(),
+        outcome_unknown(ShardId(3)).into(),
+    ]
+}
+
+#[test]
+fn requests_and_replies_are_written_alike() {
+    let formats = [
+        ("request", Format::of_samples(sample_requests)),
+        ("reply", Format::of_samples(sample_replies)),
+    ];
+    golden::check("golden/forwarding.txt", &formats);
 }

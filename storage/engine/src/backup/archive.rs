@@ -257,3 +257,16 @@ impl<R: Read> Reader<R> {
         Ok(bytes)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use janua_base::golden::{self, Format};
+
+    use super::*;
+
+    #[test]
+    fn items_are_read_and_written_alike() {
+        let formats = [("item", Format::of_value::<Item>())];
+        golden::check("golden/backup.txt", &formats);
+    }
+}

@@ -202,7 +202,9 @@ impl Schedule {
 
 #[cfg(test)]
 mod tests {
-    use super::is_worth_a_rewrite;
+    use janua_base::golden::{self, Format};
+
+    use super::{Mark, is_worth_a_rewrite};
 
     const MIB: u64 = 1024 * 1024;
 
@@ -221,5 +223,11 @@ mod tests {
     fn a_rewrite_that_left_much_unused_is_repeated_only_after_growth() {
         assert!(!is_worth_a_rewrite(100 * MIB, 250 * MIB, 200 * MIB));
         assert!(is_worth_a_rewrite(100 * MIB, 251 * MIB, 200 * MIB));
+    }
+
+    #[test]
+    fn the_file_is_read_and_written_alike() {
+        let formats = [("marks", Format::of_value::<Vec<Mark>>())];
+        golden::check("golden/compaction.txt", &formats);
     }
 }

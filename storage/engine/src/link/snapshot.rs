@@ -186,6 +186,8 @@ async fn take(
 
 #[cfg(test)]
 mod tests {
+    use janua_base::golden::{self, Format};
+
     use super::*;
 
     #[tokio::test(start_paused = true)]
@@ -204,5 +206,14 @@ mod tests {
         }
         read_result(&mut sender).await.expect_err("a silent receiver");
         read_chunk(&mut receiver, 8).await.expect_err("a silent sender");
+    }
+
+    #[test]
+    fn messages_are_read_and_written_alike() {
+        let formats = [
+            ("head", Format::of_value::<SnapshotHead>()),
+            ("result", Format::of_value::<Option<TransferResult>>()),
+        ];
+        golden::check("golden/snapshot_transfer.txt", &formats);
     }
 }

@@ -265,3 +265,21 @@ impl<R: AsyncRead + Unpin> Reader<R> {
         Ok(Some(self.buffer.split_to(length)))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use janua_base::golden::{self, Format};
+
+    use super::*;
+
+    #[test]
+    fn messages_are_read_and_written_alike() {
+        let formats = [
+            ("hello", Format::of_value::<Hello>()),
+            ("welcome", Format::of_value::<Welcome>()),
+            ("outgoing", Format::of_value::<Outgoing>()),
+            ("incoming", Format::of_value::<Incoming>()),
+        ];
+        golden::check("golden/link.txt", &formats);
+    }
+}

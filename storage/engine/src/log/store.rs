@@ -418,3 +418,20 @@ impl RaftLogStorage<Types> for ShardLog {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use janua_base::golden::{self, Format};
+
+    use super::*;
+
+    #[test]
+    fn entries_and_votes_are_read_and_written_alike() {
+        let formats = [
+            ("entry", Format::of_value::<Entry>()),
+            ("vote", Format::of_value::<Vote>()),
+            ("log_id", Format::of_value::<LogId>()),
+        ];
+        golden::check("golden/log.txt", &formats);
+    }
+}

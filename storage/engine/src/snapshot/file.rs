@@ -239,3 +239,16 @@ fn bounded(length: u32) -> Result<usize, StorageError> {
 fn damaged(what: &str) -> StorageError {
     StorageError::Damaged(format!("snapshot: {what}"))
 }
+
+#[cfg(test)]
+mod tests {
+    use janua_base::golden::{self, Format};
+
+    use super::*;
+
+    #[test]
+    fn the_head_is_read_and_written_alike() {
+        let formats = [("head", Format::of_value::<Head>())];
+        golden::check("golden/snapshot.txt", &formats);
+    }
+}

@@ -74,3 +74,16 @@ pub fn read_meta(shard: ShardId, stored: IVec) -> Result<(Meta, Range<u64>), Sto
     let StoredMeta { last_applied, membership, digest, bytes, journal } = codec::decode(content)?;
     Ok((Meta { last_applied, membership, digest: Digest(digest), bytes }, journal))
 }
+
+#[cfg(test)]
+mod tests {
+    use janua_base::golden::{self, Format};
+
+    use super::*;
+
+    #[test]
+    fn the_metadata_is_read_and_written_alike() {
+        let formats = [("meta", Format::of_value::<StoredMeta>())];
+        golden::check("golden/tree.txt", &formats);
+    }
+}
