@@ -24,6 +24,8 @@ pub mod secret;
 pub mod space;
 pub mod timestamp;
 pub mod transaction;
+#[cfg(test)]
+mod unicode_tables;
 pub mod upstream_account;
 pub mod url_source;
 pub mod username;
