@@ -65,7 +65,7 @@ impl Start {
         let core = &shard.core;
         // A request to an earlier instance may never have been processed.
         let (log, machine) = (core.log.clone(), Machine::new(core.clone(), self.link.clone())?);
-        let network = Network { shard: shard.id(), link: self.link.clone() };
+        let network = Network::new(shard.id(), self.link.clone());
         shard.liveness.record_start();
         let raft = match Raft::new(self.node, self.config.clone(), network, log, machine).await {
             Ok(raft) => raft,

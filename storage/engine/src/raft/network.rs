@@ -1,8 +1,10 @@
 //! Network for openraft: one client for each shard and peer, all on the same links. Without links,
 //! every peer is unreachable.
 
+use std::collections::BTreeMap;
 use std::future::Future;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use futures::stream::{self, FuturesOrdered};
@@ -40,12 +42,42 @@ const AWAY: Duration = Duration::from_secs(1);
 const BACKOFF: Duration = Duration::from_millis(50);
 
 /// Creates the clients of one shard.
-#[derive(Clone)]
 pub struct Network {
     /// Shard to which the traffic belongs.
-    pub shard: ShardId,
+    shard: ShardId,
     /// Links that carry the traffic.
-    pub link: Option<Arc<Link>>,
+    link: Option<Arc<Link>>,
+    shipments: BTreeMap<u64, Arc<Shipments>>,
+}
+
+impl Network {
+    /// Creates the network of one Raft instance.
+    pub fn new(shard: ShardId, link: Option<Arc<Link>>) -> Self {
+        Self { shard, link, shipments: BTreeMap::new() }
+    }
+}
+
+/// Counters of the requests that ship entries or a snapshot to one peer.
+#[derive(Default)]
+struct Shipments {
+    started: AtomicU64,
+    ended: AtomicU64,
+}
+
+/// Request with entries or a snapshot. It is in flight until this value is dropped.
+struct Shipment(Arc<Shipments>);
+
+impl Shipment {
+    fn start(shipments: &Arc<Shipments>) -> Self {
+        shipments.started.fetch_add(1, Ordering::SeqCst);
+        Self(shipments.clone())
+    }
+}
+
+impl Drop for Shipment {
+    fn drop(&mut self) {
+        self.0.ended.fetch_add(1, Ordering::SeqCst);
+    }
 }
 
 /// Client for one peer.
@@ -55,6 +87,7 @@ pub struct PeerClient {
     /// Connection for append requests.
     lane: Lane,
     way: Option<(Arc<Link>, Arc<Peer>)>,
+    shipments: Arc<Shipments>,
 }
 
 impl RaftNetworkFactory<Types> for Network {
@@ -62,7 +95,8 @@ impl RaftNetworkFactory<Types> for Network {
 
     async fn new_client(&mut self, target: u64, _node: &BasicNode) -> PeerClient {
         let way = self.link.as_ref().map(|link| (link.clone(), link.peer(target)));
-        PeerClient { shard: self.shard, node: target, lane: Lane::Entries, way }
+        let shipments = self.shipments.entry(target).or_default().clone();
+        PeerClient { shard: self.shard, node: target, lane: Lane::Entries, way, shipments }
     }
 
     async fn new_heartbeat_client(&mut self, target: u64, node: &BasicNode) -> PeerClient {
@@ -118,6 +152,7 @@ struct Pipeline<S> {
     peer: Arc<Peer>,
     lane: Lane,
     shard: Arc<Shard>,
+    shipments: Arc<Shipments>,
     /// Requests to send; `None` at the end of the stream.
     input: Option<S>,
     sent: FuturesOrdered<BoxFuture<'static, AnsweredAppend>>,
@@ -137,22 +172,30 @@ impl<S> Pipeline<S> {
         let payloads = request.entries.iter().filter_map(payload_of);
         let bytes: usize = payloads.map(|payload| payload.content.len()).sum();
         self.bytes += bytes;
-        let answer = append(self.shard.clone(), &self.peer, self.lane, request);
+        let answer =
+            append(self.shard.clone(), &self.peer, self.lane, self.shipments.clone(), request);
         let answered = async move { AnsweredAppend { bytes, answer: answer.await } };
         self.sent.push_back(Box::pin(answered));
     }
 }
 
 /// Queues an append request at once, and returns the wait for its answer, which extends the lease.
+///
+/// Invariant: Raft receives the conflict of a heartbeat only if no shipment was in flight meanwhile. Heartbeats have
+/// their own connection, so an emptied replica may have its entries again before the conflict arrives. Raft would
+/// treat it as a second loss of entries. A conflict that still exists is reported by a later answer.
 fn append(
     shard: Arc<Shard>,
     peer: &Peer,
     lane: Lane,
+    shipments: Arc<Shipments>,
     request: AppendEntriesRequest<Types>,
 ) -> impl Future<Output = AppendAnswer> + use<> {
     let (term, node, sent) = (request.vote.leader_id.term, peer.node(), TokioInstant::now());
     let promise = lease::promise_for(shard.round_trip(), shard.liveness.idle_allowance());
     let promise_ms = u16::try_from(promise.as_millis()).unwrap_or(u16::MAX);
+    let shipment = matches!(lane, Lane::Entries).then(|| Shipment::start(&shipments));
+    let ended_before = shipments.ended.load(Ordering::SeqCst);
     let answered = peer.send(lane, shard.id(), Request::Append { request, promise_ms });
     async move {
         let answer = answered.map_err(unreachable)?.await;
@@ -163,6 +206,11 @@ fn append(
         let answer = answer.map_err(AppendError::from);
         if !matches!(answer, Err(AppendError::HigherVote(_))) {
             shard.lease.record(term, node, sent, Duration::from_millis(promise_ms.into()));
+        }
+        let may_be_outdated =
+            shipment.is_none() && shipments.started.load(Ordering::SeqCst) > ended_before;
+        if may_be_outdated && matches!(answer, Err(AppendError::Conflict { .. })) {
+            return Err(unreachable("the conflict of a heartbeat may be outdated"));
         }
         Ok(answer)
     }
@@ -210,7 +258,7 @@ impl RaftNetworkV2<Types> for PeerClient {
         _option: RPCOption,
     ) -> AppendAnswer {
         let (_, peer) = self.way()?;
-        append(self.shard()?, peer, self.lane, request).await
+        append(self.shard()?, peer, self.lane, self.shipments.clone(), request).await
     }
 
     /// Sends further entries while earlier ones are still in flight. The link preserves their
@@ -232,6 +280,7 @@ impl RaftNetworkV2<Types> for PeerClient {
                 peer: peer.clone(),
                 lane: self.lane,
                 shard: self.shard()?,
+                shipments: self.shipments.clone(),
                 input: Some(input),
                 sent: FuturesOrdered::new(),
                 bytes: 0,
@@ -268,6 +317,7 @@ impl RaftNetworkV2<Types> for PeerClient {
     ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
         let no_links = || StreamingError::Unreachable(Unreachable::from_string("no links"));
         let (link, peer) = self.way.as_ref().ok_or_else(no_links)?;
+        let _shipment = Shipment::start(&self.shipments);
         let (meta, file) = (snapshot.meta, snapshot.snapshot);
         let unsent = |problem: String| {
             tracing::warn!(
