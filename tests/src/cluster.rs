@@ -250,6 +250,16 @@ impl Cluster {
         .await;
     }
 
+    /// Waits until every replica has stored all entries. In a cluster that is only healthy, it may lag by seconds.
+    pub async fn wait_until_replicated(&self) -> Status {
+        self.status_when(1, "every replica has all entries", |status| {
+            let shards = Status::list(&status.0["shards"]);
+            let mut replicas = shards.flat_map(|shard| Status::list(&shard["replicas"]));
+            status.is_healthy() && replicas.all(|replica| replica["lagEntries"] == 0)
+        })
+        .await
+    }
+
     /// Returns the number of the node that leads the default tenant's shard.
     pub async fn leader_of_the_default_tenant(&self) -> usize {
         wait::until("the default tenant has a leader", async || {

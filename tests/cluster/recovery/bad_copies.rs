@@ -95,9 +95,12 @@ async fn nodes_join_although_an_applied_log_entry_is_damaged() {
 async fn a_replica_that_cannot_start_because_of_its_log_is_rebuilt() {
     let cluster = Cluster::of(3).await;
     let third = cluster.node(3);
+    // The damage affects a whole batch of the log, which must not contain the last entry of any shard.
+    cluster.wait_until_replicated().await;
     let alice = third.register("alice").await;
+    cluster.wait_until_replicated().await;
     third.register("bob").await;
-    cluster.status_when(1, "all have caught up", Status::is_healthy).await;
+    cluster.wait_until_replicated().await;
     third.kill_9();
     damage::change_log_entry(third, &alice.email).expect("an entry");
     std::fs::remove_dir_all(third.data_dir().join("state")).unwrap();

@@ -28,13 +28,7 @@ impl Scene {
     async fn of(nodes: usize) -> Self {
         let cluster = Cluster::with_setup(nodes, SHARDS, Box::new(Node::prepare)).await;
         let tenants = Tenant::in_each_shard(&cluster).await;
-        let has_no_lag = |status: &Status| {
-            let shards = status.0["shards"].as_array().into_iter().flatten();
-            let mut replicas =
-                shards.flat_map(|shard| shard["replicas"].as_array().into_iter().flatten());
-            status.is_healthy() && replicas.all(|replica| replica["lagEntries"] == 0)
-        };
-        let status = cluster.status_when(1, "every replica has every write", has_no_lag).await;
+        let status = cluster.wait_until_replicated().await;
         Self { cluster, tenants, status }
     }
 
