@@ -213,7 +213,12 @@ impl Shard {
     pub fn follow(&self) -> Result<View, Unavailable> {
         self.check_fatal_state()?;
         self.check_quarantine()?;
-        view(self.core.tree().map_err(|_| self.unavailable())?)
+        let tree = self.core.tree().map_err(|_| self.unavailable())?;
+        match tree.damage() {
+            // A snapshot may have replaced the tree just now.
+            Some(damage) if !tree.is_kept_for_readers() => Err(Unavailable::new(damage)),
+            _ => Ok(View(tree)),
+        }
     }
 
     /// Returns once this node no longer leads, or has had no quorum for long. A pending proposal

@@ -152,17 +152,13 @@ struct Inner {
     samples: Mutex<VecDeque<Sample>>,
 }
 
-/// Reads this node's replica of shard 0. A node that has just joined receives a snapshot, which may replace the replica
-/// during the read. So a failed read is repeated once.
+/// Reads this node's replica of shard 0.
 fn read_registry<T>(
     shards: &Shards,
-    read: impl Fn(&dyn Records) -> Result<T, StorageError>,
+    read: impl FnOnce(&dyn Records) -> Result<T, StorageError>,
 ) -> Result<T, StorageError> {
-    let attempt = || {
-        let records = shards.shard(ShardId(0)).follow();
-        read(&records.map_err(|unavailable| StorageError::Io(unavailable.to_string()))?)
-    };
-    attempt().or_else(|_| attempt())
+    let records = shards.shard(ShardId(0)).follow();
+    read(&records.map_err(|unavailable| StorageError::Io(unavailable.to_string()))?)
 }
 
 impl Membership {

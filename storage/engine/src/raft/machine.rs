@@ -386,7 +386,7 @@ impl RaftStateMachine<Types> for Machine {
         }
         core.exchange_from(&own, &tree).map_err(io::Error::other)?;
         *self.tree.write() = tree;
-        core.store.drop_tree(&own);
+        core.store.drop_after_readers(&own);
         core.snapshot_bytes.store(snapshot.bytes(), Ordering::Relaxed);
         core.report(Change::Replaced);
         core.progress.finish(self.tree().next_index());

@@ -7,7 +7,8 @@
 //! write.
 //!
 //! Invariant: a tree is marked as damaged or retired before any of its data is removed. A read is
-//! valid only if the mark is absent afterwards.
+//! valid only if the mark is absent afterwards. The exception is a tree that a newer snapshot has
+//! replaced: it keeps its data until its last reader drops it.
 
 mod block;
 mod cache;
@@ -47,7 +48,7 @@ use self::meta::{META, read_meta, record_bytes, write_meta};
 use self::mirror::Mirror;
 use self::online_verification::OnlineVerification;
 use self::pending::Pending;
-use self::store::guarded;
+use self::store::{Store, guarded};
 use self::stored::ChangedBlocks;
 pub use self::walk::{RangeWalk, Walk};
 use janua_base::error::StorageError;
@@ -97,6 +98,16 @@ pub struct Tree {
     space: Arc<Space>,
     damage: OnceLock<String>,
     damaged: Notify,
+    /// Database from which the last reader removes this tree. It is set when a newer tree replaces an intact one.
+    replaced_in: OnceLock<Weak<Store>>,
+}
+
+impl Drop for Tree {
+    fn drop(&mut self) {
+        if let Some(store) = self.replaced_in.get().and_then(Weak::upgrade) {
+            store.drop_tree(self);
+        }
+    }
 }
 
 impl Tree {
@@ -141,6 +152,7 @@ impl Tree {
             space,
             damage,
             damaged,
+            replaced_in: OnceLock::new(),
         })
     }
 
@@ -175,7 +187,7 @@ impl Tree {
         self.damage.get().map(String::as_str)
     }
 
-    /// Rejects all further reads and writes. Returns once no commit is running.
+    /// Rejects all further writes, and the reads unless `replaced_in` is set. Returns once no commit is running.
     pub fn retire(&self, why: &str) {
         let _no_commit = self.progress.lock();
         self.watches.close();
@@ -186,6 +198,18 @@ impl Tree {
 
     fn check_usable(&self) -> Result<(), StorageError> {
         self.damage().map_or(Ok(()), |damage| Err(StorageError::Damaged(damage.into())))
+    }
+
+    /// Checks whether the tree was replaced, and keeps its records for its remaining readers.
+    pub fn is_kept_for_readers(&self) -> bool {
+        self.replaced_in.get().is_some()
+    }
+
+    fn check_readable(&self) -> Result<(), StorageError> {
+        match self.check_usable() {
+            Err(_) if self.is_kept_for_readers() => Ok(()),
+            checked => checked,
+        }
     }
 
     /// Checks whether no entry was ever applied.

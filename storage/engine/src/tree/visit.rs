@@ -18,7 +18,8 @@ impl Tree {
         prefix: &[u8],
         visit: Visit<'_>,
     ) -> Result<(), StorageError> {
-        self.visit(self.blocks_between_commits(after), Bound::Excluded(after), prefix, visit)
+        self.visit(self.blocks_between_commits(after), Bound::Excluded(after), prefix, visit)?;
+        self.check_usable()
     }
 
     /// Visits the records whose keys have a prefix, from `start` on, until the callback breaks.
@@ -43,7 +44,7 @@ impl Tree {
         if flow.is_continue() {
             _ = pending.try_for_each(|write| visit_write(write, visit));
         }
-        self.check_usable()
+        self.check_readable()
     }
 }
 
@@ -85,7 +86,7 @@ impl Records for Tree {
                 None => self.cache.get(key, || self.fetch(key))?,
             },
         };
-        self.check_usable()?;
+        self.check_readable()?;
         Ok(value)
     }
 
@@ -96,7 +97,7 @@ impl Records for Tree {
         visit: Visit<'_>,
     ) -> Result<(), StorageError> {
         if self.lacks_kind(prefix)? {
-            return self.check_usable();
+            return self.check_readable();
         }
         let start = match after.filter(|after| *after >= prefix) {
             Some(after) => Bound::Excluded(after),

@@ -151,6 +151,30 @@ async fn a_new_replica_catches_up_by_a_snapshot_and_the_log_behind_it() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_reader_keeps_its_records_while_a_snapshot_replaces_them() {
+    let first = linked(1, &[]).await;
+    let second = linked(2, &[&first]).await;
+    let (leader, replica) = (shard(&first.shards), shard(&second.shards));
+    leader.add_learner(2).await.expect("a learner");
+    write(&first.shards, 0..5).await;
+    until("all is applied", || followed(&second).len() == 5).await;
+    replica.core.tree().expect("a tree").flush().expect("it is written");
+    let reader = replica.follow().expect("a replica");
+    leader.remove_learners([2].into()).await.expect("no learner");
+    write(&first.shards, 5..10).await;
+    let tree = leader.core.tree().expect("a tree");
+    let (meta, _) = leader.core.take_snapshot(&tree).expect("a snapshot");
+    let copied = second.directory.path().join("snapshots").join("shard-1-from-1.tmp");
+    fs::copy(leader.core.snapshots.path(leader.id()), &copied).expect("a snapshot");
+    let sent = SnapshotFile::open(&RealDisk, &copied).expect("a snapshot");
+    let mut machine = Machine::new(replica.core.clone(), None).expect("a tree");
+    machine.install_snapshot(&meta, sent).await.expect("an installed snapshot");
+    assert_eq!(followed(&second).len(), 10);
+    assert!(reader.get(&left(4)).expect("a read").is_some());
+    assert!(numbers(&reader).into_iter().take(5).eq(0..5));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_interrupted_snapshot_installation_is_not_damage() {
     let first = linked(1, &[]).await;
     let written = write_until_purged(&first.shards, 0).await;

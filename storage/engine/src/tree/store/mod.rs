@@ -127,7 +127,17 @@ impl Store {
         self.open_tree(shard, self.next_generation.fetch_add(1, Ordering::SeqCst))
     }
 
-    /// Drops a replaced tree, which may still be in use.
+    /// Lets the last reader drop a tree that a newer one has replaced. A damaged tree is dropped at once.
+    pub fn drop_after_readers(self: &Arc<Self>, tree: &Tree) {
+        if tree.damage().is_some() {
+            self.drop_tree(tree);
+        } else {
+            tree.replaced_in.get_or_init(|| Arc::downgrade(self));
+            tree.retire("a newer one has replaced it");
+        }
+    }
+
+    /// Drops a tree at once. Its remaining readers receive errors.
     pub fn drop_tree(&self, tree: &Tree) {
         tree.retire("another one has taken its place");
         self.cleaner.interrupt();
@@ -174,8 +184,9 @@ impl Store {
         let mut trees = self.trees.lock();
         let records = self.with(|db| db.open_tree(name(shard, generation)))?;
         let cleaner = self.cleaner.clone();
-        let tree = Tree::open(shard, records, &self.cache, cleaner, self.journal_bytes)?;
-        let tree = Arc::new(Tree { space: self.space.clone(), ..tree });
+        let mut tree = Tree::open(shard, records, &self.cache, cleaner, self.journal_bytes)?;
+        tree.space = self.space.clone();
+        let tree = Arc::new(tree);
         caches::register("journal", &tree, |tree| tree.deferred.read().size());
         trees.retain(|tree| tree.strong_count() > 0);
         trees.push(Arc::downgrade(&tree));
@@ -340,6 +351,20 @@ fn remove(dir: &Path) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_last_reader_drops_a_replaced_tree() {
+        let parent = tempfile::tempdir().expect("a directory");
+        let store = Store::open(&parent.path().join("state"), crate::MIB, 1).expect("a database");
+        let store = Arc::new(store);
+        let reader = store.fresh(ShardId(0)).expect("a tree");
+        let _newer = store.fresh(ShardId(0)).expect("a tree");
+        store.drop_after_readers(&reader);
+        assert!(reader.flush().is_err(), "a replaced tree accepts writes");
+        assert_eq!(store.generations(ShardId(0)).expect("names"), [0, 1]);
+        drop(reader);
+        assert_eq!(store.generations(ShardId(0)).expect("names"), [1]);
+    }
 
     #[test]
     fn an_abandoned_database_cannot_write_into_its_successor() {
