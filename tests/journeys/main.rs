@@ -1,0 +1,3 @@
+//! Journeys. Each follows one user through a whole job, by the steps of a document.
+
+mod api_reference;
