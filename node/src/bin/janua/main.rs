@@ -1,53 +1,17 @@
 //! The program `janua`: command line, signals and telemetry. The library of this crate runs the node.
 
-mod access_key;
-mod administrators;
-mod apply;
-mod audit_verify;
-mod backup;
 mod change;
 mod cli;
-mod client;
-mod cluster;
-mod cluster_health;
-mod collector;
-mod config_check;
-mod demo;
-mod descriptors;
-mod docs;
-mod export;
+mod commands;
 mod failure;
-mod first_link;
-mod founding;
-mod group;
-mod health;
-mod hook;
-mod import;
-mod key;
-mod ldap;
-mod log_limit;
 mod lookup;
-mod manual;
-mod member;
 mod offline;
-mod operator_token;
-mod organization;
 mod output;
 mod ownership;
-mod recover;
 mod remote;
-mod removal;
-mod restore;
-mod serve_command;
 mod shutdown;
 mod systemd;
 mod table;
-mod telemetry;
-mod tenant;
-mod trial;
-mod trusted_issuer;
-mod users;
-mod webhook;
 
 use std::process::ExitCode;
 
@@ -69,7 +33,7 @@ fn main() -> ExitCode {
     let command = match Cli::try_parse() {
         Ok(cli) => cli.command,
         Err(error) if name == "apply" && error.use_stderr() => {
-            return apply::report(&cli::usage_failure(&error), as_json);
+            return commands::apply::report(&cli::usage_failure(&error), as_json);
         }
         Err(error) if as_json && error.use_stderr() => {
             return cli::usage_failure(&error).report(true);
@@ -78,34 +42,34 @@ fn main() -> ExitCode {
     };
     let as_json = as_json && !matches!(&command, Command::Backup(backup) if backup.is_piped());
     let done = match command {
-        Command::Serve(serve) => serve_command::run(&serve),
-        Command::Demo(demo) => demo::run(&demo),
-        Command::Backup(backup) => backup::run(&backup),
-        Command::Restore(restore) => restore::run(&restore),
-        Command::Admin(admin) => administrators::run(&admin),
-        Command::Tenant(tenant) => tenant::run(&tenant),
-        Command::Apply(command) => return apply::run(&command),
-        Command::Export(command) => export::run(&command),
-        Command::Key(key) => key::run(&key),
-        Command::TrustedIssuer(issuer) => trusted_issuer::run(&issuer),
-        Command::Client(client) => client::run(&client),
-        Command::Users(users) => users::run(&users),
-        Command::Group(group) => group::run(&group),
-        Command::Organization(organization) => organization::run(&organization),
-        Command::AccessKey(key) => access_key::run(&key),
-        Command::Member(member) => member::run(&member),
-        Command::Ldap(ldap) => ldap::run(&ldap),
-        Command::Hook(hook) => hook::run(&hook),
-        Command::Webhook(webhook) => webhook::run(&webhook),
-        Command::OperatorToken(token) => operator_token::run(&token),
-        Command::Audit(audit) => audit_verify::run(&audit),
-        Command::Cluster(command) => cluster::run(&command),
+        Command::Serve(serve) => commands::serve::run(&serve),
+        Command::Demo(demo) => commands::demo::run(&demo),
+        Command::Backup(backup) => commands::backup::run(&backup),
+        Command::Restore(restore) => commands::restore::run(&restore),
+        Command::Admin(admin) => commands::administrators::run(&admin),
+        Command::Tenant(tenant) => commands::tenant::run(&tenant),
+        Command::Apply(command) => return commands::apply::run(&command),
+        Command::Export(command) => commands::export::run(&command),
+        Command::Key(key) => commands::key::run(&key),
+        Command::TrustedIssuer(issuer) => commands::trusted_issuer::run(&issuer),
+        Command::Client(client) => commands::client::run(&client),
+        Command::Users(users) => commands::users::run(&users),
+        Command::Group(group) => commands::group::run(&group),
+        Command::Organization(organization) => commands::organization::run(&organization),
+        Command::AccessKey(key) => commands::access_key::run(&key),
+        Command::Member(member) => commands::member::run(&member),
+        Command::Ldap(ldap) => commands::ldap::run(&ldap),
+        Command::Hook(hook) => commands::hook::run(&hook),
+        Command::Webhook(webhook) => commands::webhook::run(&webhook),
+        Command::OperatorToken(token) => commands::operator_token::run(&token),
+        Command::Audit(audit) => commands::audit_verify::run(&audit),
+        Command::Cluster(command) => commands::cluster::run(&command),
         Command::Config(ConfigCommand::Check { settings, json }) => {
-            config_check::run(&settings, json)
+            commands::config_check::run(&settings, json)
         }
-        Command::Health(remote) => health::run(&remote),
-        Command::Docs { directory } => docs::run(&directory),
-        Command::Manual { directory } => manual::run(&directory),
+        Command::Health(remote) => commands::health::run(&remote),
+        Command::Docs { directory } => commands::docs::run(&directory),
+        Command::Manual { directory } => commands::manual::run(&directory),
         Command::Completions { shell } => {
             let mut script = Vec::new();
             clap_complete::generate(shell, &mut Cli::command(), "janua", &mut script);

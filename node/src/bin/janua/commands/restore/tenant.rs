@@ -29,7 +29,7 @@ use tokio::runtime::Handle;
 use tokio::signal::unix::SignalKind;
 use tokio::time::{Instant, sleep};
 
-use crate::backup::KeySource;
+use crate::commands::backup::KeySource;
 use crate::failure::{Failure, failed};
 use crate::output::print_error;
 use crate::remote::{OperatorClient, tenant_name};

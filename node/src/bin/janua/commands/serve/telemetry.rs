@@ -9,8 +9,8 @@ use tracing_subscriber::EnvFilter;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 
+use super::log_limit::LogLimit;
 use crate::failure::{Failure, failed};
-use crate::log_limit::LogLimit;
 use crate::systemd::StandardError;
 
 /// Log levels of libraries. Their messages help only their developers; `log.level` can enable them.

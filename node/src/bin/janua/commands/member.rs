@@ -4,15 +4,15 @@ use clap::Subcommand;
 use reqwest::Method;
 use serde_json::json;
 
+use crate::commands::users::full_name;
 use crate::failure::Failure;
 use crate::lookup;
 use crate::remote::{OperatorClient, Target};
 use crate::table::{self, Column, text};
-use crate::users::full_name;
 
 const COLUMNS: &[Column] = &[
     ("ID", |member| text(&member["id"])),
-    ("EMAIL", crate::users::login_name),
+    ("EMAIL", crate::commands::users::login_name),
     ("ROLE", |member| text(&member["role"])),
     ("STATUS", |member| text(&member["status"])),
     ("NAME", full_name),
@@ -95,5 +95,5 @@ pub fn run(command: &MemberCommand) -> Result<(), Failure> {
 }
 
 async fn path(node: &OperatorClient, organization: &str) -> Result<String, Failure> {
-    Ok(crate::organization::path(node, organization).await? + "/members")
+    Ok(crate::commands::organization::path(node, organization).await? + "/members")
 }

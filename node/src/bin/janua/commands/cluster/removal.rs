@@ -8,7 +8,7 @@ use clap::Args;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::cluster::{call, node_id, print_message};
+use super::{call, node_id, print_message};
 use crate::failure::{Failure, failed};
 use crate::offline::block_on;
 use crate::output::{print_error, print_result};

@@ -139,7 +139,7 @@ mod tests {
     use ratatui::backend::TestBackend;
 
     use super::*;
-    use crate::demo::statistics::Counts;
+    use crate::commands::demo::statistics::Counts;
 
     fn state() -> State {
         let node = |number: u16, condition| NodeState {

@@ -10,11 +10,11 @@ use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 use crate::change::{Change, merge_patch};
+use crate::commands::restore::tenant::RestoreTenant;
 use crate::failure::{Failure, failed};
 use crate::offline::block_on;
 use crate::output::{print_error, print_result};
 use crate::remote::{OperatorClient, Remote, tenant_name};
-use crate::restore::tenant::RestoreTenant;
 use crate::table::{self, Column, text};
 
 const PATH: &str = "/admin/tenants";

@@ -29,8 +29,8 @@ use janua_storage::secret_file::WrappingKeys;
 use serde_json::{Value, json};
 
 use self::source::Source;
-use crate::backup::KeySource;
 use crate::cli::Settings;
+use crate::commands::backup::KeySource;
 use crate::failure::{Failure, failed};
 use crate::offline::{OfflineNode, block_on};
 use crate::output::{print, print_error};

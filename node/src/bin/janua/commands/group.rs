@@ -5,11 +5,11 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use crate::change::{Change, merge_patch};
+use crate::commands::users::full_name;
 use crate::failure::Failure;
 use crate::lookup;
 use crate::remote::{OperatorClient, Target};
 use crate::table::{self, Column, text};
-use crate::users::full_name;
 
 const COLUMNS: &[Column] = &[
     ("ID", |group| text(&group["id"])),
@@ -20,7 +20,7 @@ const COLUMNS: &[Column] = &[
 
 const MEMBERS: &[Column] = &[
     ("ID", |member| text(&member["id"])),
-    ("EMAIL", crate::users::login_name),
+    ("EMAIL", crate::commands::users::login_name),
     ("EFFECTIVE", |member| text(&member["effective"])),
     ("NAME", full_name),
 ];

@@ -1,13 +1,15 @@
 //! `janua users …`: the users of a tenant.
 
+mod import;
+
 use std::num::NonZeroUsize;
 
 use clap::{Args, Subcommand};
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use self::import::Import;
 use crate::failure::Failure;
-use crate::import::{self, Import};
 use crate::lookup;
 use crate::offline::block_on;
 use crate::output::{print, print_error, print_result};

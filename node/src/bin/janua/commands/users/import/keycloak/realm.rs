@@ -7,9 +7,9 @@ use serde_json::{Map, Value, json};
 
 use super::roles::{Hierarchy, Role, RoleSet};
 use super::{clients, ldap, settings};
-use crate::import::configuration::Configuration;
-use crate::import::groups::is_valid_name;
-use crate::import::user::{elements, flag, text};
+use crate::commands::users::import::configuration::Configuration;
+use crate::commands::users::import::groups::is_valid_name;
+use crate::commands::users::import::user::{elements, flag, text};
 
 /// The clients and roles that every realm has.
 pub const BUILT_IN: [&str; 8] = [

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::import::user::elements;
+use crate::commands::users::import::user::elements;
 
 const PASSWORD: &str = "auth-username-password-form";
 

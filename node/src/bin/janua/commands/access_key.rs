@@ -82,7 +82,9 @@ pub struct Owner {
 impl Owner {
     async fn path(&self, node: &OperatorClient) -> Result<String, Failure> {
         if let Some(organization) = &self.organization {
-            return Ok(crate::organization::path(node, organization).await? + "/access-keys");
+            return Ok(
+                crate::commands::organization::path(node, organization).await? + "/access-keys"
+            );
         }
         let user = lookup::user_id(node, self.user.as_deref().unwrap_or_default()).await?;
         Ok(format!("/users/{user}/access-keys"))

@@ -1,5 +1,10 @@
 //! `janua cluster …`: status and administration of a running cluster.
 
+mod founding;
+mod recover;
+mod removal;
+mod verdict;
+
 use std::num::NonZeroU32;
 
 use clap::Subcommand;
@@ -9,16 +14,15 @@ use janua_services::clock::{Clock, SystemClock};
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use self::recover::Recover;
+use self::removal::Removal;
+use self::verdict::{lost_quorum, verdict};
 use crate::cli::Settings;
-use crate::cluster_health::{lost_quorum, verdict};
 use crate::failure::{Failure, failed};
 use crate::offline::block_on;
 use crate::output::print_result;
-use crate::recover::{self, Recover};
 use crate::remote::Remote;
-use crate::removal::Removal;
 use crate::table::{aligned, text};
-use crate::{founding, removal};
 
 /// `janua cluster …`
 #[derive(Debug, Subcommand)]

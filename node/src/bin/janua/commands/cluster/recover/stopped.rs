@@ -26,10 +26,10 @@ use janua_storage::secret_file::WrappingKeys;
 use serde_json::{Value, json};
 
 use super::Recover;
+use crate::commands::restore::{fork_cluster, move_into_place, removed_tenants};
 use crate::failure::{Failure, failed};
 use crate::offline::block_on;
 use crate::output::print;
-use crate::restore::{fork_cluster, move_into_place, removed_tenants};
 /// The replaced files, including the identity of the node in the old cluster.
 ///
 /// Decision: the secret remains. With it, nodes of the old cluster learn that it was superseded, and

@@ -5,7 +5,7 @@ use janua_openid_state::TrustedIssuerId;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::client::json_file;
+use crate::commands::client::json_file;
 use crate::failure::Failure;
 use crate::remote::Target;
 use crate::table::{self, Column, text};

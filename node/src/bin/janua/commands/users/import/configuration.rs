@@ -7,7 +7,7 @@ use serde::Serialize;
 use serde_json::{Map, Value};
 use tempfile::NamedTempFile;
 
-use crate::export::to_yaml;
+use crate::commands::export::to_yaml;
 use crate::failure::Failure;
 
 /// The translated configuration of an export.

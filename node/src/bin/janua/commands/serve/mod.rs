@@ -1,19 +1,26 @@
 //! `janua serve`: runs a node of the library. It adds what belongs to a process: log, metrics, signals, the limit of
 //! open files, and output.
 
+mod collector;
+mod descriptors;
+mod first_link;
+mod log_limit;
+mod telemetry;
+mod trial;
+
 use std::convert::Infallible;
 
 use janua::config::{Config, Secret};
 use janua::{Builder, Keys, Node};
 use tokio::signal::unix::Signal;
 
+use self::collector::Collector;
+use self::trial::Trial;
 use crate::cli::Serve;
-use crate::collector::Collector;
 use crate::failure::{Failure, failed};
 use crate::output::{GeneratedKeys, Output};
 use crate::ownership::become_owner;
-use crate::trial::{self, Trial};
-use crate::{descriptors, first_link, shutdown, systemd, telemetry};
+use crate::{shutdown, systemd};
 
 /// Runs a node until a signal stops it.
 pub fn run(command: &Serve) -> Result<(), Failure> {
