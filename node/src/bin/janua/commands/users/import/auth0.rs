@@ -5,12 +5,12 @@ use std::path::Path;
 
 use serde_json::Value;
 
+use super::error::Error;
 use super::export::{Sink, Source};
 use super::input::{FileError, Input, Item, read_file, read_json};
 use super::user::{
     Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, flag, text,
 };
-use crate::failure::Failure;
 
 #[derive(Default)]
 pub struct Auth0 {
@@ -21,7 +21,7 @@ pub struct Auth0 {
 }
 
 impl Auth0 {
-    pub fn new(passwords: Option<&Path>) -> Result<Self, Failure> {
+    pub fn new(passwords: Option<&Path>) -> Result<Self, Error> {
         let mut hashes = HashMap::new();
         let mut add = |item| {
             let (Item::Object(record) | Item::Element(record)) = item;

@@ -4,23 +4,12 @@ use std::io::{self, Write};
 use std::path::Path;
 
 use serde::Serialize;
-use serde_json::{Map, Value};
+use serde_json::Value;
 use tempfile::NamedTempFile;
 
+use super::export::Configuration;
 use crate::commands::export::to_yaml;
 use crate::failure::Failure;
-
-/// The translated configuration of an export.
-#[derive(Serialize)]
-#[serde(rename_all = "camelCase")]
-pub struct Configuration {
-    pub source: &'static str,
-    pub settings: Value,
-    pub groups: Map<String, Value>,
-    pub resource_servers: Map<String, Value>,
-    pub clients: Map<String, Value>,
-    pub ldap_connections: Map<String, Value>,
-}
 
 #[derive(Serialize)]
 struct Document<'a> {
@@ -29,13 +18,11 @@ struct Document<'a> {
     configuration: &'a Configuration,
 }
 
-impl Configuration {
-    /// Writes the document of a tenant: as JSON if the file has that extension, else as YAML.
-    pub fn write(&self, tenant: &Value, path: &Path) -> Result<(), Failure> {
-        Document { tenant, configuration: self }.write(path).map_err(|error| {
-            Failure::Usage(format!("{} cannot be written: {error}", path.display()))
-        })
-    }
+/// Writes the document of a tenant: as JSON if the file has that extension, else as YAML.
+pub fn write(configuration: &Configuration, tenant: &Value, path: &Path) -> Result<(), Failure> {
+    Document { tenant, configuration }
+        .write(path)
+        .map_err(|error| Failure::Usage(format!("{} cannot be written: {error}", path.display())))
 }
 
 impl Document<'_> {

@@ -1,15 +1,19 @@
-//! The users of all export files, after each file has been read completely.
+//! The content of all export files, after each file has been read completely.
 
 use std::collections::BTreeSet;
 use std::fs::File;
-use std::io::{BufReader, BufWriter, Seek, Write};
+use std::io::{self, BufReader, BufWriter, Seek, Write};
 use std::path::PathBuf;
 
-use super::configuration::Configuration;
+use janua_state::identity::groups::is_reserved_name;
+use serde::Serialize;
+use serde_json::{Map, Value};
+
+use super::error::Error;
 use super::input::{FileError, Input, read_file};
-use super::organizations::ExportedOrganization;
 use super::user::ExportedUser;
-use crate::failure::{Failure, failed};
+
+const MAX_GROUP_NAME_BYTES: usize = 1024;
 
 /// Receiver of the users of a file.
 pub type Sink<'a> = dyn FnMut(ExportedUser) + 'a;
@@ -22,6 +26,11 @@ pub trait Source {
     /// Checks that the files belong together, after the last one.
     fn finish(&mut self) -> Result<(), &'static str> {
         Ok(())
+    }
+
+    /// A warning about the files as a whole, after the last one.
+    fn warning(&self) -> Option<&'static str> {
+        None
     }
 
     /// True if the import turns on `usernames.emailOptional`.
@@ -53,6 +62,26 @@ pub trait Source {
     }
 }
 
+/// An organization of an export.
+pub struct ExportedOrganization {
+    /// Id in the source.
+    pub id: String,
+    pub name: String,
+    pub slug: String,
+}
+
+/// The translated configuration of an export.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Configuration {
+    pub source: &'static str,
+    pub settings: Value,
+    pub groups: Map<String, Value>,
+    pub resource_servers: Map<String, Value>,
+    pub clients: Map<String, Value>,
+    pub ldap_connections: Map<String, Value>,
+}
+
 /// A complete export.
 pub struct Export {
     pub source: Box<dyn Source>,
@@ -63,8 +92,8 @@ pub struct Export {
 
 impl Export {
     /// Reads all files.
-    pub fn read(mut source: Box<dyn Source>, files: &[PathBuf]) -> Result<Self, Failure> {
-        let mut spool = BufWriter::new(tempfile::tempfile().map_err(spool_failure)?);
+    pub fn read(mut source: Box<dyn Source>, files: &[PathBuf]) -> Result<Self, Error> {
+        let mut spool = BufWriter::new(tempfile::tempfile().map_err(spool_error)?);
         let (mut total, mut written) = (0, Ok(()));
         let mut sink = |mut user: ExportedUser| {
             user.remove_unusable_values();
@@ -76,25 +105,33 @@ impl Export {
         for path in files {
             read_file(path, |input| source.read(input, &mut sink))?;
         }
-        source.finish().map_err(|problem| Failure::Usage(problem.into()))?;
-        written.map_err(spool_failure)?;
-        spool.flush().map_err(spool_failure)?;
+        source.finish().map_err(|problem| Error::Input(problem.into()))?;
+        written.map_err(spool_error)?;
+        spool.flush().map_err(spool_error)?;
         let (mut spool, _) = spool.into_parts();
-        spool.rewind().map_err(spool_failure)?;
+        spool.rewind().map_err(spool_error)?;
         Ok(Self { source, total, spool })
     }
 
     /// Returns the users in the order of the files.
-    pub fn users(&self) -> impl Iterator<Item = Result<ExportedUser, Failure>> {
+    pub fn users(&self) -> impl Iterator<Item = Result<ExportedUser, Error>> {
         let users = serde_json::Deserializer::from_reader(BufReader::new(&self.spool)).into_iter();
         users.map(|user| {
-            let mut user = user.map_err(spool_failure)?;
+            let mut user = user.map_err(spool_error)?;
             self.source.complete(&mut user);
             Ok(user)
         })
     }
 }
 
-fn spool_failure(error: impl std::fmt::Display) -> Failure {
-    failed(format!("a temporary file cannot be used; check the directory TMPDIR: {error}"))
+/// True if a group can have this name.
+pub fn is_valid_group_name(name: &str) -> bool {
+    (1..=MAX_GROUP_NAME_BYTES).contains(&name.len())
+        && name == name.trim()
+        && !name.contains(char::is_control)
+        && !is_reserved_name(name)
+}
+
+fn spool_error(error: impl Into<io::Error>) -> Error {
+    Error::TemporaryFile(error.into())
 }

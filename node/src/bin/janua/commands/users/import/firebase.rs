@@ -5,13 +5,13 @@ use std::path::Path;
 
 use serde_json::Value;
 
+use super::error::Error;
 use super::export::{Sink, Source};
 use super::firebase_csv;
 use super::input::{FileError, Input, Item, next_visible_byte, read_file, read_json};
 use super::user::{
     Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, flag, text, time,
 };
-use crate::failure::Failure;
 
 /// The word `REDACTED` in Base64. An export has it if its author may not read hashes.
 const REDACTED: &str = "UkVEQUNURUQ=";
@@ -58,7 +58,7 @@ pub struct Firebase {
 }
 
 impl Firebase {
-    pub fn new(config: Option<&Path>, is_counted: bool) -> Result<Self, Failure> {
+    pub fn new(config: Option<&Path>, is_counted: bool) -> Result<Self, Error> {
         let parse = |mut input: Input| {
             let mut text = String::new();
             input.read_to_string(&mut text)?;

@@ -2,15 +2,13 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use janua_state::identity::groups::is_reserved_name;
 use reqwest::Method;
 use serde_json::json;
 
+use super::export::is_valid_group_name;
 use super::upload::{Target, Upload};
 use super::user::text;
 use crate::failure::Failure;
-
-const MAX_NAME_BYTES: usize = 1024;
 
 /// Finds or creates each group in the tenant.
 pub async fn import<'a>(
@@ -33,7 +31,9 @@ pub async fn import<'a>(
             }
             Some(group) if group["source"] != "api" => impossible("is managed by a directory"),
             Some(group) => Target::Existing(text(&group["id"]).unwrap_or_default()),
-            None if !is_valid_name(name) => impossible("has a name that Janua does not allow"),
+            None if !is_valid_group_name(name) => {
+                impossible("has a name that Janua does not allow")
+            }
             None if upload.is_dry_run => Target::Planned,
             None => {
                 let group =
@@ -45,12 +45,4 @@ pub async fn import<'a>(
         targets.insert(name, target);
     }
     Ok(targets)
-}
-
-/// True if a group can have this name.
-pub fn is_valid_name(name: &str) -> bool {
-    (1..=MAX_NAME_BYTES).contains(&name.len())
-        && name == name.trim()
-        && !name.contains(char::is_control)
-        && !is_reserved_name(name)
 }

@@ -11,8 +11,8 @@ use flate2::bufread::MultiGzDecoder;
 use serde::de::{DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde_json::{Map, Value};
 
+use super::error::Error;
 use super::unreadable::{ReadableJson, decode};
-use crate::failure::Failure;
 
 /// The content of a file, without compression and byte order mark.
 pub type Input = Box<dyn BufRead>;
@@ -44,9 +44,9 @@ impl From<io::Error> for FileError {
 pub fn read_file<T>(
     path: &Path,
     read: impl FnOnce(Input) -> Result<T, FileError>,
-) -> Result<T, Failure> {
+) -> Result<T, Error> {
     let result = open(path).and_then(read);
-    result.map_err(|FileError(reason)| Failure::Usage(format!("{} {reason}", path.display())))
+    result.map_err(|FileError(reason)| Error::Input(format!("{} {reason}", path.display())))
 }
 
 fn open(path: &Path) -> Result<Input, FileError> {

@@ -8,6 +8,7 @@
 mod auth0;
 mod clerk;
 mod configuration;
+mod error;
 mod export;
 mod firebase;
 mod firebase_csv;
@@ -27,11 +28,13 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 
+use self::error::Error;
 use self::export::{Export, Source};
 use self::summary::Summary;
 use self::upload::Upload;
-use crate::failure::Failure;
+use crate::failure::{Failure, failed};
 use crate::offline::block_on;
+use crate::output::print_error;
 use crate::remote::Target;
 
 /// `janua users import`
@@ -83,6 +86,9 @@ enum SourceName {
 pub fn run(command: &Import) -> Result<(), Failure> {
     let node = command.target.node()?;
     let mut export = Export::read(command.source()?, &command.files)?;
+    if let Some(warning) = export.source.warning() {
+        print_error(&format!("Warning: {warning}"));
+    }
     if let Some(expected) = command.expect_users.filter(|expected| *expected != export.total) {
         let found = format!("the files have {} users instead of {expected}", export.total);
         return Err(Failure::Usage(format!(
@@ -97,7 +103,7 @@ pub fn run(command: &Import) -> Result<(), Failure> {
         if let Some(path) = &command.configuration
             && let Some(configuration) = export.source.translate_configuration()
         {
-            configuration.write(&tenant["slug"], path)?;
+            configuration::write(&configuration, &tenant["slug"], path)?;
         }
         upload.run(&tenant, export, &mut summary).await
     })?;
@@ -128,9 +134,18 @@ impl Import {
                 self.expect_users.is_some(),
             )?),
             SourceName::Keycloak => Box::new(keycloak::Keycloak::new(self.configuration.is_none())),
-            SourceName::Supabase => Box::new(supabase::Supabase::new()),
+            SourceName::Supabase => Box::new(supabase::Supabase::default()),
             SourceName::Clerk => Box::new(clerk::Clerk),
         })
+    }
+}
+
+impl From<Error> for Failure {
+    fn from(error: Error) -> Self {
+        match error {
+            Error::Input(line) => Self::Usage(line),
+            Error::TemporaryFile(_) => failed(error),
+        }
     }
 }
 

@@ -7,43 +7,37 @@ use janua_http::types::fields::{FieldValue, RequiredName, Slug};
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use super::export::ExportedOrganization;
 use super::upload::{Target, Upload};
 use super::user::{elements, text};
 use crate::failure::Failure;
 
-/// An organization of an export.
-pub struct ExportedOrganization {
-    /// Id in the source.
-    pub id: String,
-    pub name: String,
-    pub slug: String,
-}
-
-impl ExportedOrganization {
-    /// Finds or creates the organization in the tenant.
-    pub async fn import(&self, upload: &Upload) -> Result<Target, Failure> {
-        let Self { id, name, slug } = self;
-        if let Some(id) = text(&find(upload, "externalId", id).await?[0]["id"]) {
-            return Ok(Target::Existing(id));
-        }
-        if let Some(invalid) =
-            Slug::new(slug).detail("alias").or(RequiredName::new(name).detail("name"))
-        {
-            let reason =
-                format!("The {} of the organization {slug} {}", invalid.field, invalid.message);
-            return Ok(Target::Impossible(reason));
-        }
-        if elements(&find(upload, "search", slug).await?).iter().any(|one| one["slug"] == *slug) {
-            return Ok(Target::Impossible(format!("Another organization has the slug {slug}")));
-        }
-        if upload.is_dry_run {
-            return Ok(Target::Planned);
-        }
-        let body = json!({ "name": name, "slug": slug, "externalId": id });
-        let created =
-            upload.send(Method::POST, "/organizations", |request| request.json(&body)).await?;
-        Ok(Target::Existing(text(&created["id"]).unwrap_or_default()))
+/// Finds or creates the organization in the tenant.
+pub async fn import(
+    organization: &ExportedOrganization,
+    upload: &Upload,
+) -> Result<Target, Failure> {
+    let ExportedOrganization { id, name, slug } = organization;
+    if let Some(id) = text(&find(upload, "externalId", id).await?[0]["id"]) {
+        return Ok(Target::Existing(id));
     }
+    if let Some(invalid) =
+        Slug::new(slug).detail("alias").or(RequiredName::new(name).detail("name"))
+    {
+        let reason =
+            format!("The {} of the organization {slug} {}", invalid.field, invalid.message);
+        return Ok(Target::Impossible(reason));
+    }
+    if elements(&find(upload, "search", slug).await?).iter().any(|one| one["slug"] == *slug) {
+        return Ok(Target::Impossible(format!("Another organization has the slug {slug}")));
+    }
+    if upload.is_dry_run {
+        return Ok(Target::Planned);
+    }
+    let body = json!({ "name": name, "slug": slug, "externalId": id });
+    let created =
+        upload.send(Method::POST, "/organizations", |request| request.json(&body)).await?;
+    Ok(Target::Existing(text(&created["id"]).unwrap_or_default()))
 }
 
 async fn find(upload: &Upload, filter: &str, value: &str) -> Result<Value, Failure> {

@@ -12,7 +12,6 @@ use super::pg_dump;
 use super::user::{
     Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, text,
 };
-use crate::output::print_error;
 
 const USERS: &str = "auth.users";
 const IDENTITIES: &str = "auth.identities";
@@ -61,10 +60,12 @@ impl Source for Supabase {
         if !self.tables.contains(USERS) {
             return Err("no file has the table auth.users");
         }
-        if !self.tables.contains(FACTORS) {
-            print_error("Warning: no file has auth.mfa_factors, so no user keeps a second factor");
-        }
         Ok(())
+    }
+
+    fn warning(&self) -> Option<&'static str> {
+        let lacks_factors = !self.tables.contains(FACTORS);
+        lacks_factors.then_some("no file has auth.mfa_factors, so no user keeps a second factor")
     }
 
     fn complete(&self, user: &mut ExportedUser) {
@@ -83,12 +84,14 @@ impl Source for Supabase {
     }
 }
 
-impl Supabase {
-    pub fn new() -> Self {
+impl Default for Supabase {
+    fn default() -> Self {
         let now = SystemClock::default().now();
         Self { now, tables: BTreeSet::new(), identities: HashMap::new(), factors: HashMap::new() }
     }
+}
 
+impl Supabase {
     fn user(&self, row: &Value) -> ExportedUser {
         let metadata = embedded_json(&row["raw_user_meta_data"]);
         let app_metadata = embedded_json(&row["raw_app_meta_data"]);

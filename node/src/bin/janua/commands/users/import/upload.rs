@@ -12,11 +12,11 @@ use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 
 use super::export::Export;
-use super::groups;
 use super::summary::{Outcome, Summary};
 use super::user::{
     Code, ExportedIdentity, ExportedUser, Identity, ImportLine, Problem, elements, text,
 };
+use super::{groups, organizations};
 use crate::failure::{Failure, failed};
 use crate::output::print_error;
 use crate::remote::OperatorClient;
@@ -73,7 +73,8 @@ impl Upload {
         let groups = groups::import(export.source.groups(), self).await?;
         let mut organizations = HashMap::new();
         for organization in export.source.organizations() {
-            organizations.insert(organization.id.as_str(), organization.import(self).await?);
+            let target = organizations::import(organization, self).await?;
+            organizations.insert(organization.id.as_str(), target);
         }
         let (mut claims, mut batch, mut body) = (Claims::default(), Vec::new(), Vec::new());
         for (done, user) in (1..).zip(export.users()) {

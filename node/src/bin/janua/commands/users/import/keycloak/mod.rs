@@ -18,10 +18,8 @@ use janua_identity::mfa::Seed;
 use serde_json::{Value, json};
 
 use self::realm::{Realm, is_role_group, omissions, texts};
-use super::configuration::Configuration;
-use super::export::{Sink, Source};
+use super::export::{Configuration, ExportedOrganization, Sink, Source};
 use super::input::{FileError, Input, Item, read_json};
-use super::organizations::ExportedOrganization;
 use super::user::{
     Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, flag,
     metadata_violation, text, time,

@@ -7,8 +7,7 @@ use serde_json::{Map, Value, json};
 
 use super::roles::{Hierarchy, Role, RoleSet};
 use super::{clients, ldap, settings};
-use crate::commands::users::import::configuration::Configuration;
-use crate::commands::users::import::groups::is_valid_name;
+use crate::commands::users::import::export::{Configuration, is_valid_group_name};
 use crate::commands::users::import::user::{elements, flag, text};
 
 /// The clients and roles that every realm has.
@@ -210,7 +209,7 @@ pub fn translate(realm: &Realm, notes: &mut Notes) -> Configuration {
     };
     let mut taken = BTreeSet::new();
     for name in &realm.groups {
-        if is_valid_name(name) && taken.insert(name.to_lowercase()) {
+        if is_valid_group_name(name) && taken.insert(name.to_lowercase()) {
             configuration.groups.insert(name.clone(), json!({}));
         } else {
             notes.push(format!("groups: {name}: the name is invalid, or differs only in case"));
