@@ -46,6 +46,10 @@ fn allowed(path: &str) -> Option<BTreeSet<String>> {
             }
             _ => vec!["http/pages".into(), format!("actors/{name}")],
         },
+        // The importers check values with the rules of the server.
+        Some(("node", "importers")) => {
+            vec!["http".into(), "actors/openid".into(), "actors/ldap".into()]
+        }
         _ => {
             CORE.iter().find(|(known, _)| *known == path)?.1.iter().map(|&one| one.into()).collect()
         }
@@ -161,4 +165,12 @@ fn the_engine_names_nothing_of_the_domain() {
 fn the_pipeline_names_no_protocol() {
     let found = naming("http", "scim");
     assert!(found.is_empty(), "{found:#?}");
+}
+
+#[test]
+fn the_importers_neither_print_nor_call_the_network() {
+    for word in ["print!", "println!", "stdout", "stderr", "std::net", "reqwest", ".await"] {
+        let found = naming("node/importers", word);
+        assert!(found.is_empty(), "{word}: {found:#?}");
+    }
 }

@@ -44,7 +44,7 @@ fn is_stale(program: &Path) -> bool {
     let Ok(built) = program.metadata().and_then(|metadata| metadata.modified()) else {
         return true;
     };
-    ["node/src", "http", "actors", "storage"]
+    ["node/src", "node/importers", "http", "actors", "storage"]
         .iter()
         .any(|sources| newest(&workspace().join(sources)).is_some_and(|changed| changed > built))
 }

@@ -3,11 +3,11 @@
 use std::io::{self, Write};
 use std::path::Path;
 
+use janua_importers::export::Configuration;
 use serde::Serialize;
 use serde_json::Value;
 use tempfile::NamedTempFile;
 
-use super::export::Configuration;
 use crate::commands::export::to_yaml;
 use crate::failure::Failure;
 

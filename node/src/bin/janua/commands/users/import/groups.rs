@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use janua_importers::export::is_valid_group_name;
+use janua_importers::user::text;
 use reqwest::Method;
 use serde_json::json;
 
-use super::export::is_valid_group_name;
 use super::upload::{Target, Upload};
-use super::user::text;
 use crate::failure::Failure;
 
 /// Finds or creates each group in the tenant.

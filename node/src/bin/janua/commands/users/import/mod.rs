@@ -2,34 +2,21 @@
 //!
 //! The command reads all files before it writes anything, so a truncated file imports nobody. Meanwhile the users wait
 //! in a temporary file without a name. Only data that another part of an export refers to stays in memory.
-//!
-//! Invariant: users wrote the values of an export, so a row can harm only itself. No value makes a file fail.
 
-mod auth0;
-mod clerk;
 mod configuration;
-mod error;
-mod export;
-mod firebase;
-mod firebase_csv;
 mod groups;
-mod input;
-mod keycloak;
 mod organizations;
-mod pg_dump;
 mod summary;
-mod supabase;
-mod unreadable;
 mod upload;
-mod user;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
+use janua_importers::error::Error;
+use janua_importers::export::{Export, Source};
+use janua_importers::{auth0, clerk, firebase, keycloak, supabase};
 
-use self::error::Error;
-use self::export::{Export, Source};
 use self::summary::Summary;
 use self::upload::Upload;
 use crate::failure::{Failure, failed};

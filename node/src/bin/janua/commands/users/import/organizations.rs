@@ -4,12 +4,12 @@
 //! with the same slug.
 
 use janua_http::types::fields::{FieldValue, RequiredName, Slug};
+use janua_importers::export::ExportedOrganization;
+use janua_importers::user::{elements, text};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::export::ExportedOrganization;
 use super::upload::{Target, Upload};
-use super::user::{elements, text};
 use crate::failure::Failure;
 
 /// Finds or creates the organization in the tenant.

@@ -4,10 +4,10 @@ use std::fs::File;
 use std::io::{BufWriter, Write};
 use std::path::Path;
 
+use janua_importers::user::{Code, ExportedUser, Problem};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::user::{Code, ExportedUser, Problem};
 use crate::failure::{Failure, failed};
 use crate::output::print;
 

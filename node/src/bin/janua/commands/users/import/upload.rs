@@ -7,15 +7,15 @@ use janua_base::email::EmailAddress;
 use janua_base::secret::SecretHash;
 use janua_http::request::lines::MAX_LINE_BYTES;
 use janua_http::types::fields::{ExternalId, FieldValue};
+use janua_importers::export::Export;
+use janua_importers::user::{
+    Code, ExportedIdentity, ExportedUser, Identity, ImportLine, Problem, elements, text,
+};
 use janua_services::clock::{Clock, SystemClock};
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 
-use super::export::Export;
 use super::summary::{Outcome, Summary};
-use super::user::{
-    Code, ExportedIdentity, ExportedUser, Identity, ImportLine, Problem, elements, text,
-};
 use super::{groups, organizations};
 use crate::failure::{Failure, failed};
 use crate::output::print_error;

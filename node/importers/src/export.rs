@@ -9,9 +9,9 @@ use janua_state::identity::groups::is_reserved_name;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
-use super::error::Error;
-use super::input::{FileError, Input, read_file};
-use super::user::ExportedUser;
+use crate::error::Error;
+use crate::input::{FileError, Input, read_file};
+use crate::user::ExportedUser;
 
 const MAX_GROUP_NAME_BYTES: usize = 1024;
 

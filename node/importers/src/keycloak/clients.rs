@@ -13,7 +13,7 @@ use super::flows;
 use super::mappers::Mappers;
 use super::realm::{Notes, Realm, is_true, texts};
 use super::scopes::{self, ClientScope};
-use crate::commands::users::import::user::{elements, text};
+use crate::user::{elements, text};
 
 const DEVICE_GRANT: &str = "urn:ietf:params:oauth:grant-type:device_code";
 

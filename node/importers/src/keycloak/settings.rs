@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::realm::{Notes, Realm, is_true};
-use crate::commands::users::import::user::{elements, text};
+use crate::user::{elements, text};
 
 const DAY: u64 = 24 * 3600;
 const YEAR: u64 = 365 * DAY;

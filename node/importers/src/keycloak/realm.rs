@@ -7,8 +7,8 @@ use serde_json::{Map, Value, json};
 
 use super::roles::{Hierarchy, Role, RoleSet};
 use super::{clients, ldap, settings};
-use crate::commands::users::import::export::{Configuration, is_valid_group_name};
-use crate::commands::users::import::user::{elements, flag, text};
+use crate::export::{Configuration, is_valid_group_name};
+use crate::user::{elements, flag, text};
 
 /// The clients and roles that every realm has.
 pub const BUILT_IN: [&str; 8] = [

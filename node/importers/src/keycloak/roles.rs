@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use super::realm::{BUILT_IN, is_true, texts};
-use crate::commands::users::import::user::elements;
+use crate::user::elements;
 
 /// The start of the groups of client roles.
 pub const CLIENT_PREFIX: &str = "role:client:";

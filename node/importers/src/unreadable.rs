@@ -8,7 +8,7 @@ use std::io::{self, BufRead, Read};
 
 use serde_json::Value;
 
-use super::input::Input;
+use crate::input::Input;
 
 const REPLACEMENT: &[u8] = br#""\u0000""#;
 

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::mappers::{Mappers, Part, literal, object, quote};
 use super::realm::{Notes, is_true};
 use super::scopes::ClientScope;
-use crate::commands::users::import::user::{elements, text};
+use crate::user::{elements, text};
 
 /// Number of lists of roles in one expression for which the limit of its cost has room.
 const MAX_OPEN_PARTS: usize = 2;

@@ -7,8 +7,8 @@ use std::io::BufRead;
 
 use serde_json::Value;
 
-use super::input::{FileError, Input, next_visible_byte};
-use super::unreadable::{decode, read_line};
+use crate::input::{FileError, Input, next_visible_byte};
+use crate::unreadable::{decode, read_line};
 
 /// Passes each row of the `tables` to `visit`, as an object of texts and nulls. Returns the tables that it has found.
 pub fn read<'t>(

@@ -18,9 +18,9 @@ use janua_identity::mfa::Seed;
 use serde_json::{Value, json};
 
 use self::realm::{Realm, is_role_group, omissions, texts};
-use super::export::{Configuration, ExportedOrganization, Sink, Source};
-use super::input::{FileError, Input, Item, read_json};
-use super::user::{
+use crate::export::{Configuration, ExportedOrganization, Sink, Source};
+use crate::input::{FileError, Input, Item, read_json};
+use crate::user::{
     Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, flag,
     metadata_violation, text, time,
 };

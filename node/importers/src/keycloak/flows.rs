@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::commands::users::import::user::elements;
+use crate::user::elements;
 
 const PASSWORD: &str = "auth-username-password-form";
 

@@ -2,10 +2,10 @@
 
 use serde_json::Value;
 
-use super::export::{Sink, Source};
-use super::firebase::HashConfig;
-use super::input::{FileError, Input, read_csv};
-use super::user::{Code, ExportedUser, ImportLine, flag, text, time};
+use crate::export::{Sink, Source};
+use crate::firebase::HashConfig;
+use crate::input::{FileError, Input, read_csv};
+use crate::user::{Code, ExportedUser, ImportLine, flag, text, time};
 
 pub struct Clerk;
 

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::realm::{Notes, Realm, names};
 use super::roles::group_name;
-use crate::commands::users::import::user::{elements, text};
+use crate::user::{elements, text};
 
 const MAPPERS: &str = "org.keycloak.storage.ldap.mappers.LDAPStorageMapper";
 

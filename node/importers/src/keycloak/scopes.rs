@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::realm::{Notes, texts};
 use super::roles;
-use crate::commands::users::import::user::elements;
+use crate::user::elements;
 
 /// The client scopes with mappers that Keycloak gives a realm that defines none.
 static DEFINITIONS: LazyLock<Value> = LazyLock::new(|| {

@@ -5,10 +5,10 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use super::error::Error;
-use super::export::{Sink, Source};
-use super::input::{FileError, Input, Item, read_file, read_json};
-use super::user::{
+use crate::error::Error;
+use crate::export::{Sink, Source};
+use crate::input::{FileError, Input, Item, read_file, read_json};
+use crate::user::{
     Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, flag, text,
 };
 

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::realm::{Realm, is_true};
 use super::roles::{self, Role, RoleSet};
-use crate::commands::users::import::user::{elements, text};
+use crate::user::{elements, text};
 
 /// The part of a claim's name that Keycloak replaces by each client.
 const EACH_CLIENT: &str = "${client_id}";

@@ -6,10 +6,10 @@ use janua_base::timestamp::Timestamp;
 use janua_services::clock::{Clock, SystemClock};
 use serde_json::Value;
 
-use super::export::{Sink, Source};
-use super::input::{FileError, Input, peek_line, read_csv};
-use super::pg_dump;
-use super::user::{
+use crate::export::{Sink, Source};
+use crate::input::{FileError, Input, peek_line, read_csv};
+use crate::pg_dump;
+use crate::user::{
     Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, text,
 };
 

@@ -11,9 +11,9 @@ use std::io::{self, BufReader, Seek};
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};
 
-use super::input::{FileError, Input};
-use super::unreadable::read_line;
-use super::user::flag;
+use crate::input::{FileError, Input};
+use crate::unreadable::read_line;
+use crate::user::flag;
 
 /// Names of the CSV columns in the JSON form, by their index.
 const COLUMNS: [(usize, &str); 11] = [

@@ -1,4 +1,4 @@
-//! Errors that stop an import. A problem of one user is a [`Problem`](super::user::Problem) instead.
+//! Errors that stop an import. A problem of one user is a [`Problem`](crate::user::Problem) instead.
 
 /// The reason why an export cannot be read.
 #[derive(Debug, thiserror::Error)]

@@ -11,8 +11,8 @@ use flate2::bufread::MultiGzDecoder;
 use serde::de::{DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde_json::{Map, Value};
 
-use super::error::Error;
-use super::unreadable::{ReadableJson, decode};
+use crate::error::Error;
+use crate::unreadable::{ReadableJson, decode};
 
 /// The content of a file, without compression and byte order mark.
 pub type Input = Box<dyn BufRead>;
