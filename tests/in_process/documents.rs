@@ -346,3 +346,13 @@ async fn the_settings_of_a_tenant_match_their_schema() {
         assert_eq!(patched(&["redirectUrls"], json!([page])).await, 400, "{page} fits nothing");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_serves_its_documentation_as_markdown() {
+    let server = TestServer::new().await;
+    let index = send(&server.app, Request::get("/console/docs/llms.txt"), "").await;
+    assert!(index.body.starts_with(b"# Janua\n\n> "), "{index:?}");
+    let page = send(&server.app, Request::get("/console/docs/index.md"), "").await;
+    assert_eq!(page.header("content-type"), "text/markdown; charset=utf-8");
+    assert!(String::from_utf8_lossy(&page.body).contains("](project/ARCHITECTURE.md)"));
+}

@@ -28,6 +28,18 @@ pub struct Page {
     pub path: String,
 }
 
+impl Page {
+    /// Returns the path of the page's Markdown form in the site.
+    pub fn markdown_path(&self) -> String {
+        self.path.replace(".html", ".md")
+    }
+
+    /// Returns the URL of the site, relative to the page.
+    pub fn root(&self) -> String {
+        "../".repeat(self.path.matches('/').count())
+    }
+}
+
 impl Entry {
     pub fn pages(&self) -> impl Iterator<Item = &Page> {
         self.page.iter().chain(&self.children)

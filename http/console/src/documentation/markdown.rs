@@ -1,6 +1,8 @@
-//! Conversion of Markdown to HTML, and to plain text for the search.
+//! Conversion of Markdown to HTML, to Markdown with the links of the site, and to plain text for the search.
 
-use pulldown_cmark::{Alignment, CowStr, Event, Options, Parser, Tag, TagEnd, html};
+use std::ops::Range;
+
+use pulldown_cmark::{Alignment, CowStr, Event, LinkType, Options, Parser, Tag, TagEnd, html};
 use serde::Serialize;
 
 /// A heading with the text up to the next heading.
@@ -108,6 +110,41 @@ pub fn to_html(
     let mut page = String::new();
     html::push_html(&mut page, events.into_iter());
     REPLACEMENTS.iter().fold(page, |page, (old, new)| page.replace(old, new))
+}
+
+/// Returns a page as Markdown. Only its links change, as in [`to_html`].
+pub fn replace_links(text: &str, locate: impl Fn(&str) -> Option<String>) -> String {
+    let mut edits: Vec<(Range<usize>, String)> = Vec::new();
+    for (event, range) in parse(text).into_offset_iter() {
+        let source = &text[range.clone()];
+        match event {
+            Event::Start(
+                Tag::Link { link_type: LinkType::Inline, dest_url, .. }
+                | Tag::Image { link_type: LinkType::Inline, dest_url, .. },
+            ) => {
+                let Some((open, close)) = source.find('[').zip(source.rfind("](")) else {
+                    continue;
+                };
+                let before = range.start..range.start + open + 1;
+                let after = range.start + close..range.end;
+                match locate(&dest_url) {
+                    Some(url) => edits.push((after, format!("]({url})"))),
+                    None => edits.extend([(before, String::new()), (after, String::new())]),
+                }
+            }
+            Event::Html(_) | Event::InlineHtml(_) => {
+                edits.extend(locate_image(source, &locate).map(|markup| (range, markup)));
+            }
+            _ => {}
+        }
+    }
+    // The edits run from the end, so that the earlier positions stay valid.
+    edits.sort_by_key(|(range, _)| range.start);
+    let mut page = text.to_owned();
+    for (range, replacement) in edits.into_iter().rev() {
+        page.replace_range(range, &replacement);
+    }
+    page
 }
 
 /// Replaces the address in a line of HTML with an image.

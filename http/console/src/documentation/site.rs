@@ -30,9 +30,13 @@ pub struct Site {
 enum File {
     /// A page, by its position in the table of contents.
     Page(usize),
+    /// The same page as Markdown.
+    Markdown(usize),
     /// An unchanged copy of this source.
     Copy(String),
     SearchIndex,
+    /// The table of contents for language models (<https://llmstxt.org>).
+    MarkdownIndex,
 }
 
 #[derive(Template)]
@@ -54,14 +58,17 @@ impl Site {
     /// Lists the files for a host.
     pub fn new(host: Host) -> Self {
         let mut site = Self { host, parts: contents::read(), files: BTreeMap::new() };
-        let pages = site.pages().enumerate();
-        let mut files: BTreeMap<_, _> =
-            pages.map(|(position, page)| (page.path.clone(), File::Page(position))).collect();
+        let mut files = BTreeMap::new();
+        for (position, page) in site.pages().enumerate() {
+            files.insert(page.path.clone(), File::Page(position));
+            files.insert(page.markdown_path(), File::Markdown(position));
+        }
         let images = Docs::iter().filter(|path| path.ends_with(".png") || path.ends_with(".svg"));
         files.extend(images.map(|source| (site_path(&source), File::Copy(source.into()))));
         files.extend(Assets::iter().map(|path| (path.to_string(), File::Copy(path.into()))));
         files.insert("assets/icon.svg".into(), File::Copy("http/console/assets/icon.svg".into()));
         files.insert("assets/search-index.json".into(), File::SearchIndex);
+        files.insert("llms.txt".into(), File::MarkdownIndex);
         site.files = files;
         site
     }
@@ -75,8 +82,10 @@ impl Site {
     pub fn file(&self, path: &str) -> Option<Vec<u8>> {
         match self.files.get(path)? {
             File::Page(position) => self.render(*position).map(String::into_bytes),
+            File::Markdown(position) => self.render_markdown(*position).map(String::into_bytes),
             File::Copy(source) => sources::read(source),
             File::SearchIndex => self.search_index(),
+            File::MarkdownIndex => self.markdown_index().map(String::into_bytes),
         }
     }
 
@@ -87,7 +96,7 @@ impl Site {
     fn render(&self, position: usize) -> Option<String> {
         let page = self.pages().nth(position)?;
         let text = sources::read_text(&page.source)?;
-        let root = "../".repeat(page.path.matches('/').count());
+        let root = page.root();
         let sections = markdown::sections(&text);
         let article = Article {
             page,
@@ -95,7 +104,7 @@ impl Site {
             root: &root,
             is_on_node: self.host == Host::Node,
             title: &sections.first()?.heading,
-            content: &markdown::to_html(&text, &sections, |link| self.locate(page, &root, link)),
+            content: &markdown::to_html(&text, &sections, |link| self.locate(page, link, ".html")),
             outline: sections.iter().filter(|section| section.level == 2).collect(),
             previous: position.checked_sub(1).and_then(|previous| self.pages().nth(previous)),
             next: self.pages().nth(position + 1),
@@ -103,8 +112,16 @@ impl Site {
         article.render().ok()
     }
 
+    fn render_markdown(&self, position: usize) -> Option<String> {
+        let page = self.pages().nth(position)?;
+        let text = sources::read_text(&page.source)?;
+        Some(markdown::replace_links(&text, |link| self.locate(page, link, ".md")))
+    }
+
     /// Returns the URL for a link of a page. Source code has none, and the paths of a node have one only there.
-    fn locate(&self, page: &Page, root: &str, link: &str) -> Option<String> {
+    /// A link to another page receives the `extension`.
+    fn locate(&self, page: &Page, link: &str, extension: &str) -> Option<String> {
+        let root = page.root();
         let (file, anchor) = link.split_at(link.find('#').unwrap_or(link.len()));
         if file.is_empty() || file.contains(':') {
             return Some(link.into());
@@ -115,7 +132,26 @@ impl Site {
         let source = resolve(&page.source, file);
         let paths = [site_path(&source), site_path(&format!("{source}/README.md"))];
         let path = paths.iter().find(|path| self.files.contains_key(*path))?;
-        Some(format!("{root}{path}{anchor}"))
+        Some(format!("{root}{}{anchor}", path.replace(".html", extension)))
+    }
+
+    /// Returns the first paragraph of the first page, and a list of all pages.
+    fn markdown_index(&self) -> Option<String> {
+        let welcome = self.render_markdown(0)?;
+        let mut text = format!("# Janua\n\n> {}\n", welcome.split("\n\n").nth(1)?);
+        for part in &self.parts {
+            text += &format!("\n## {}\n\n", part.title);
+            for entry in &part.entries {
+                if let Some(page) = &entry.page {
+                    text += &format!("- [{}]({})\n", page.title, page.markdown_path());
+                }
+                for page in &entry.children {
+                    let path = page.markdown_path();
+                    text += &format!("- [{}: {}]({path})\n", entry.title, page.title);
+                }
+            }
+        }
+        Some(text)
     }
 
     /// Returns the text of all pages. The browser builds the index from it.

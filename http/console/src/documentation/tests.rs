@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use sha2::{Digest, Sha256};
 
-use super::markdown::{sections, to_html};
+use super::markdown::{replace_links, sections, to_html};
 use super::sources::{Docs, read, read_text, resolve, site_path};
 use super::{Host, Site};
 
@@ -28,14 +28,21 @@ fn every_page_is_in_the_table_of_contents() {
 fn every_link_anchor_and_image_resolves() {
     let site = Site::new(Host::Static);
     let render = |path| site.file(path).unwrap_or_else(|| panic!("sources.rs lacks {path}"));
-    let files: BTreeMap<_, _> = site
-        .paths()
-        .map(|path| (path, String::from_utf8(render(path)).unwrap_or_default()))
-        .collect();
+    let is_markdown = |path: &str| path.ends_with(".md") || path == "llms.txt";
+    let mut files = BTreeMap::new();
+    for path in site.paths() {
+        let mut text = String::from_utf8(render(path)).unwrap_or_default();
+        if is_markdown(path) {
+            text = to_html(&text, &sections(&text), |link| Some(link.into()));
+        }
+        files.insert(path, text);
+    }
     let anchors: BTreeMap<_, _> =
         files.iter().map(|(path, text)| (*path, attributes(text, "id"))).collect();
     let mut broken = Vec::new();
-    for (path, page) in files.iter().filter(|(path, _)| path.ends_with(".html")) {
+    for (path, page) in
+        files.iter().filter(|(path, _)| path.ends_with(".html") || is_markdown(path))
+    {
         let links = [attributes(page, "href"), attributes(page, "src")].concat();
         for link in links.into_iter().filter(|link| !link.contains(':')) {
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
@@ -82,4 +89,20 @@ fn a_link_without_a_target_in_the_site_becomes_text() {
     let page =
         to_html("[a](a.rs) [b](b.md)", &[], |link| (link == "b.md").then(|| "b.html".into()));
     assert_eq!(page, "<p>a <a href=\"b.html\">b</a></p>\n");
+}
+
+#[test]
+fn markdown_keeps_everything_but_the_targets_of_links() {
+    let text = "[`a`](a.rs) [![b](b.png)](b.md) `[c](c.md)` <img src=\"d.png\">\n";
+    let page = replace_links(text, |link| (link != "a.rs").then(|| format!("../{link}")));
+    assert_eq!(page, "`a` [![b](../b.png)](../b.md) `[c](c.md)` <img src=\"../d.png\">\n");
+}
+
+#[test]
+fn llms_txt_lists_every_page_as_markdown() {
+    let site = Site::new(Host::Static);
+    let index = String::from_utf8(site.file("llms.txt").unwrap()).unwrap();
+    for page in site.paths().filter_map(|path| path.strip_suffix(".html")) {
+        assert!(index.contains(&format!("]({page}.md)\n")), "{page}");
+    }
 }
