@@ -142,7 +142,7 @@ const TEXTS: &[Attribute] = &[
 ];
 
 /// Attributes that every resource has (RFC 7643 §3).
-const COMMON: &[Attribute] = &[
+pub const COMMON: &[Attribute] = &[
     Attribute {
         is_multi_valued: true,
         is_always_returned: true,

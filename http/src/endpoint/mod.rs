@@ -80,7 +80,7 @@ pub struct Endpoint {
     pub statuses_without_body: Vec<StatusCode>,
     /// Returns the OpenAPI description of the body, if the endpoint has one.
     pub input: crate::request::input::Describe,
-    /// Example of a body whose schema has no fields.
+    /// Example of a body that the handler takes as untyped JSON.
     pub example: Option<serde_json::Value>,
     /// True if the API documents contain the endpoint.
     pub is_documented: bool,
@@ -201,7 +201,13 @@ impl Endpoint {
         self
     }
 
-    /// Sets the example of a body whose schema has no fields.
+    /// Describes a body that the handler takes as untyped JSON.
+    pub fn receives(mut self, body: crate::request::input::Describe) -> Self {
+        self.input = body;
+        self
+    }
+
+    /// Sets the example of a body that the handler takes as untyped JSON.
     pub fn with_example(mut self, body: serde_json::Value) -> Self {
         self.example = Some(body);
         self

@@ -178,7 +178,9 @@ def queries(document: dict[str, Any]) -> dict[str, Any]:
 def generate_types(document: dict[str, Any], project: Path) -> None:
     """Writes the types of all operations."""
     schemas = named(transform(document["components"]["schemas"], without_constraints))
-    operations = [operation for path in document["paths"].values() for operation in path.values()]
+    # The client passes SCIM resources as dictionaries, with the names of RFC 7643.
+    paths = [path for name, path in document["paths"].items() if not name.startswith("/scim/v2/")]
+    operations = [operation for path in paths for operation in path.values()]
     responses = [operation["responses"].get(status) for operation in operations for status in ("200", "201")]
     generate_module("models.py", selection(schemas, responses), MODELS, project)
     models = project / PACKAGE / "models.py"

@@ -4,6 +4,7 @@
 mod client;
 mod document;
 mod examples;
+mod scim;
 mod values;
 
 use garde::Validate;

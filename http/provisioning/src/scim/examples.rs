@@ -1,9 +1,9 @@
-//! Examples of request bodies, for the API documents.
+//! Examples of bodies, for the API documents.
 
-use janua_scim::schema::ResourceType;
+use janua_scim::schema::{ENTERPRISE_URN, ResourceType};
 use serde_json::{Value, json};
 
-/// A complete user or group.
+/// A user or group in a request.
 pub fn resource(of: ResourceType) -> Value {
     match of {
         ResourceType::User => json!({
@@ -20,6 +20,65 @@ pub fn resource(of: ResourceType) -> Value {
             "members": [{ "value": "usr_01jhmz5ajs9p9tbgc0n4d5x9xq" }],
         }),
     }
+}
+
+/// A user or group with a value for each attribute.
+pub fn all_attributes(of: ResourceType) -> Value {
+    let (mut example, id) = match of {
+        ResourceType::User => (detailed_user(), "usr_01jhmz5ajs9p9tbgc0n4d5x9xq"),
+        ResourceType::Group => (resource(of), "grp_01jhmz5ajs9p9tbgc0n4d5x9xq"),
+    };
+    example["schemas"] = json!([of.schema().id]);
+    example["id"] = id.into();
+    example["externalId"] = "00u8f3k2m9XyZ1bQ75d7".into();
+    example["meta"] = json!({
+        "resourceType": of.name(),
+        "created": "2026-01-15T10:30:00Z",
+        "lastModified": "2026-01-15T10:30:00Z",
+        "location": format!("https://auth.example.com/scim/v2{}/{id}", of.endpoint()),
+        "version": "W/\"1\"",
+    });
+    example
+}
+
+fn detailed_user() -> Value {
+    json!({
+        "userName": "ada@acme.example",
+        "name": {
+            "formatted": "Dr. Ada Lovelace",
+            "familyName": "Lovelace",
+            "givenName": "Ada",
+            "middleName": "Augusta",
+            "honorificPrefix": "Dr.",
+            "honorificSuffix": "Jr.",
+        },
+        "displayName": "Ada Lovelace",
+        "nickName": "Ada",
+        "profileUrl": "https://acme.example/people/ada",
+        "title": "Engineer",
+        "userType": "Employee",
+        "preferredLanguage": "en",
+        "locale": "en-GB",
+        "timezone": "Europe/London",
+        "password": "plum-Tractor-91-lagoon",
+        "emails": [{ "value": "ada@acme.example", "type": "work", "primary": true }],
+        "phoneNumbers": [{ "value": "+442079460123", "type": "work" }],
+        "ims": [{ "value": "ada@chat.acme.example", "type": "xmpp" }],
+        "photos": [{ "value": "https://acme.example/people/ada.png", "type": "photo" }],
+        "addresses": [{ "locality": "London", "country": "GB", "type": "work" }],
+        "groups": [{ "value": "grp_01jhmz5ajs9p9tbgc0n4d5x9xq", "display": "Engineering" }],
+        "entitlements": [{ "value": "reports" }],
+        "roles": [{ "value": "developer" }],
+        "x509Certificates": [{ "value": "MIIDQzCCAqygAwIBAgICEAAw" }],
+        ENTERPRISE_URN: {
+            "employeeNumber": "701984",
+            "costCenter": "4130",
+            "organization": "Acme",
+            "division": "Products",
+            "department": "Engineering",
+            "manager": { "value": "usr_01jhmz5ajs9p9tbgc0n4d5x9xr", "displayName": "Grace Hopper" },
+        },
+    })
 }
 
 /// A change of one attribute (RFC 7644 §3.5.2).

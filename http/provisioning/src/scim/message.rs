@@ -31,10 +31,14 @@ impl Input for ScimBody {
     }
 
     fn describe(_: &mut Schemas) -> Option<RequestBody> {
-        let content = ContentBuilder::new().schema(Some(object())).build();
-        let body = RequestBodyBuilder::new().content(MEDIA_TYPE, content);
-        Some(body.required(Some(Required::True)).build())
+        Some(request_body(object()))
     }
+}
+
+/// Describes the body of a request.
+pub fn request_body(schema: RefOr<Schema>) -> RequestBody {
+    let content = ContentBuilder::new().schema(Some(schema)).build();
+    RequestBodyBuilder::new().content(MEDIA_TYPE, content).required(Some(Required::True)).build()
 }
 
 /// A response with a JSON object. `STATUS` is the usual status.

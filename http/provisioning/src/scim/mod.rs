@@ -5,6 +5,7 @@ mod discovery;
 mod error;
 mod examples;
 mod message;
+mod openapi;
 mod protocol;
 mod query;
 mod tokens;
@@ -32,6 +33,7 @@ use janua_scim::schema::ResourceType;
 use janua_state::frame::permission::Permission;
 
 use self::message::{Scim, ScimBody};
+use self::openapi::Bodies;
 pub use self::protocol::ScimProtocol;
 use self::query::{AttributesQuery, ResourceQuery};
 
@@ -43,6 +45,8 @@ const LIMIT: Limit = Limit::Clients(&BUCKET);
 
 /// The media type of SCIM (RFC 7644 §8.1).
 const MEDIA_TYPE: &str = "application/scim+json";
+
+const LIST_URN: &str = "urn:ietf:params:scim:api:messages:2.0:ListResponse";
 
 static READ_PERMISSION: Permission = Permission::new("scim:read");
 static WRITE_PERMISSION: Permission = Permission::new("scim:write");
@@ -135,29 +139,38 @@ fn resources(
         ],
     };
     let [lists, searches, creates, gets, replaces, changes, deletes] = texts;
+    let bodies = Bodies::of(of);
     vec![
         endpoint::get(list_path, READ, LIMIT, move |call, query| list(call, query, of))
             .describes(lists)
+            .sends(StatusCode::OK, MEDIA_TYPE, bodies.list)
             .allows_trailing_slash(),
         endpoint::post(search_path, READ, LIMIT, move |call, body| search(call, body, [of]))
             .describes(searches)
+            .sends(StatusCode::OK, MEDIA_TYPE, bodies.list)
             .with_example(examples::search())
             .reads(),
         endpoint::post(list_path, WRITE, LIMIT, move |call, body| create(call, body, of))
             .describes(creates)
+            .receives(bodies.request)
+            .sends(StatusCode::CREATED, MEDIA_TYPE, bodies.resource)
             .with_example(examples::resource(of))
             .allows_trailing_slash()
             .errors(CHANGE),
         endpoint::get(path, READ, LIMIT, move |call, query| get(call, query, of))
             .describes(gets)
+            .sends(StatusCode::OK, MEDIA_TYPE, bodies.resource)
             .answers(StatusCode::NOT_MODIFIED)
             .errors(&[Code::ResourceNotFound]),
         endpoint::put(path, WRITE, LIMIT, move |call, body| replace(call, body, of))
             .describes(replaces)
+            .receives(bodies.request)
+            .sends(StatusCode::OK, MEDIA_TYPE, bodies.resource)
             .with_example(examples::resource(of))
             .errors(CHANGE),
         endpoint::patch(path, WRITE, LIMIT, move |call, body| change(call, body, of))
             .describes(changes)
+            .sends(StatusCode::OK, MEDIA_TYPE, bodies.resource)
             .with_example(examples::patch(of))
             .errors(CHANGE),
         endpoint::delete(path, WRITE, LIMIT, move |call, empty| delete(call, empty, of))
@@ -204,9 +217,9 @@ async fn page(
 
 /// Creates the response with a page of resources, each as JSON text (RFC 7644 §3.4.2).
 fn list_response(total: usize, start_index: usize, resources: Vec<String>) -> Scim<200> {
-    let (schema, count) = ("urn:ietf:params:scim:api:messages:2.0:ListResponse", resources.len());
+    let count = resources.len();
     let mut text = format!(
-        r#"{{"schemas":["{schema}"],"totalResults":{total},"startIndex":{start_index},"itemsPerPage":{count},"Resources":["#
+        r#"{{"schemas":["{LIST_URN}"],"totalResults":{total},"startIndex":{start_index},"itemsPerPage":{count},"Resources":["#
     );
     text.reserve(resources.iter().map(|resource| resource.len() + 1).sum::<usize>() + 2);
     for (index, resource) in resources.into_iter().enumerate() {
