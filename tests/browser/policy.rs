@@ -108,7 +108,7 @@ async fn a_tenant_configures_the_look_of_its_pages() {
     )
     .await;
     let visitor = Visitor::speaking("nl", &node, "/ui/sign-in").await;
-    visitor.expect_text("<html lang=\"es\">");
+    visitor.expect_text("<html lang=\"es\" dir=\"ltr\">");
     visitor.expect_text("para continuar en Acme &#60;b&#62;");
     visitor.expect_text("<img src=\"https://cdn.example.com/a/logo.svg\" alt=\"Acme &#60;b&#62;\"");
     let policy = visitor.page.header("content-security-policy");

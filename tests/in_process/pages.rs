@@ -147,7 +147,7 @@ async fn a_link_cannot_forge_the_name_of_the_application() {
         let path = format!("/ui/sign-in?return_to={target}&pending=bank.example.x");
         let page = send(&server.app, Request::get(path), "").await;
         let text = String::from_utf8_lossy(&page.body);
-        assert_eq!(text.contains("signing in to bank.example"), is_named, "{target}");
+        assert_eq!(text.contains("signing in to <bdi>bank.example"), is_named, "{target}");
     }
 }
 
@@ -158,4 +158,38 @@ async fn an_unknown_path_shows_a_browser_a_page() {
     assert_eq!((page.status, page.header("content-type")), (404, "text/html; charset=utf-8"));
     let program = Request::get("/sing-in").header("accept", "*/*");
     send(&server.app, program, "").await.expect_error(404, "resource_not_found");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_page_has_the_direction_of_its_language() {
+    let server = TestServer::new().await;
+    server.register("123@example.com").await;
+    let cookie = server.sign_in("123@example.com").await;
+    for (tag, direction) in
+        [("ar", "rtl"), ("he-IL", "rtl"), ("az-Arab", "rtl"), ("ar-Latn", "ltr"), ("en", "ltr")]
+    {
+        let request = Request::put(format!("/tenant/texts/{tag}"));
+        let request = request.header("x-api-key", &server.secret);
+        let saved = server.send(request, &json!({ "texts": { "language_name": tag } })).await;
+        assert_eq!(saved.status, 200, "{saved:?}");
+        let request = Request::get(format!("/ui/account?lang={tag}")).header("cookie", &cookie);
+        let page = send(&server.app, request, "").await;
+        let html = String::from_utf8_lossy(&page.body);
+        assert!(html.contains(&format!(r#"<html lang="{tag}" dir="{direction}""#)), "{html}");
+        assert_eq!(html.contains("\u{2066}123@example.com\u{2069}"), direction == "rtl", "{html}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_layout_of_the_pages_names_no_physical_side() {
+    let server = TestServer::new().await;
+    let page = send(&server.app, Request::get("/ui/sign-in"), "").await;
+    let html = String::from_utf8_lossy(&page.body);
+    let path = html.split('"').find(|text| text.ends_with(".css")).unwrap();
+    let style = send(&server.app, Request::get(path), "").await;
+    let style = String::from_utf8_lossy(&style.body);
+    assert!(style.contains("direction: ltr"));
+    for physical in ["left:", "right:", ": left;", ": right;"] {
+        assert!(!style.contains(physical), "{physical}");
+    }
 }

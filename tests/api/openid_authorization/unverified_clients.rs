@@ -104,7 +104,7 @@ async fn the_pages_of_a_login_name_its_receiver() {
     let pages = pages.map(|page| format!("/ui/{page}?{}", encode(&[("redirect_uri", BACK)])));
     for url in pages.iter().chain([&agent.address(&[("prompt", "login")])]) {
         tab.open(url).await;
-        tab.0.expect_text("You are signing in to app.example<");
+        tab.0.expect_text("You are signing in to <bdi>app.example<");
     }
     let pending = tab.0.link("/ui/sign-up").replacen("/ui/sign-up", PAGE, 1);
     tab.open(&pending.replace("pending=app.", "pending=other.")).await;

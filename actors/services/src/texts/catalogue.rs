@@ -115,6 +115,9 @@ fn compose(tag: &str, own: &BTreeMap<String, Entries>) -> Arc<Texts> {
             texts.overwrite(entries);
         }
     }
+    if texts.is_right_to_left() {
+        texts.isolate_placeholders();
+    }
     Arc::new(texts)
 }
 

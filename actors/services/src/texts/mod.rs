@@ -4,6 +4,7 @@
 //! `t.tag` is the BCP 47 tag of the language. All texts are plain, and the templates escape them.
 
 mod catalogue;
+mod direction;
 #[cfg(test)]
 mod tests;
 
