@@ -1,7 +1,12 @@
 //! The settings of a tenant, with the sections of all extensions.
 
+use std::collections::BTreeSet;
+use std::{env, fs};
+
 use janua_actors::error::RequestError;
-use janua_actors::settings::Settings;
+use janua_actors::settings::{GroupMapping, Settings, UpstreamProvider};
+use janua_state::frame::added_settings::ADDED_SETTINGS;
+use janua_tests::program::workspace;
 use serde_json::{Value, json};
 
 #[test]
@@ -46,4 +51,40 @@ fn a_patch_keeps_the_other_values_in_the_section_of_an_extension() {
     let shown = json!(Settings::default().merged(&patch).expect("a valid patch"));
     assert_eq!(shown["openidProvider"]["offlineTtl"], 60);
     assert_eq!(shown["openidProvider"]["dynamicRegistration"], false);
+}
+
+/// Adds the path of each key, except those that a later data version has declared.
+fn add_first_keys(value: &Value, prefix: &str, keys: &mut BTreeSet<String>) {
+    for item in value.as_array().into_iter().flatten() {
+        add_first_keys(item, &format!("{prefix}*."), keys);
+    }
+    for (name, value) in value.as_object().into_iter().flatten() {
+        let path = format!("{prefix}{name}");
+        if ADDED_SETTINGS.iter().all(|(added, _)| *added != path) {
+            add_first_keys(value, &format!("{path}."), keys);
+            keys.insert(path);
+        }
+    }
+}
+
+#[test]
+fn the_settings_of_the_first_data_version_are_written_alike() {
+    janua::register_extensions();
+    let mut settings = Settings::default();
+    let group_mapping = vec![GroupMapping::default()];
+    settings.oauth.insert("*".into(), UpstreamProvider { group_mapping, ..Default::default() });
+    settings.tokens.claims = serde_json::from_value(json!([{ "name": "", "value": "" }])).unwrap();
+    let mut keys = BTreeSet::new();
+    add_first_keys(&json!(settings), "", &mut keys);
+
+    let file = workspace().join("tests/contract/settings.txt");
+    if env::var_os("UPDATE_GOLDEN").is_some() {
+        fs::write(&file, keys.iter().flat_map(|key| [key, "\n"]).collect::<String>()).unwrap();
+    }
+    let released = fs::read_to_string(file).unwrap().lines().map(String::from).collect();
+    let changed: Vec<_> = keys.symmetric_difference(&released).collect();
+    assert!(
+        changed.is_empty(),
+        "keep released keys, and list new ones in ADDED_SETTINGS: {changed:?}"
+    );
 }

@@ -7,13 +7,34 @@
 //! Invariant: a command is proposed only once the cluster has agreed on the version that introduced
 //! it. The agreed version is a record, and never decreases.
 
+use std::cell::Cell;
+
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
-/// Newest data version that this program supports: that of its newest command or rule.
+/// Newest data version that this program supports: that of its newest command, field or rule.
 pub const NEWEST: u16 = 1;
 /// The oldest supported data version, with which every cluster starts.
 pub const OLDEST: u16 = 1;
+
+thread_local! {
+    /// The newest version that the work of [`required_by`] has required so far.
+    static REQUIRED: Cell<u16> = const { Cell::new(OLDEST) };
+}
+
+/// Reports that the value that is being encoded or decoded needs this data version.
+pub fn require(version: u16) {
+    REQUIRED.set(REQUIRED.get().max(version));
+}
+
+/// Runs `work`, and also returns the data version that its encoded and decoded values need.
+pub fn required_by<T>(work: impl FnOnce() -> T) -> (T, u16) {
+    let outer = REQUIRED.replace(OLDEST);
+    let result = work();
+    let required = REQUIRED.get();
+    require(outer);
+    (result, required)
+}
 
 /// A command or record requires a newer version than the cluster has agreed on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]

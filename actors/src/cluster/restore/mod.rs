@@ -13,6 +13,7 @@ use janua_base::encryption::Key;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::payer::Payer;
 use janua_base::secret::{Purpose, Secret};
+use janua_base::version::required_by;
 use janua_state::cluster::moves::{CopiedRecord, CopyRecords};
 use janua_state::cluster::restores::{
     self, CLEARED, ClearCopy, EndAccess, FinishRestore, HandOver, Present, RestoredCopy,
@@ -75,7 +76,12 @@ impl Restore {
         let (own, mut accepted) = (record::all_of(self.plan.copy.tenant), Vec::new());
         for CopiedRecord { key, value } in records {
             let invalid = |_| RequestError::field("records", "has a record that cannot be read");
-            let is_accepted = match restores::check_record(&key, &value).map_err(invalid)? {
+            let (checked, required) = required_by(|| restores::check_record(&key, &value));
+            if let Err(too_new) = self.node.shards.shards().data_versions().check_version(required)
+            {
+                return Err(RequestError::field("records", too_new.to_string()));
+            }
+            let is_accepted = match checked.map_err(invalid)? {
                 Restoration::Omitted => false,
                 Restoration::ApiKey => {
                     self.plan.keeps_credentials && !self.plan.copy.present.has_records()

@@ -12,9 +12,12 @@
 use std::fmt;
 
 use serde::de::{
-    self, DeserializeSeed, Deserializer, EnumAccess, IntoDeserializer, MapAccess, SeqAccess,
-    VariantAccess, Visitor,
+    self, Deserialize, DeserializeSeed, Deserializer, EnumAccess, IntoDeserializer, MapAccess,
+    SeqAccess, VariantAccess, Visitor,
 };
+
+use super::tagged::{Fields, TAGGED_FIELD, Tag};
+use crate::version;
 
 /// Levels of nested values. Commands that contain a command need about 20.
 const MAX_DEPTH: u8 = 64;
@@ -56,17 +59,46 @@ fn error<T>(message: &str) -> Result<T> {
 pub struct Decoder<'de> {
     input: &'de [u8],
     depth: u8,
+    /// The tagged fields that no struct has taken yet.
+    tagged: Option<Box<Fields<&'de [u8]>>>,
 }
 
 impl<'de> Decoder<'de> {
     /// Creates a decoder of this input.
     pub fn new(input: &'de [u8]) -> Self {
-        Self { input, depth: 0 }
+        Self { input, depth: 0, tagged: None }
     }
 
     /// Returns the remaining bytes.
     pub fn rest(&self) -> &'de [u8] {
         self.input
+    }
+
+    /// Reads the list that precedes the content of a value.
+    pub fn read_tagged_fields(&mut self) -> Result<()> {
+        let list = Vec::<(Tag, &[u8])>::deserialize(&mut *self)?;
+        if list.is_empty() || !list.is_sorted_by(|one, next| one.0 < next.0) {
+            return error("an invalid list of tagged fields");
+        }
+        self.tagged.get_or_insert_default().values.extend(list);
+        Ok(())
+    }
+
+    /// Returns the newest data version of the tagged fields that no struct has taken.
+    pub fn newest_unused_field(&self) -> Option<u16> {
+        Some(self.tagged.as_ref()?.values.last_key_value()?.0.since)
+    }
+
+    /// Decodes the next tagged field of a data version.
+    fn tagged_field<V: Visitor<'de>>(&mut self, since: u16, visitor: V) -> Result<V::Value> {
+        let Some(fields) = &mut self.tagged else { return visitor.visit_none() };
+        let tag = fields.next_tag(since);
+        let Some(bytes) = fields.values.remove(&tag) else { return visitor.visit_none() };
+        version::require(since);
+        let mut decoder = super::open(super::VERSION, bytes).map_err(de::Error::custom)?;
+        decoder.depth = self.depth;
+        let value = decoder.nested(|decoder| visitor.visit_some(decoder))?;
+        super::finish(decoder).map(|()| value).map_err(de::Error::custom)
     }
 
     #[inline]
@@ -252,10 +284,13 @@ impl<'de> Deserializer<'de> for &mut Decoder<'de> {
 
     fn deserialize_tuple_struct<V: Visitor<'de>>(
         self,
-        _: &'static str,
+        name: &'static str,
         length: usize,
         visitor: V,
     ) -> Result<V::Value> {
+        if name == TAGGED_FIELD {
+            return self.tagged_field(length as u16, visitor);
+        }
         self.elements(length, visitor)
     }
 

@@ -1,5 +1,5 @@
 //! Samples of any type that can be decoded: a deserializer that makes up its input. All fields have different
-//! values, and each variant of each enum occurs.
+//! values, and each variant of each enum occurs. Each data version has its own samples, without newer tagged fields.
 
 use serde::de::value::{Error, U32Deserializer};
 use serde::de::{
@@ -7,23 +7,31 @@ use serde::de::{
     SeqAccess, VariantAccess, Visitor,
 };
 
+use crate::codec::tagged::TAGGED_FIELD;
 use crate::error::StorageError;
+use crate::version::OLDEST;
 
 /// The samples of a type, encoded.
 pub fn samples<T: DeserializeOwned>(
     encode: impl Fn(&T) -> Result<Vec<u8>, StorageError>,
 ) -> Vec<Vec<u8>> {
     let mut samples = Vec::new();
-    let (mut round, mut rounds) = (0, 1);
-    while round < rounds {
-        let mut sampler = Sampler { choice: round, combinations: 1, rounds: 1, values: 0 };
-        let value = T::deserialize(&mut sampler).expect("a sample");
-        let encoded = encode(&value).expect("an encoded sample");
-        if !samples.contains(&encoded) {
-            samples.push(encoded);
+    let (mut version, mut newest) = (OLDEST, OLDEST);
+    while version <= newest {
+        let (mut round, mut rounds) = (0, 1);
+        while round < rounds {
+            let mut sampler =
+                Sampler { choice: round, combinations: 1, rounds: 1, values: 0, version, newest };
+            let value = T::deserialize(&mut sampler).expect("a sample");
+            let encoded = encode(&value).expect("an encoded sample");
+            if !samples.contains(&encoded) {
+                samples.push(encoded);
+            }
+            rounds = rounds.max(sampler.rounds);
+            newest = sampler.newest;
+            round += 1;
         }
-        rounds = rounds.max(sampler.rounds);
-        round += 1;
+        version += 1;
     }
     samples
 }
@@ -37,6 +45,10 @@ struct Sampler {
     rounds: usize,
     /// The number of values so far.
     values: u8,
+    /// The data version of the sample.
+    version: u16,
+    /// The newest data version of the tagged fields so far.
+    newest: u16,
 }
 
 impl Sampler {
@@ -131,10 +143,19 @@ impl<'de> Deserializer<'de> for &mut Sampler {
 
     fn deserialize_tuple_struct<V: Visitor<'de>>(
         self,
-        _: &'static str,
+        name: &'static str,
         length: usize,
         visitor: V,
     ) -> Result<V::Value, Error> {
+        if name == TAGGED_FIELD {
+            let since = length as u16;
+            self.newest = self.newest.max(since);
+            return if since <= self.version {
+                visitor.visit_some(self)
+            } else {
+                visitor.visit_none()
+            };
+        }
         self.deserialize_tuple(length, visitor)
     }
 

@@ -1,6 +1,7 @@
 //! The lowest floor: the types of commands, records, events and registration, and the services that all capabilities use.
 
 pub mod acting_party;
+pub mod added_settings;
 pub mod administrator;
 pub mod authorization;
 pub mod capability;

@@ -93,7 +93,7 @@ pub trait Record: Serialize + DeserializeOwned {
     /// The limit of these records. It has no default, so that no type can omit it.
     const BOUND: Bound;
 
-    /// Version of the encoding. A released type that gains a field gets the next one.
+    /// Version of the encoding. A change that [tagged fields](codec::Since) cannot express needs the next one.
     const VERSION: u8 = 1;
 
     /// True for single-use records, and for the messages that contain them. A restored cluster may
@@ -115,14 +115,14 @@ pub trait Record: Serialize + DeserializeOwned {
 
     /// Encodes the record.
     ///
-    /// Invariant: nodes of two program versions write the same bytes for the same entry. A record whose new
-    /// fields are empty is therefore encoded as its previous version.
+    /// Invariant: nodes of two program versions write the same bytes for the same entry. A record that fits
+    /// its previous version is therefore encoded as that version.
     fn encode(&self) -> Result<Vec<u8>, StorageError> {
         codec::encode_version(Self::VERSION, self)
     }
 
-    /// Decodes the content of an earlier version.
-    fn decode_previous(version: u8, _content: &[u8]) -> Result<Self, StorageError> {
+    /// Decodes a record of an earlier version.
+    fn decode_previous(version: u8, _bytes: &[u8]) -> Result<Self, StorageError> {
         Err(codec::newer("a record", version, Self::VERSION))
     }
 
@@ -154,11 +154,11 @@ pub trait Record: Serialize + DeserializeOwned {
 
 /// Decodes a record of any version.
 pub fn decode<R: Record>(bytes: &[u8]) -> Result<R, StorageError> {
-    let (version, content) = codec::split_version(bytes)?;
+    let version = codec::version_of(bytes)?;
     if version == R::VERSION {
-        codec::decode_content(content)
+        codec::decode_version(version, bytes)
     } else {
-        R::decode_previous(version, content)
+        R::decode_previous(version, bytes)
     }
 }
 
@@ -258,8 +258,8 @@ mod tests {
             }
         }
 
-        fn decode_previous(_: u8, content: &[u8]) -> Result<Self, StorageError> {
-            let FirstNote { text } = codec::decode_content(content)?;
+        fn decode_previous(_: u8, bytes: &[u8]) -> Result<Self, StorageError> {
+            let FirstNote { text } = decode(bytes)?;
             Ok(Self { text, color: None })
         }
     }

@@ -69,9 +69,16 @@ impl Snapshot {
         self.with_json(name, json::to_text(value))
     }
 
+    /// Adds a field if it has a value.
+    ///
+    /// Invariant: a field of a later data version is absent while it is empty. Old and new nodes then store the same event.
+    pub fn with_optional(self, name: &str, value: Option<impl Serialize>) -> Self {
+        if value.is_some() { self.with(name, value) } else { self }
+    }
+
     /// Adds `managedBy`, if a source manages the resource.
     pub fn with_source(self, source: Option<String>) -> Self {
-        if source.is_some() { self.with("managedBy", source) } else { self }
+        self.with_optional("managedBy", source)
     }
 
     /// Adds a field that is stored as JSON text.

@@ -25,11 +25,16 @@ impl Record for ShardVersion {
 
 /// Raises the version of a shard to that of its next entry.
 pub fn raise(transaction: &mut Transaction<'_>, version: u16) -> Result<(), StorageError> {
-    if version > OLDEST && version > load(transaction)? {
+    if is_below(transaction, version)? {
         transaction.put(key(), ShardVersion(version).encode()?);
         transaction.accept();
     }
     Ok(())
+}
+
+/// True if the version of a shard is lower than this one.
+pub(crate) fn is_below(transaction: &Transaction<'_>, version: u16) -> Result<bool, StorageError> {
+    Ok(version > OLDEST && version > load(transaction)?)
 }
 
 impl ApplyContext<'_, '_> {

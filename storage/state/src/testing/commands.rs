@@ -2,17 +2,20 @@
 
 use std::cell::RefCell;
 
+use janua_base::codec::Since;
+use janua_base::ids::UserId;
+use janua_base::version::NEWEST;
 use serde::{Deserialize, Serialize};
 
 use crate::frame::capability::{Capability, CommandType};
-use crate::frame::command::{ApplyError, Command};
+use crate::frame::command::{ApplyError, Command, Reply};
 use crate::frame::context::ApplyContext;
 use crate::identity::hooks::Hooks;
-use crate::identity::users::{RegisteredUser, Registration};
+use crate::identity::users::{EmailOwner, RegisteredUser, Registration};
 
 /// Registration of the commands and hooks.
 pub static CAPABILITY: Capability = Capability {
-    commands: &[CommandType::of::<Register>()],
+    commands: &[CommandType::of::<Register>(), CommandType::of::<Annotate>()],
     hooks: Hooks {
         erase_user: Some(|_, _| called("erase_user")),
         reset_account: Some(|_, _, _| called("reset_account")),
@@ -47,5 +50,28 @@ impl Command for Register {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<RegisteredUser, ApplyError> {
         self.0.complete(context)
+    }
+}
+
+/// Writes a record, and replies with a field of the next data version, even if the command lacks it.
+#[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Annotate {
+    #[serde(with = "Since::<{ NEWEST + 1 }>")]
+    pub note: String,
+}
+
+impl Command for Annotate {
+    const NAME: &'static str = "test.annotate";
+    type Reply = Self;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Self, ApplyError> {
+        context.put::<EmailOwner>("note@example.com", &EmailOwner(UserId::new(1, 1)))?;
+        Ok(Self { note: self.note + "!" })
+    }
+}
+
+impl Reply for Annotate {
+    fn user(&self) -> Option<UserId> {
+        None
     }
 }

@@ -10,6 +10,7 @@ use janua_base::ids::OrganizationId;
 use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
+use janua_base::version::required_by;
 
 use crate::cluster::ShardTime;
 use crate::frame::authorization::{Authorization, Principal};
@@ -20,7 +21,7 @@ use crate::frame::idempotency::CommandResult;
 use crate::frame::proof_of_work::SolvedChallenge;
 use crate::frame::record::Record;
 use crate::frame::view::View;
-use crate::frame::{capability, idempotency};
+use crate::frame::{capability, idempotency, version};
 use crate::identity::organizations::{CREATED, MEMBER_ADDED};
 use crate::identity::tenants::Suspension;
 use crate::identity::{audit, configuration};
@@ -28,10 +29,24 @@ use crate::space::Usage;
 
 /// Applies one proposal. A rejected command leaves only its idempotency record. A storage error leaves no
 /// change and must stop the shard.
+///
+/// Invariant: an entry writes no tagged field that is newer than its data version. An older node could not read it.
 pub fn apply(
     transaction: &mut Transaction<'_>,
     proposal: Proposal,
 ) -> Result<Outcome, StorageError> {
+    let (outcome, required) = required_by(|| stage(transaction, proposal));
+    let outcome = outcome?;
+    if version::is_below(transaction, required)? {
+        transaction.discard();
+        return Ok(Outcome::new(Err(Rejection::Stale)));
+    }
+    transaction.accept();
+    Ok(outcome)
+}
+
+/// Makes the changes of a proposal. The caller accepts or discards them.
+fn stage(transaction: &mut Transaction<'_>, proposal: Proposal) -> Result<Outcome, StorageError> {
     let now = advance_time(transaction, &proposal)?;
     let Proposal {
         tenant,
@@ -61,6 +76,7 @@ pub fn apply(
         return Ok(Outcome::new(Err(Rejection::NotFound)));
     }
     if context.must_wait_for_epoch_change(&command.name)? {
+        context.discard();
         return Ok(Outcome::new(Err(Rejection::Stale)));
     }
     if !context.principal.ignores_suspension() && context.contains::<Suspension>(())? {
@@ -107,7 +123,6 @@ pub fn apply(
     context.tenant = tenant;
     idempotency::record(&mut context, &idempotency_keys, secrets, &result)?;
     context.report_changed_keys(residence)?;
-    context.accept();
     Ok(Outcome::new(result.into_result()))
 }
 
@@ -121,6 +136,7 @@ pub fn outcome_without_effect(
         return Ok(Some(recorded));
     }
     let mut transaction = Transaction::new(records);
+    version::raise(&mut transaction, proposal.command.since)?;
     let outcome =
         apply(&mut transaction, Proposal { idempotency_keys: Vec::new(), ..proposal.clone() })?;
     for (key, value) in transaction.finish().writes {

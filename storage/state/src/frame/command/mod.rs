@@ -9,9 +9,9 @@ use janua_base::error::StorageError;
 use janua_base::ids::{TenantNumber, UserId};
 use janua_base::space::SpaceState;
 use janua_base::timestamp::Timestamp;
-use janua_base::version::OLDEST;
+use janua_base::version::{self, OLDEST};
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 
 pub use self::class::{Class, Narrow, Narrowing};
 pub use self::rejection::Rejection;
@@ -96,7 +96,8 @@ impl Reply for TenantNumber {
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EncodedCommand {
     pub name: String,
-    /// The data version that it requires.
+    /// The data version that the command and its tagged fields require.
+    #[serde(serialize_with = "serialize_since")]
     pub since: u16,
     #[serde(with = "codec::bytes")]
     pub content: Vec<u8>,
@@ -105,8 +106,15 @@ pub struct EncodedCommand {
 impl EncodedCommand {
     /// Encodes a command.
     pub fn new<C: Command>(command: &C) -> Result<Self, StorageError> {
-        Ok(Self { name: C::NAME.into(), since: C::SINCE, content: codec::encode(command)? })
+        let (content, required) = version::required_by(|| codec::encode(command));
+        Ok(Self { name: C::NAME.into(), since: C::SINCE.max(required), content: content? })
     }
+}
+
+/// Makes a command that contains other commands require their data versions.
+fn serialize_since<S: Serializer>(since: &u16, serializer: S) -> Result<S::Ok, S::Error> {
+    version::require(*since);
+    since.serialize(serializer)
 }
 
 impl std::fmt::Debug for EncodedCommand {

@@ -63,16 +63,12 @@ fn status(status: Status) -> &'static str {
 fn user(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
     let Some(id) = event.user else { return Ok(None) };
     let Some(user) = view.get::<User>(id)? else { return Ok(None) };
-    let mut snapshot = Snapshot::default().with_external_id(&user, |_| true);
+    let snapshot = Snapshot::default().with_external_id(&user, |_| true);
     let user = ManagedUser::new(view, user, now)?;
     let profile = user.profile;
-    let connection = user.ldap_connection.map(|id| id.to_string());
-    for (name, value) in [("username", profile.username), ("ldapConnectionId", connection)] {
-        if value.is_some() {
-            snapshot = snapshot.with(name, value);
-        }
-    }
     let snapshot = snapshot
+        .with_optional("username", profile.username)
+        .with_optional("ldapConnectionId", user.ldap_connection.map(|id| id.to_string()))
         .with("email", profile.email)
         .with("firstName", profile.first_name)
         .with("lastName", profile.last_name)
@@ -93,11 +89,9 @@ fn user(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
         .with("deviceCount", user.devices)
         .with("identityCount", user.providers.len())
         .with("providers", &user.providers)
-        .with("passkeyCount", user.passkeys);
-    Ok(Some(match profile.pending_email {
-        Some(pending) => snapshot.with("pendingEmail", pending.address),
-        None => snapshot,
-    }))
+        .with("passkeyCount", user.passkeys)
+        .with_optional("pendingEmail", profile.pending_email.map(|pending| pending.address));
+    Ok(Some(snapshot))
 }
 
 /// `roles` and `directPermissions` are additional. A copy computes `permissions` from them after a role has changed.

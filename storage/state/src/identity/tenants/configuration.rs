@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::Tenant;
+use crate::frame::added_settings;
 use crate::frame::administrator::Role;
 use crate::frame::authorization::Principal;
 use crate::frame::command::{ApplyError, Command, Narrowing, Rejection};
@@ -25,6 +26,7 @@ pub struct Configure {
     /// The display name.
     pub name: String,
     /// The complete new settings.
+    #[serde(serialize_with = "added_settings::serialize")]
     pub settings: String,
     /// Maximum size of the tenant's records, if there is one.
     pub storage_quota: Option<u64>,

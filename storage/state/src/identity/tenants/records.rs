@@ -11,6 +11,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use crate::frame::added_settings;
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::definition::{Define, Definition};
@@ -31,6 +32,7 @@ pub struct Tenant {
     /// Time of creation.
     pub created: Timestamp,
     /// Settings that differ from the deployment's configuration, as a JSON object.
+    #[serde(serialize_with = "added_settings::serialize")]
     pub settings: String,
     /// Number of changes of `name` and `settings`.
     pub revision: u64,

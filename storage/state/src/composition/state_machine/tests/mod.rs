@@ -36,6 +36,7 @@ mod single_sign_on;
 mod space;
 mod statistics;
 mod support;
+mod tagged_fields;
 mod tenants;
 mod time;
 mod usernames;

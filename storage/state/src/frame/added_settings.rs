@@ -1,0 +1,53 @@
+//! The keys that the settings of a tenant have gained after the first release.
+//!
+//! Invariant: settings with such a key need its data version, as a tagged field does. An older node rejects unknown keys.
+
+use std::cell::LazyCell;
+
+use janua_base::version::{self, OLDEST};
+use serde::Serializer;
+use serde_json::Value;
+
+/// Each key with its data version, such as `("oauth.*.prompt", 2)`. A `*` stands for any name or list item.
+pub const ADDED_SETTINGS: &[(&str, u16)] = &[];
+
+/// Serializes the JSON text of settings, and reports the data version that they need.
+pub(crate) fn serialize<S: Serializer>(settings: &str, serializer: S) -> Result<S::Ok, S::Error> {
+    version::require(required_version(settings, ADDED_SETTINGS));
+    serializer.serialize_str(settings)
+}
+
+fn required_version(settings: &str, added: &[(&str, u16)]) -> u16 {
+    let settings = LazyCell::new(|| serde_json::from_str(settings).unwrap_or_default());
+    let used = added.iter().filter(|(path, _)| contains(&settings, path));
+    used.map(|(_, since)| *since).max().unwrap_or(OLDEST)
+}
+
+fn contains(value: &Value, path: &str) -> bool {
+    match (path.split_once('.'), value) {
+        (None, _) => value.get(path).is_some(),
+        (Some(("*", rest)), Value::Array(items)) => items.iter().any(|item| contains(item, rest)),
+        (Some(("*", rest)), Value::Object(items)) => {
+            items.values().any(|item| contains(item, rest))
+        }
+        (Some((name, rest)), _) => contains(&value[name], rest),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn settings_need_the_version_of_their_newest_key() {
+        let added = [("motto", 2), ("oauth.*.prompt", 3), ("tokens.claims.*.note", 4)];
+        for (settings, version) in [
+            (r#"{"oauth":{"motto":{"enabled":true}},"tokens":{"claims":[]}}"#, OLDEST),
+            (r#"{"motto":""}"#, 2),
+            (r#"{"motto":"","oauth":{"a":{},"b":{"prompt":"login"}}}"#, 3),
+            (r#"{"tokens":{"claims":[{},{"note":null}]}}"#, 4),
+        ] {
+            assert_eq!(required_version(settings, &added), version, "{settings}");
+        }
+    }
+}
