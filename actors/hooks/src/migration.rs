@@ -9,7 +9,7 @@ use janua_base::ids::UserId;
 use janua_hooks_state::{BeginAttempt, EndAttempt, Hook, MigratePassword, MigratedAddress, Point};
 use janua_services::hashing::Plaintext;
 use janua_state::frame::command::Rejection;
-use janua_state::identity::users::{self, NewUser};
+use janua_state::identity::users::{self, Changes, NewUser};
 use serde_json::Value;
 
 use crate::call::{Delivery, Target};
@@ -105,8 +105,7 @@ impl PasswordVerifier for Handlers {
             let (is_new, id) = (id.is_none(), id.unwrap_or(UserId::new(ms, random)));
             let user = NewUser {
                 password: Some(node.hash_password(tenant.payer(None), password.clone()).await?),
-                first_name: former.first_name,
-                last_name: former.last_name,
+                profile: Changes::of_names(former.first_name, former.last_name),
                 email_verified: former.email_verified.unwrap_or_default(),
                 external_id: former.external_id,
                 app_metadata: Value::Object(former.app_metadata.unwrap_or_default()).to_string(),

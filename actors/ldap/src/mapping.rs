@@ -7,7 +7,7 @@ use janua_base::timestamp::Timestamp;
 use janua_base::username::Username;
 use janua_ldap_state::groups::GroupEntry;
 use janua_ldap_state::{Entry, EntryProblem, Preset, Settings};
-use janua_state::identity::users::MAX_METADATA_BYTES;
+use janua_state::identity::users::{Changes, MAX_METADATA_BYTES};
 
 use crate::client::RawEntry;
 
@@ -92,8 +92,7 @@ pub(crate) fn user(
             .texts(&names.email)
             .find_map(EmailAddress::asserted)
             .map(|email| email.to_string()),
-        first_name: name(&names.first_name),
-        last_name: name(&names.last_name),
+        profile: Changes::of_names(name(&names.first_name), name(&names.last_name)),
         app_metadata: metadata(raw, &names.app_metadata),
         is_disabled,
         password_changed,

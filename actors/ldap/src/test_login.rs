@@ -131,9 +131,9 @@ impl Test<'_> {
         if let Some(problem) = outcome.await.map_err(Failure::Request)?.problems.first() {
             return Err(Failure::Step("attributes", problem.message().into()));
         }
-        let [username, email, first, last] =
-            [&entry.username, &entry.email, &entry.first_name, &entry.last_name]
-                .map(|value| value.as_deref().unwrap_or("(none)"));
+        let [first, last] = entry.profile.names();
+        let [username, email, first, last] = [&entry.username, &entry.email, first, last]
+            .map(|value| value.as_deref().unwrap_or("(none)"));
         self.pass(
             "attributes",
             format!("username: {username}, email: {email}, firstName: {first}, lastName: {last}"),

@@ -8,7 +8,7 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::outbox::OutgoingMessage;
 use janua_state::identity::organizations::InvitationLimits;
 use janua_state::identity::users;
-use janua_state::identity::users::{AccountSource, NewUser, User};
+use janua_state::identity::users::{AccountSource, Changes, NewUser, User};
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -152,7 +152,7 @@ impl Administrator {
     ) -> Result<User, ApplyError> {
         context.record(self.event_with_grants(CREATED).with_personal("email", email));
         let new = NewUser::with_email(self.id.user(), email.into());
-        NewUser { first_name: Some(name), email_verified: true, ..new }
+        NewUser { profile: Changes::of_names(Some(name), None), email_verified: true, ..new }
             .create(context, AccountSource::Server("console"))
     }
 

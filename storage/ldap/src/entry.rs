@@ -30,8 +30,8 @@ pub struct Entry {
     pub id: Vec<u8>,
     pub username: Option<String>,
     pub email: Option<String>,
-    pub first_name: Option<String>,
-    pub last_name: Option<String>,
+    /// The mapped fields of the profile.
+    pub profile: Changes,
     /// The values for each mapped key of `appMetadata`. None removes the key.
     pub app_metadata: BTreeMap<String, Vec<String>>,
     /// True if the entry is disabled or expired.
@@ -262,8 +262,7 @@ impl Entry {
                 email_verified: connection.settings.trust_email && email == self.email,
                 email,
                 username,
-                first_name: self.first_name.clone(),
-                last_name: self.last_name.clone(),
+                profile: self.profile.clone(),
                 app_metadata: self.merged_metadata(&connection.settings, "{}").0,
                 ..NewUser::new(new_user)
             };
@@ -340,14 +339,10 @@ impl Entry {
             || is_verified
             || username.is_some()
             || app_metadata != user.app_metadata
-            || (&self.first_name, &self.last_name) != (&profile.first_name, &profile.last_name);
+            || self.profile.alters(profile);
         Ok(is_change.then(|| UpdateAccount {
             user: profile.id,
-            changes: Changes {
-                first_name: Some(self.first_name.clone()),
-                last_name: Some(self.last_name.clone()),
-                ..Changes::default()
-            },
+            changes: self.profile.clone(),
             email,
             username: username.map(Some),
             email_verified: is_verified.then_some(true),

@@ -31,7 +31,7 @@ use janua_state::identity::organizations::{
     ListFilter, Organization, RegisterByInvitation, ResendInvitation, RevokeInvitation,
 };
 use janua_state::identity::roles::RoleId;
-use janua_state::identity::users::{NewUser, Profile, Status, User};
+use janua_state::identity::users::{Changes, NewUser, Profile, Status, User};
 
 use crate::mfa::{LoginResult, Mfa};
 use crate::passwords::{Passwords, Rules};
@@ -361,8 +361,7 @@ impl<'a> Invitations<'a> {
         let (ms, random) = self.tenant.node().clock.id_bits();
         let user = NewUser {
             username,
-            first_name,
-            last_name,
+            profile: Changes::of_names(first_name, last_name),
             password,
             accepted_terms,
             ..NewUser::with_email(UserId::new(ms, random), email)

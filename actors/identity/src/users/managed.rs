@@ -2,7 +2,6 @@
 
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_actors::phone::PhoneNumber;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::tenant::LimitKey;
 use janua_base::email::EmailAddress;
@@ -31,21 +30,12 @@ pub struct NewUser {
     pub password: Option<Plaintext>,
     /// True if a former server verifies the first password.
     pub password_migration: bool,
-    /// Given name.
-    pub first_name: Option<String>,
-    /// Family name.
-    pub last_name: Option<String>,
-    pub phone_number: Option<PhoneNumber>,
+    /// Fields that users may also change themselves.
+    pub profile: Changes,
     /// True if the phone number is verified.
     pub phone_verified: bool,
     /// Id in another system.
     pub external_id: Option<String>,
-    /// URL of a picture.
-    pub avatar: Option<String>,
-    /// Language of mails, as a BCP 47 tag.
-    pub locale: Option<String>,
-    /// Metadata: a JSON object, as text.
-    pub metadata: String,
     /// Metadata that only servers change: a JSON object, as text.
     pub app_metadata: String,
 }
@@ -89,7 +79,7 @@ impl Users<'_> {
             let name = email
                 .or(username.filter(|_| settings.usernames.email_optional))
                 .ok_or_else(|| RequestError::field("email", EMAIL_REQUIRED))?;
-            if new.phone_verified && new.phone_number.is_none() {
+            if new.phone_verified && !matches!(new.profile.phone_number, Some(Some(_))) {
                 return Err(RequestError::field("phoneVerified", "requires a phone number"));
             }
             let permit = self.tenant.enter(LimitKey::Registrations(name.into()), 1).await?;
@@ -100,7 +90,7 @@ impl Users<'_> {
             {
                 return Err(Rejection::EmailAlreadyExists.into());
             }
-            let rules = Rules::of(&settings.passwords, name, [&new.first_name, &new.last_name]);
+            let rules = Rules::of(&settings.passwords, name, new.profile.names());
             let password = match new.password {
                 Some(password) => Some(
                     Passwords::of(self.tenant)
@@ -112,14 +102,9 @@ impl Users<'_> {
             let (ms, random) = self.tenant.node().clock.id_bits();
             let user = storage::NewUser {
                 email_verified: new.email_verified,
-                first_name: new.first_name,
-                last_name: new.last_name,
-                phone_number: new.phone_number.map(String::from),
+                profile: new.profile,
                 phone_verified: new.phone_verified,
                 external_id: new.external_id,
-                avatar: new.avatar,
-                locale: new.locale,
-                metadata: new.metadata,
                 app_metadata: new.app_metadata,
                 password_migration: new.password_migration,
                 password,

@@ -129,11 +129,12 @@ impl<'a> Users<'a> {
                 registration: storage::Registration {
                     user: storage::NewUser {
                         username,
-                        first_name: registration.first_name,
-                        last_name: registration.last_name,
-                        locale: registration.locale,
+                        profile: Changes {
+                            locale: Some(registration.locale),
+                            metadata: Some(registration.metadata),
+                            ..Changes::of_names(registration.first_name, registration.last_name)
+                        },
                         accepted_terms: registration.accepted_terms,
-                        metadata: registration.metadata,
                         password: Some(password),
                         ..storage::NewUser::with_email(UserId::new(ms, random), email.into())
                     },

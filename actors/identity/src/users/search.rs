@@ -259,21 +259,13 @@ mod tests {
     fn user(number: usize) -> User {
         User {
             profile: Profile {
-                id: UserId::new(number as u64, 0),
                 email: Some(format!("user{number}@example.com")),
-                username: None,
                 first_name: Some("J\u{f6}rg".into()),
                 last_name: Some("M\u{fc}ller".into()),
-                email_verified: false,
-                pending_email: None,
-                phone_number: None,
-                phone_verified: false,
-                avatar: None,
-                locale: None,
-                mfa_enabled: false,
-                created: Timestamp::from_unix_ms(number as u64),
-                last_active: Timestamp::from_unix_ms(number as u64),
-                metadata: "{}".into(),
+                ..Profile::new(
+                    UserId::new(number as u64, 0),
+                    Timestamp::from_unix_ms(number as u64),
+                )
             },
             password: None,
             status: Status::Active,

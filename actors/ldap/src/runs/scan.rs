@@ -38,7 +38,7 @@ const MAX_GROUP_BYTES: usize = 16 << 20;
 const MAX_BYTES: usize = 128 << 20;
 
 /// Memory of an entry besides its values, of a text besides its bytes, and of a membership.
-const ENTRY_BYTES: usize = 600;
+const ENTRY_BYTES: usize = 700;
 const TEXT_BYTES: usize = 48;
 const MEMBERSHIP_BYTES: usize = 20;
 
@@ -282,10 +282,10 @@ fn parents(members: &[(Dn, u32)], name: Dn) -> impl Iterator<Item = u32> {
 
 /// Estimates the memory of a user.
 fn size(entry: &Entry) -> usize {
-    let names = [&entry.username, &entry.email, &entry.first_name, &entry.last_name];
+    let names = [&entry.username, &entry.email].into_iter().chain(entry.profile.names());
     let metadata = entry.app_metadata.iter().flat_map(|(key, values)| values.iter().chain([key]));
     ENTRY_BYTES
         + 2 * entry.id.len()
-        + names.into_iter().flatten().map(String::len).sum::<usize>()
+        + names.flatten().map(String::len).sum::<usize>()
         + metadata.map(|text| TEXT_BYTES + text.len()).sum::<usize>()
 }

@@ -11,7 +11,7 @@ use janua_scim::path::Attributes;
 use janua_scim::schema::{Mutability, ResourceType};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::groups::{Group, GroupId};
-use janua_state::identity::users::User;
+use janua_state::identity::users::Changes;
 use serde_json::json;
 
 use super::address;
@@ -72,10 +72,8 @@ fn change_user(
         Err(error @ RequestError::Rejected(..)) if action.deactivates() && !is_bound(&error) => {
             // The stored text has a permitted size, which the present status could exceed.
             let stored = present.record.as_ref().map(|record| resource::parse(&record.attributes));
-            let mut data =
-                resource::user_data(stored.unwrap_or_else(|| user_attributes(&present))?)?;
-            keep_name(reader, id, &mut data)?;
-            UserData { is_active: Some(false), ..data }
+            let data = resource::user_data(stored.unwrap_or_else(|| user_attributes(&present))?)?;
+            UserData { is_active: Some(false), profile: Changes::default(), ..data }
         }
         data => UserData { password, ..data? },
     };
@@ -128,16 +126,10 @@ fn update_user(
         resource::keep_equal(&mut data.attributes, &record.attributes)?;
     }
     if matches!(action, Action::Patch(_)) && !action.names("name") {
-        keep_name(reader, present.account.profile.id, &mut data)?;
+        (data.profile.first_name, data.profile.last_name) = (None, None);
     }
     let is_active = data.is_active.filter(|_| action.names("active"));
     Ok(UserData { is_active, email, ..data })
-}
-
-fn keep_name(reader: Reader<'_>, id: UserId, data: &mut UserData) -> Result<(), RequestError> {
-    let profile = reader.view.get::<User>(id)?.ok_or(Rejection::NotFound)?.profile;
-    (data.first_name, data.last_name) = (profile.first_name, profile.last_name);
-    Ok(())
 }
 
 fn change_group(

@@ -17,6 +17,7 @@ use janua_state::identity::groups::index::ids_with;
 use janua_state::identity::groups::{
     Group, GroupId, GroupMember, IndexedAttribute, IndexedValues, Scope,
 };
+use janua_state::identity::users::Changes;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
@@ -324,8 +325,7 @@ pub fn user_data(mut resource: Attributes) -> Result<UserData, RequestError> {
     let name = |part: &str| resource.get("name").and_then(|name| clean(name[part].as_str()?));
     Ok(UserData {
         email: None,
-        first_name: name("givenName"),
-        last_name: name("familyName"),
+        profile: Changes::of_names(name("givenName"), name("familyName")),
         password: None,
         is_active: resource.get("active").and_then(Value::as_bool),
         indexed: IndexedValues(indexed),

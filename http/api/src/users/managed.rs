@@ -97,14 +97,16 @@ async fn create(
         email_verified: body.email_verified,
         password: body.password.value()?,
         password_migration: body.password_migration.unwrap_or_default(),
-        first_name: body.first_name.value()?,
-        last_name: body.last_name.value()?,
-        phone_number: body.phone_number.value()?,
+        profile: Changes {
+            first_name: body.first_name.value()?.map(Some),
+            last_name: body.last_name.value()?.map(Some),
+            phone_number: body.phone_number.value()?.map(|number| Some(number.into())),
+            avatar: body.avatar.value()?.map(Some),
+            locale: body.locale.value()?.map(Some),
+            metadata: body.metadata.value()?,
+        },
         phone_verified: body.phone_verified,
         external_id: body.external_id.value()?,
-        avatar: body.avatar.value()?,
-        locale: body.locale.value()?,
-        metadata: body.metadata.unwrap_or_default().value()?,
         app_metadata: body.app_metadata.unwrap_or_default().value()?,
     };
     let user = Users::of(call.tenant()?).create(&call.context(), new).await?;

@@ -9,7 +9,7 @@ use janua_state::frame::notice::{Notice, NoticeKind};
 use janua_state::identity::groups::{IndexedAttribute, Scope};
 use janua_state::identity::reset::{self, Claimant};
 use janua_state::identity::users::SuspendedBy;
-use janua_state::identity::users::{AccountSource, Changes, EmailOwner, NewUser, Profile, User};
+use janua_state::identity::users::{AccountSource, EmailOwner, NewUser, Profile, User};
 
 use super::UserData;
 
@@ -69,8 +69,7 @@ pub(super) fn create(
 ) -> Result<Profile, ApplyError> {
     let user = NewUser {
         email_verified: verifies(context, scope, Some(email))?,
-        first_name: data.first_name.clone(),
-        last_name: data.last_name.clone(),
+        profile: data.profile.clone(),
         password: data.password.clone(),
         ..NewUser::with_email(id, email.into())
     };
@@ -122,8 +121,7 @@ pub(super) fn adopt(
     }
     let profile = account.profile.clone();
     let data = UserData {
-        first_name: data.first_name.clone().or_else(|| profile.first_name.clone()),
-        last_name: data.last_name.clone().or_else(|| profile.last_name.clone()),
+        profile: data.profile.clone().without_removals(),
         password: data.password.clone().filter(|_| is_claimed),
         ..data.clone()
     };
@@ -158,19 +156,13 @@ pub(super) fn update(
         notify_and_save(context, &account)?;
     }
     let profile = &account.profile;
-    let has_other_name =
-        data.first_name != profile.first_name || data.last_name != profile.last_name;
-    if !has_other_name && email.is_none() && password.is_none() {
+    if !data.profile.alters(profile) && email.is_none() && password.is_none() {
         return Ok(false);
     }
     let has_password = password.is_some();
     let update_account = UpdateAccount {
         user: profile.id,
-        changes: Changes {
-            first_name: Some(data.first_name.clone()),
-            last_name: Some(data.last_name.clone()),
-            ..Changes::default()
-        },
+        changes: data.profile.clone(),
         email_verified: verifies(context, scope, email.as_deref())?.then_some(true),
         email: email.map(Some),
         username: None,

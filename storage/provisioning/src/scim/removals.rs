@@ -8,6 +8,7 @@ use janua_state::frame::command::ApplyError;
 use janua_state::frame::context::ApplyContext;
 use janua_state::frame::json;
 use janua_state::identity::groups::{Group, GroupMember, IndexedAttribute, IndexedValues, Scope};
+use janua_state::identity::users::Changes;
 
 use super::users::{ScimAccount, ScimUser};
 use super::{Change, UserData};
@@ -100,6 +101,6 @@ fn keep_values(data: &mut UserData, user: ScimAccount) {
             IndexedValues(vec![(IndexedAttribute::UserName, profile.login_name().into())]),
         ),
     };
-    (data.first_name, data.last_name) = (profile.first_name, profile.last_name);
+    data.profile = Changes::default();
     (data.email, data.password) = (None, None);
 }

@@ -14,7 +14,7 @@ use janua_state::identity::groups::{IndexedValues, Scope, index};
 use janua_state::identity::organizations::Member;
 use janua_state::identity::organizations::RoleSources;
 use janua_state::identity::sessions::EndReason;
-use janua_state::identity::users::{Status, UPDATED, User};
+use janua_state::identity::users::{Changes, Status, UPDATED, User};
 use serde::{Deserialize, Serialize};
 
 use super::status::set_active;
@@ -52,10 +52,8 @@ pub struct UserData {
     pub indexed: IndexedValues,
     /// Normalized primary address; `None` leaves that of the account.
     pub email: Option<String>,
-    /// Given name.
-    pub first_name: Option<String>,
-    /// Family name.
-    pub last_name: Option<String>,
+    /// The attributes that the account receives.
+    pub profile: Changes,
     /// PHC string of the password. It is the stored one if the directory repeats the present password.
     pub password: Option<String>,
     /// False to suspend the user, true to end the suspension; `None` if the request has no such value.

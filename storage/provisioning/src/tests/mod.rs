@@ -50,3 +50,8 @@ fn the_recorded_log_replays_to_its_digests() {
     new_world();
     replay::check();
 }
+
+/// Returns the profile of a resource that has no family name.
+fn given_name(name: Option<&str>) -> janua_state::identity::users::Changes {
+    janua_state::identity::users::Changes::of_names(name.map(String::from), None)
+}

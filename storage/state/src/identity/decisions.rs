@@ -13,7 +13,7 @@ use crate::frame::json;
 use crate::frame::merge_patch::merge;
 use crate::identity::login_policy::LoginMethod;
 use crate::identity::sessions::Method;
-use crate::identity::users::{AccountSource, MAX_METADATA_BYTES, NewUser, UPDATED, User};
+use crate::identity::users::{AccountSource, Changes, MAX_METADATA_BYTES, NewUser, UPDATED, User};
 
 /// Demands the decisions about a new account, and applies their `appMetadata`.
 pub(crate) fn admit_registration(
@@ -32,8 +32,8 @@ pub(crate) fn admit_registration(
             email: new.email.clone(),
             email_verified: new.email_verified || is_by_mail,
             username: new.username.clone(),
-            first_name: new.first_name.clone(),
-            last_name: new.last_name.clone(),
+            first_name: new.profile.first_name.clone().flatten(),
+            last_name: new.profile.last_name.clone().flatten(),
             method: method.into(),
             origin: None,
         };
@@ -55,8 +55,7 @@ pub(crate) fn admit_address(
     let mut new = NewUser {
         email: Some(email.into()),
         username: user.profile.username.clone(),
-        first_name: user.profile.first_name.clone(),
-        last_name: user.profile.last_name.clone(),
+        profile: Changes::of_names(user.profile.first_name.clone(), user.profile.last_name.clone()),
         ..NewUser::new(user.profile.id)
     };
     admit_registration(context, &mut new, AccountSource::Own(Method::Password))

@@ -19,6 +19,7 @@ use super::*;
 use crate::scim::{
     Change, GroupData, IssueToken, ResourceIds, RevokeToken, ScimUser, UserData, Write,
 };
+use crate::tests::given_name;
 
 const TOKEN: SecretHash = SecretHash([200; 32]);
 
@@ -36,8 +37,7 @@ fn data(number: u8) -> UserData {
         attributes: "{}".into(),
         indexed: IndexedValues(vec![name]),
         email: Some(email(number)),
-        first_name: Some("Ada".into()),
-        last_name: None,
+        profile: given_name(Some("Ada")),
         password: None,
         is_active: None,
     }
@@ -279,12 +279,12 @@ fn without_the_feature_a_member_only_deactivates_and_a_token_continues() {
     let rename = |is_active| Change::UpdateUser {
         id: user(2),
         expected: 1,
-        data: UserData { first_name: None, is_active, ..data(2) },
+        data: UserData { profile: given_name(None), is_active, ..data(2) },
     };
     for change in [creation(3, data(3)), rename(None)] {
         assert!(matches!(write(change), Err(Rejection::FeatureNotEnabled(_))));
     }
     write(rename(Some(false))).expect("a deactivation");
     let User { status, profile, .. } = world.user(2);
-    assert_eq!((status, profile.first_name), (Status::Suspended, data(2).first_name));
+    assert_eq!((status, profile.first_name), (Status::Suspended, Some("Ada".into())));
 }

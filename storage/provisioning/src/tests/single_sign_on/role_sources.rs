@@ -8,6 +8,7 @@ use janua_state::testing::fixtures::single_sign_on::alice;
 
 use super::*;
 use crate::scim::{Change, GroupData, UserData, Write};
+use crate::tests::given_name;
 
 const OWNER: RoleId = RoleId::System(SystemRole::Owner);
 
@@ -17,8 +18,7 @@ pub(super) fn creation(number: u8, name: &str) -> Write {
         attributes: "{}".into(),
         indexed: IndexedValues::default(),
         email: employee(1, name).email,
-        first_name: Some("Directory".into()),
-        last_name: None,
+        profile: given_name(Some("Directory")),
         password: None,
         is_active: None,
     };

@@ -21,7 +21,7 @@ use crate::frame::outbox::OutgoingMessage;
 use crate::identity::groups::{self, GroupId};
 use crate::identity::linked_accounts::{Identity, IdentityOwner, adopt_permanent_id};
 use crate::identity::sessions::Method;
-use crate::identity::users::{AccountSource, NewUser, Status, User};
+use crate::identity::users::{AccountSource, Changes, NewUser, Status, User};
 use crate::identity::{email_verification, reset, single_sign_on, users};
 
 /// Logs in with an account at a provider.
@@ -133,9 +133,10 @@ fn register(
     let email = account.email.clone().ok_or(Rejection::EmailRequired)?;
     let new = NewUser {
         email_verified: account.email_verified,
-        first_name: account.first_name.clone(),
-        last_name: account.last_name.clone(),
-        avatar: account.avatar.clone(),
+        profile: Changes {
+            avatar: Some(account.avatar.clone()),
+            ..Changes::of_names(account.first_name.clone(), account.last_name.clone())
+        },
         ..NewUser::with_email(id, email)
     };
     let source = match account.connection() {

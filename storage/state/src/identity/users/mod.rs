@@ -78,7 +78,8 @@ pub const REACTIVATED: EventType =
 pub const RESET: EventType =
     EventType::new("user.reset", "Account reset by an administrator").showing(resources::USER);
 
-/// Changes of the profile: `None` leaves a field, `Some(None)` clears it.
+/// The writable fields of a profile, as the API, an import, SCIM and LDAP set them.
+/// `None` leaves a field, and `Some(None)` clears it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Changes {
     /// Given name.
@@ -103,6 +104,33 @@ pub struct DeleteOwnAccount {
 }
 
 impl Changes {
+    /// Creates changes that set or clear both names.
+    pub fn of_names(first_name: Option<String>, last_name: Option<String>) -> Self {
+        Self { first_name: Some(first_name), last_name: Some(last_name), ..Self::default() }
+    }
+
+    /// The given name and the family name that the changes set.
+    pub fn names(&self) -> [&Option<String>; 2] {
+        [&self.first_name, &self.last_name].map(|name| name.as_ref().unwrap_or(&None))
+    }
+
+    /// Returns the changes that set a value, without those that clear one.
+    pub fn without_removals(self) -> Self {
+        Self {
+            first_name: self.first_name.filter(Option::is_some),
+            last_name: self.last_name.filter(Option::is_some),
+            phone_number: self.phone_number.filter(Option::is_some),
+            avatar: self.avatar.filter(Option::is_some),
+            locale: self.locale.filter(Option::is_some),
+            metadata: self.metadata,
+        }
+    }
+
+    /// True if the changes would alter this profile.
+    pub fn alters(&self, profile: &Profile) -> bool {
+        !self.clone().merge_into(&mut profile.clone()).is_empty()
+    }
+
     /// Changes the profile and returns the names of the changed fields.
     pub(crate) fn merge_into(self, profile: &mut Profile) -> Vec<&'static str> {
         let mut changed = Vec::new();

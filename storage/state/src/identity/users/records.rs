@@ -183,6 +183,27 @@ impl Reply for Profile {
 }
 
 impl Profile {
+    /// Creates a profile without any values.
+    pub fn new(id: UserId, now: Timestamp) -> Self {
+        Self {
+            id,
+            email: None,
+            username: None,
+            first_name: None,
+            last_name: None,
+            email_verified: false,
+            pending_email: None,
+            phone_number: None,
+            phone_verified: false,
+            avatar: None,
+            locale: None,
+            mfa_enabled: false,
+            created: now,
+            last_active: now,
+            metadata: "{}".into(),
+        }
+    }
+
     /// The email address. Compare it with [`Self::has_email`], because two missing addresses are equal.
     pub fn email(&self) -> Option<&str> {
         self.email.as_deref()

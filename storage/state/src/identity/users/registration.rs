@@ -7,7 +7,9 @@ use janua_base::password::Password;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{AccountSource, CREATED, EmailOwner, Profile, Status, User, search, usernames};
+use super::{
+    AccountSource, CREATED, Changes, EmailOwner, Profile, Status, User, search, usernames,
+};
 use crate::frame::command::{ApplyError, Class, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
@@ -24,20 +26,10 @@ pub struct NewUser {
     pub username: Option<String>,
     /// True if the user has verified the address.
     pub email_verified: bool,
-    /// Given name.
-    pub first_name: Option<String>,
-    /// Family name.
-    pub last_name: Option<String>,
-    /// Phone number (E.164).
-    pub phone_number: Option<String>,
-    /// True if the user has verified the number.
+    /// Names, phone number, picture, language and metadata.
+    pub profile: Changes,
+    /// True if the user has verified the phone number.
     pub phone_verified: bool,
-    /// URL of a picture.
-    pub avatar: Option<String>,
-    /// Language of mails, as a BCP 47 tag.
-    pub locale: Option<String>,
-    /// A JSON object, as text.
-    pub metadata: String,
     /// A JSON object that only servers change, as text.
     pub app_metadata: String,
     /// A password hash that nodes can verify; absent for users who log in by other means.
@@ -71,13 +63,8 @@ impl NewUser {
             email: None,
             username: None,
             email_verified: false,
-            first_name: None,
-            last_name: None,
-            phone_number: None,
+            profile: Changes::default(),
             phone_verified: false,
-            avatar: None,
-            locale: None,
-            metadata: "{}".into(),
             app_metadata: "{}".into(),
             password: None,
             password_migration: false,
@@ -87,24 +74,17 @@ impl NewUser {
         }
     }
 
-    fn profile(self, now: Timestamp) -> Profile {
-        Profile {
-            id: self.id,
+    fn into_profile(self, now: Timestamp) -> Profile {
+        let mut profile = Profile {
             email: self.email,
             username: self.username,
-            first_name: self.first_name,
-            last_name: self.last_name,
             email_verified: self.email_verified,
-            pending_email: None,
-            phone_verified: self.phone_verified && self.phone_number.is_some(),
-            phone_number: self.phone_number,
-            avatar: self.avatar,
-            locale: self.locale,
-            mfa_enabled: false,
             created: self.created.unwrap_or(now).min(now),
-            last_active: now,
-            metadata: self.metadata,
-        }
+            ..Profile::new(self.id, now)
+        };
+        self.profile.merge_into(&mut profile);
+        profile.phone_verified = self.phone_verified && profile.phone_number.is_some();
+        profile
     }
 
     /// Creates the account. The caller saves the user. A rejection changes nothing, so that other accounts of the
@@ -138,9 +118,6 @@ impl NewUser {
         }
         context.record(created);
         self.email_verified &= self.email.is_some();
-        if self.locale.is_none() && !matches!(source, AccountSource::Server(_)) {
-            self.locale.clone_from(&context.locale);
-        }
         let changed = context.now;
         let password = |phc| Password::new(phc, 1, changed);
         let external_id = self.external_id.take();
@@ -163,8 +140,11 @@ impl NewUser {
             directory_id: None,
             app_metadata: std::mem::take(&mut self.app_metadata),
             import_digest: None,
-            profile: self.profile(context.now),
+            profile: self.into_profile(context.now),
         };
+        if user.profile.locale.is_none() && !matches!(source, AccountSource::Server(_)) {
+            user.profile.locale.clone_from(&context.locale);
+        }
         user.set_external_id(context, external_id)?;
         if let Some(version) = accepted_terms {
             user.accept_terms(context, version)?;
@@ -220,7 +200,7 @@ impl Registration {
             decisions::admit_registration(context, &mut self.user, source)?;
             // A username that stayed free would reveal that the address has an account.
             usernames::hold(context, self.user.username.as_deref(), self.user.id)?;
-            let profile = self.user.profile(context.now);
+            let profile = self.user.into_profile(context.now);
             return Ok(RegisteredUser { profile, status, session: None, email_owner });
         }
         let mut user = self.user.create(context, AccountSource::Own(Method::Password))?;

@@ -29,6 +29,7 @@ use janua_state::testing::fixtures::accounts::{account, provider_login};
 
 use super::*;
 use crate::scim::{IssueToken, UserData};
+use crate::tests::given_name;
 
 /// The number of steps of a sequence.
 const STEPS: u8 = 30;
@@ -252,8 +253,7 @@ fn resource(address: &str) -> UserData {
         attributes: format!(r#"{{"userName":"{address}"}}"#),
         indexed: IndexedValues::default(),
         email: Some(address.into()),
-        first_name: None,
-        last_name: None,
+        profile: given_name(None),
         password: None,
         is_active: None,
     }

@@ -15,6 +15,7 @@ use super::state::{ADMIN_USER, ISSUER, password_of, token_of};
 use super::*;
 use crate::scim::{Change, IssueToken, ScimAccount, UserData, Write};
 use crate::setup_links::CreateSetupLink;
+use crate::tests::given_name;
 
 /// The only account at the provider of the organization.
 fn provider_account(address: Address) -> Account {
@@ -32,8 +33,7 @@ fn resource() -> UserData {
         attributes: "{}".into(),
         indexed: IndexedValues::default(),
         email: None,
-        first_name: Some("Directory".into()),
-        last_name: None,
+        profile: given_name(Some("Directory")),
         password: None,
         is_active: None,
     }
@@ -111,7 +111,7 @@ impl State {
         let (is_active, profile) = (Some(read.is_active()), read.account.profile);
         let data = UserData {
             email: profile.email,
-            first_name: profile.first_name,
+            profile: given_name(profile.first_name.as_deref()),
             is_active,
             ..resource()
         };

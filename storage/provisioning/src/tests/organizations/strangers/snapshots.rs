@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::scim::{Change, UserData, Write};
+use crate::tests::given_name;
 
 trait SnapshotsSteps {
     /// The directory of organization 1 writes the resource of a member.
@@ -20,8 +21,7 @@ impl SnapshotsSteps for World {
             attributes: "{\"title\":\"Dr\"}".into(),
             indexed: IndexedValues(vec![(IndexedAttribute::UserExternalId, "dir-1".into())]),
             email: None,
-            first_name: None,
-            last_name: None,
+            profile: given_name(None),
             password: None,
             is_active,
         };

@@ -8,6 +8,7 @@ use janua_state::identity::single_sign_on::RemoveDomain;
 use janua_state::testing::fixtures::accounts::update_account;
 
 use super::*;
+use crate::tests::given_name;
 
 const ADMIN: RoleId = RoleId::System(SystemRole::Admin);
 const MEMBER: RoleId = RoleId::System(SystemRole::Member);
@@ -16,7 +17,7 @@ const SCIM_CLIENT: Principal = ScimToken::holder(TOKEN);
 const STOLEN: &str = "$argon2id$stolen";
 
 fn takeover(address: u8) -> UserData {
-    UserData { password: Some(STOLEN.into()), first_name: Some("Eve".into()), ..data(address) }
+    UserData { password: Some(STOLEN.into()), profile: given_name(Some("Eve")), ..data(address) }
 }
 
 fn activity(number: u8, is_active: bool) -> UserData {

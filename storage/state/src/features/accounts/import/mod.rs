@@ -264,18 +264,13 @@ impl ImportedUser {
         {
             return Ok(ImportOutcome::new(ImportResult::EntryTaken, None));
         }
-        let (profile, defaults) = (self.profile.clone(), NewUser::new(id));
+        let defaults = NewUser::new(id);
         let new = NewUser {
             email: self.email.clone(),
             username: self.username.clone(),
             email_verified: self.email_verified.unwrap_or_default(),
-            first_name: profile.first_name.flatten(),
-            last_name: profile.last_name.flatten(),
-            phone_number: profile.phone_number.flatten(),
+            profile: self.profile.clone(),
             phone_verified: self.phone_verified.unwrap_or_default(),
-            avatar: profile.avatar.flatten(),
-            locale: profile.locale.flatten(),
-            metadata: profile.metadata.unwrap_or_else(|| defaults.metadata.clone()),
             app_metadata: self
                 .app_metadata
                 .clone()
@@ -375,20 +370,13 @@ fn id_of(user: &User) -> UserId {
 
 /// Digest of all values that an import, a login or a change of the account writes.
 fn digest(view: &View<'_>, user: &User) -> Result<SecretHash, StorageError> {
-    let Profile {
-        id, email, first_name, last_name, phone_number, avatar, locale, metadata, ..
-    } = &user.profile;
-    let profile = (
-        (email, &user.profile.username),
-        first_name,
-        last_name,
-        phone_number,
-        avatar,
-        locale,
-        metadata,
-        &user.app_metadata,
-    );
-    let verified = (user.profile.email_verified, user.profile.phone_verified);
+    let id = &user.profile.id;
+    let profile = Profile {
+        pending_email: None,
+        mfa_enabled: false,
+        last_active: Timestamp::default(),
+        ..user.profile.clone()
+    };
     let identities = view.list::<Identity>(*id)?;
     let login_methods = (
         user.password.as_ref().map(|password| &password.phc),
@@ -398,5 +386,5 @@ fn digest(view: &View<'_>, user: &User) -> Result<SecretHash, StorageError> {
     );
     let memberships = (view.organization_ids(*id)?, TenantGroupIds::read(view, *id)?);
     let usage = (user.devices.is_empty(), &user.suspended_by, memberships);
-    Ok(SecretHash::of_bytes(&codec::encode(&(profile, verified, login_methods, usage))?))
+    Ok(SecretHash::of_bytes(&codec::encode(&(profile, &user.app_metadata, login_methods, usage))?))
 }
