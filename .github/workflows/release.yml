@@ -36,7 +36,7 @@ jobs:
         run: rustup default 1.95
       - name: Build the program
         run: |
-          cargo build --locked --profile dist
+          cargo build --locked --profile dist --no-default-features --features cli
           test "$(target/dist/janua --version)" = "janua ${GITHUB_REF_NAME#v}"
           mkdir release "$NAME"
           cp target/dist/janua LICENSE README.md CHANGELOG.md "$NAME"

@@ -139,6 +139,18 @@ fn the_tests_enable_no_further_features_of_the_programs_dependencies() {
 }
 
 #[test]
+fn the_packaged_program_has_no_features_for_tests() {
+    let options = "--no-default-features --features cli";
+    let tree = format!("tree --package=janua --edges=normal --format={{f}} {options}");
+    assert!(!cargo(&Vec::from_iter(tree.split(' '))).contains("test-util"));
+    for file in
+        [".github/workflows/release.yml", "node/packaging/Containerfile", "tests/long/packages"]
+    {
+        assert!(fs::read_to_string(workspace().join(file)).unwrap().contains(options), "{file}");
+    }
+}
+
+#[test]
 fn the_core_names_no_webhooks() {
     let found: Vec<_> = CORE.iter().flat_map(|(path, _)| naming(path, "webhook")).collect();
     assert!(found.is_empty(), "{found:#?}");
