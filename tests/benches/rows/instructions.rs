@@ -1,4 +1,4 @@
-//! Instructions of the whole process for each warm token check. Unlike times, they hardly depend on the machine.
+//! Instructions of the whole process for each warm token check and refresh. Unlike times, they hardly depend on the machine.
 //!
 //! Callgrind does not count the kernel. Its processor lacks the SHA extensions, so hashes have a larger share than usual.
 
@@ -13,9 +13,10 @@ use janua_tests::requirements::{Requirement, require};
 use janua_tests::{Node, program};
 use serde_json::json;
 
+use super::clients::Refresh;
 use super::openid::{self, Repeat};
 use super::{cheap_logins, forward_auth, members, run_at};
-use crate::load::{by_server, by_user, get, post};
+use crate::load::{Client, by_server, by_user, get, post};
 use crate::machine::output_of;
 use crate::table::Table;
 
@@ -29,20 +30,19 @@ pub async fn measure(table: &mut Table) {
     fs::create_dir_all(&profiles).expect("a directory");
     let mut callgrind = Callgrind::start().await;
     let checks = checks(&callgrind.node).await;
+    let session = callgrind.node.register("refresher").await.session;
+    let refresh = Refresh::with(vec![session.refresh_token]);
     callgrind.control(&["instrumentation", "on"]);
     let mut counts = Vec::new();
     for (name, check) in checks {
-        run_at(&callgrind.node, vec![check.clone()], TIME).await;
-        callgrind.reset();
-        let (measured, _) = run_at(&callgrind.node, vec![check], TIME).await;
-        let profile = profiles.join(name.replace(' ', "-"));
-        counts.push((name, measured.good as f64, callgrind.save(&profile)));
+        counts.push((name, callgrind.count(check, &profiles.join(name.replace(' ', "-"))).await));
     }
+    counts.push(("refresh", callgrind.count(refresh, &profiles.join("refresh")).await));
     callgrind.reset();
     // This pause is the measurement of the idle node.
     tokio::time::sleep(TIME).await;
     let idle = callgrind.save(&profiles.join("idle"));
-    for (name, requests, count) in counts {
+    for (name, (requests, count)) in counts {
         let background = idle.instructions * count.time.div_duration_f64(idle.time) / requests;
         table.add(
             &format!("{name}, {requests} requests on one connection"),
@@ -114,6 +114,14 @@ impl Callgrind {
             setup = setup.with(&format!("limits.{limit}"), 0);
         }
         Self { node: setup.start().await, reset_at: Instant::now(), dumps: 0 }
+    }
+
+    /// Warms a client up, and returns the number of its next requests with their instructions.
+    async fn count(&mut self, client: impl Client, profile: &Path) -> (f64, Count) {
+        let (_, clients) = run_at(&self.node, vec![client], TIME).await;
+        self.reset();
+        let (measured, _) = run_at(&self.node, clients, TIME).await;
+        (measured.good as f64, self.save(profile))
     }
 
     fn control(&self, command: &[&str]) {
