@@ -186,3 +186,18 @@ fn the_importers_neither_print_nor_call_the_network() {
         assert!(found.is_empty(), "{word}: {found:#?}");
     }
 }
+
+/// A library with `test = false` compiles only once, and a test in it would never run.
+#[test]
+fn a_library_that_is_not_built_for_tests_contains_none() {
+    for path in imports().keys() {
+        let manifest = fs::read_to_string(workspace().join(path).join("Cargo.toml")).unwrap();
+        let library = manifest.split("\n[").find(|section| section.starts_with("lib]"));
+        if library.is_some_and(|section| section.contains("\ntest = false")) {
+            for file in sources(&workspace().join(path).join("src")) {
+                let has_tests = fs::read_to_string(&file).unwrap().contains("#[cfg(test)]");
+                assert!(!has_tests, "the tests in {} never run", file.display());
+            }
+        }
+    }
+}

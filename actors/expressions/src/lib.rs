@@ -13,8 +13,6 @@ mod lexer;
 mod parser;
 mod shape;
 mod steps;
-#[cfg(test)]
-mod tests;
 mod value;
 mod variables;
 

@@ -26,7 +26,7 @@ const MAX_OPERATION_VALUES: usize = 1_000_000;
 const MAX_COMPARISONS: usize = 500_000;
 
 /// The number of values that a request may process inline.
-const MAX_INLINE_VALUES: usize = 20_000;
+pub const MAX_INLINE_VALUES: usize = 20_000;
 
 /// The number of bytes that cost as much as one value.
 const BYTES_PER_VALUE: usize = 16;
@@ -148,26 +148,5 @@ pub struct CancelOnDrop(Arc<AtomicBool>);
 impl Drop for CancelOnDrop {
     fn drop(&mut self) {
         self.0.store(true, Ordering::Relaxed);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn work_stops_when_its_request_is_dropped() {
-        let budget = Budget::default();
-        let request = budget.cancel_on_drop();
-        assert_eq!(budget.count(10 * MAX_INLINE_VALUES), Ok(()));
-        drop(request);
-        assert!(budget.count(1).is_err());
-    }
-
-    #[test]
-    fn large_work_moves_to_a_thread_before_it_starts() {
-        let budget = Budget::inline();
-        assert_eq!(budget.spend_on_filter(MAX_INLINE_VALUES), Ok(()));
-        assert!(budget.spend_on_operations(1).is_err() && budget.needs_thread());
     }
 }

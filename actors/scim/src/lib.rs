@@ -11,6 +11,4 @@ pub mod path;
 pub mod projection;
 pub mod schema;
 pub mod sort;
-#[cfg(test)]
-mod tests;
 mod values;

@@ -1,8 +1,9 @@
 //! Results, errors and limits of expressions.
 
+use janua_expressions::{
+    CompileError, EvaluationError, Expression, Field, MAX_STEPS, Value, Variables,
+};
 use serde_json::{Value as Json, json};
-
-use crate::{CompileError, EvaluationError, Expression, Field, MAX_STEPS, Value, Variables};
 
 fn evaluate(source: &str) -> Result<Json, EvaluationError> {
     let expression = Expression::compile(source, false).expect(source);

@@ -1,13 +1,12 @@
 //! Filters, PATCH operations and the deviations of directories.
 
+use janua_scim::budget::{Budget, MAX_INLINE_VALUES};
+use janua_scim::error::{INVALID_FILTER, INVALID_VALUE, MUTABILITY, NO_TARGET, ScimError};
+use janua_scim::path::Attributes;
+use janua_scim::projection::Projection;
+use janua_scim::schema::{ENTERPRISE_URN, ResourceType, USER_URN};
+use janua_scim::{filter, normalize, patch};
 use serde_json::{Value, json};
-
-use crate::budget::Budget;
-use crate::error::{INVALID_FILTER, INVALID_VALUE, MUTABILITY, NO_TARGET, ScimError};
-use crate::path::Attributes;
-use crate::projection::Projection;
-use crate::schema::{ENTERPRISE_URN, ResourceType, USER_URN};
-use crate::{filter, normalize, patch};
 
 fn object(value: Value) -> Attributes {
     value.as_object().expect("an object").clone()
@@ -289,4 +288,20 @@ fn a_response_names_the_schemas_that_it_contains() {
     assert_eq!(shown["schemas"], json!([USER_URN]));
     let shown = only(ENTERPRISE_URN).apply(ResourceType::User, user());
     assert_eq!(shown["schemas"], schemas);
+}
+
+#[test]
+fn work_stops_when_its_request_is_dropped() {
+    let budget = Budget::default();
+    let request = budget.cancel_on_drop();
+    assert_eq!(budget.count(10 * MAX_INLINE_VALUES), Ok(()));
+    drop(request);
+    assert!(budget.count(1).is_err());
+}
+
+#[test]
+fn large_work_moves_to_a_thread_before_it_starts() {
+    let budget = Budget::inline();
+    assert_eq!(budget.spend_on_filter(MAX_INLINE_VALUES), Ok(()));
+    assert!(budget.spend_on_operations(1).is_err() && budget.needs_thread());
 }
