@@ -131,7 +131,8 @@ fn compact(script: &[u8]) -> Vec<u8> {
     let mut is_in_comment = false;
     let lines = script.split(|byte| *byte == b'\n').map(|line| {
         let text = line.trim_ascii();
-        let end = text.windows(2).position(|pair| pair == b"*/");
+        let may_be_comment = is_in_comment || text.starts_with(b"/*");
+        let end = may_be_comment.then(|| text.windows(2).position(|pair| pair == b"*/")).flatten();
         let has_code = end.is_some_and(|end| end + 2 < text.len());
         let is_comment = is_in_comment || (text.starts_with(b"/*") && !has_code);
         is_in_comment = is_comment && end.is_none();
