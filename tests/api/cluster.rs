@@ -11,7 +11,7 @@ use reqwest::Method;
 
 #[tokio::test]
 async fn a_lone_node_leads_and_holds_everything() {
-    let node = Node::with("node.name", "only").start().await;
+    let node = Node::with("node.name", "only").without("cluster.shards").start().await;
     let operator = node.keys().operator;
     // The node adds itself to the records as soon as it serves.
     let cluster = until("the node among the nodes", async || {

@@ -301,7 +301,7 @@ async fn a_backup_uses_the_given_key_only() {
 #[tokio::test]
 #[ignore = "needs to run alone"]
 async fn one_remaining_node_becomes_a_new_cluster() {
-    let node = Node::start().await;
+    let node = Node::prepare().without("cluster.shards").start().await;
     let alice = node.register("alice").await;
     node.kill_9();
     let recover = || Janua::command(["cluster", "recover", "--data-dir"]).and(node.data_dir());

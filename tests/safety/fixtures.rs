@@ -182,6 +182,7 @@ impl Fixture {
         Node::with("storage.key_secret", &self.wrapping_key)
             .with(OPERATOR, &self.operator_token)
             .with("outbound.allow_private_addresses", true)
+            .without("cluster.shards")
     }
 
     /// Prepares a node with a copy of the data directory.

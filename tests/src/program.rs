@@ -20,8 +20,8 @@ pub fn substitute(program: Option<&'static Path>) {
 
 /// Returns the program `janua`, built with the same profile as this executable.
 ///
-/// `cargo nextest run --workspace` builds it before any test. If only this package was built, the
-/// program may be missing or older than its sources. Then this function builds it.
+/// `tests/run` builds it before any test, and sets `PROGRAM_IS_BUILT`. If only this package was built,
+/// the program may be missing or older than its sources. Then this function builds it.
 pub fn janua() -> &'static Path {
     static PROGRAM: OnceLock<PathBuf> = OnceLock::new();
     if let Some(program) = *SUBSTITUTE.lock().expect("a lock") {
@@ -33,7 +33,7 @@ pub fn janua() -> &'static Path {
         let profile =
             if beside.ends_with("deps") { beside.parent().expect("a directory") } else { beside };
         let program = profile.join("janua");
-        if is_stale(&program) {
+        if std::env::var_os("PROGRAM_IS_BUILT").is_none() && is_stale(&program) {
             build(profile);
         }
         program

@@ -11,12 +11,13 @@ use crate::fault_injection::FaultInjection;
 use crate::process::{Lines, Process};
 use crate::program;
 
-/// Default settings of tests. Password hashing is fast. Limits are active but high, unless a test
-/// sets them. Organizations have all features.
-const TEST_SETTINGS: [(&str, &str); 15] = [
+/// Default settings of tests. Few shards start fast, and password hashing is fast.
+/// Limits are active but high, unless a test sets them. Organizations have all features.
+const TEST_SETTINGS: [(&str, &str); 16] = [
     ("http.listen", "127.0.0.1:0"),
     ("http.shutdown_delay", "0"),
     ("cluster.listen", "127.0.0.1:0"),
+    ("cluster.shards", "4"),
     ("passwords.memory_kib", "64"),
     ("passwords.iterations", "1"),
     ("tenancy.organization_self_service", "sso,scim,webhooks"),

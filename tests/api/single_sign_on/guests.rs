@@ -129,6 +129,7 @@ async fn an_embedded_node_accepts_a_restricted_session_only_on_request() {
     node.stop().await;
 
     let builder = janua::Node::builder().set("node.data_dir", node.data_dir().display());
+    let builder = builder.set("cluster.shards", node.setup().setting("cluster.shards").unwrap());
     let embedded = builder.set("cluster.listen", "127.0.0.1:0").start().await.expect("a node");
     let sessions = embedded.sessions();
     assert_eq!(sessions.check_token(&token).await, Err(janua::SessionError::Restricted));

@@ -1,12 +1,10 @@
 //! Export of a user's data, and its erasure with the account.
 
 use janua_base::ids::TenantNumber;
-use janua_engine::{Components, Options, Shards};
 use janua_state::frame::event::Event;
 use janua_state::frame::view::View;
 use janua_state::identity::audit;
 use janua_state::identity::users::Erasure;
-use janua_storage::replication::StateMachine;
 use janua_tests::response::has_exactly;
 use janua_tests::{Node, wait};
 use reqwest::Method;
@@ -105,8 +103,7 @@ async fn many_events_are_exported_in_pages_and_none_is_skipped() {
 /// Returns the events of a stopped node, and true if an erasure is still pending.
 async fn events_at_rest(node: &Node) -> (Vec<Event>, usize) {
     janua::register_extensions();
-    let shards = Shards::open(Options::new(node.data_dir()), Components::new(StateMachine)).await;
-    let shards = shards.unwrap_or_else(|error| panic!("{error}"));
+    let shards = janua_tests::audit::open(&node.data_dir()).await;
     let records = shards.of(TenantNumber::DEFAULT).read().await.expect("the shard serves");
     let verified = audit::verify(&records, TenantNumber::DEFAULT).expect("events");
     assert_eq!(verified.first_invalid, None, "the chain is broken");

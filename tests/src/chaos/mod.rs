@@ -79,7 +79,7 @@ async fn verify_chains(cluster: &Cluster) -> u64 {
         node.stop().await;
     }
     for node in cluster.nodes() {
-        let events = audit::verify_member_chain(&node.data_dir(), cluster.shards()).await;
+        let events = audit::verify_chain(&node.data_dir()).await;
         assert!(events > 0, "a node has no events");
         max = events.max(max);
     }
