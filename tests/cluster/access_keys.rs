@@ -9,7 +9,7 @@ use serde_json::json;
 use crate::replica_reads::from_replica;
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn every_node_verifies_an_access_key_and_counts_for_that_key_or_its_sender() {
     let cluster = Cluster::with(3, &[("limits.access_keys", "5/day")]).await;
     let first = cluster.node(1);

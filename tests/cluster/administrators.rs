@@ -7,7 +7,7 @@ use reqwest::Method;
 use serde_json::json;
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_revoked_role_or_session_fails_on_every_node_at_once() {
     let cluster = Cluster::of(4).await;
     let status = cluster.status().await.expect("a status");

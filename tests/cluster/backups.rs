@@ -28,7 +28,7 @@ async fn expect_users(node: &Node, users: &[User]) {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_backup_contains_all_shards_at_any_node() {
     let cluster = Cluster::of(5).await;
     let mut users = Vec::new();
@@ -57,7 +57,7 @@ async fn a_backup_contains_all_shards_at_any_node() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn one_of_three_nodes_becomes_a_new_cluster() {
     let cluster = Cluster::of(3).await;
     let alice = cluster.node(1).register("alice").await;
@@ -74,7 +74,7 @@ async fn one_of_three_nodes_becomes_a_new_cluster() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_recovery_is_rejected_while_a_quorum_is_available() {
     let cluster = Cluster::of(3).await;
     let alice = cluster.node(1).register("alice").await;
@@ -103,7 +103,7 @@ async fn a_recovery_is_rejected_while_a_quorum_is_available() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_lost_operator_token_is_replaced_while_the_cluster_serves() {
     let cluster = Cluster::of(3).await;
     let as_operator = async |number: usize, token: &str| {

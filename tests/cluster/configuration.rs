@@ -37,7 +37,7 @@ async fn revision_at(node: &Node, tenant: &str) -> u64 {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn three_nodes_with_files_of_two_revisions_end_with_the_newer_one() {
     let started = AtomicU64::new(0);
     let setup = move || {
@@ -56,7 +56,7 @@ async fn three_nodes_with_files_of_two_revisions_end_with_the_newer_one() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_leader_that_is_killed_during_an_apply_leaves_the_old_or_the_new_configuration() {
     let cluster = Cluster::of(3).await;
     let number = cluster.leader_of_the_default_tenant().await;
@@ -85,7 +85,7 @@ async fn a_leader_that_is_killed_during_an_apply_leaves_the_old_or_the_new_confi
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_given_key_works_and_ends_whichever_node_leads_its_tenant() {
     let cluster = Cluster::with_setup(3, 4, Box::new(Node::prepare)).await;
     cluster.wait_until_balanced().await;

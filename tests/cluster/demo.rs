@@ -30,7 +30,7 @@ fn nothing_is_left_in(directory: &Path) {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_demo_loses_nothing_while_its_nodes_are_killed() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let arguments = ["--for", "15s", "--kill-every", "3s", "--rate", "40"];
@@ -60,7 +60,7 @@ fn is_node(number: &Value) -> bool {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn whatever_ends_a_demo_ends_its_nodes() {
     for signal in ["TERM", "HUP", "KILL"] {
         let directory = tempfile::tempdir().expect("a temporary directory");

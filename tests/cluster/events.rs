@@ -37,7 +37,7 @@ async fn read(stream: &mut Response, count: usize) -> Vec<String> {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_stream_on_a_follower_continues_while_the_leader_changes() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader_of_the_default_tenant().await;
@@ -59,7 +59,7 @@ async fn a_stream_on_a_follower_continues_while_the_leader_changes() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn every_node_serves_a_stream_also_without_a_replica() {
     let cluster = Cluster::of(4).await;
     let alice = cluster.node(1).register("alice").await;
@@ -84,7 +84,7 @@ async fn every_node_serves_a_stream_also_without_a_replica() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_stream_ends_at_once_when_its_replica_moves() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader_of_the_default_tenant().await;

@@ -7,7 +7,7 @@ use reqwest::Method;
 use serde_json::json;
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_killed_leader_is_replaced_and_rejoins() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader_of_the_default_tenant().await;
@@ -31,7 +31,7 @@ async fn a_killed_leader_is_replaced_and_rejoins() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_suspended_leader_is_replaced_and_serves_no_stale_data() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader_of_the_default_tenant().await;
@@ -53,7 +53,7 @@ async fn a_suspended_leader_is_replaced_and_serves_no_stale_data() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn without_a_quorum_requests_are_rejected() {
     let short = [("http.request_timeout", "3s"), ("http.body_timeout", "2s")];
     let cluster = Cluster::with(3, &short).await;
@@ -68,7 +68,7 @@ async fn without_a_quorum_requests_are_rejected() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_page_can_read_that_the_service_is_unavailable() {
     let short = [("http.request_timeout", "2s"), ("http.body_timeout", "1s")];
     let cluster = Cluster::with(3, &short).await;
@@ -97,7 +97,7 @@ async fn a_page_can_read_that_the_service_is_unavailable() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_stopping_node_transfers_its_leaderships() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader_of_the_default_tenant().await;
@@ -109,7 +109,7 @@ async fn a_stopping_node_transfers_its_leaderships() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_cluster_starts_again_after_all_its_nodes_were_killed() {
     let cluster = Cluster::of(3).await;
     let alice = cluster.node(1).register("alice").await;
@@ -122,7 +122,7 @@ async fn a_cluster_starts_again_after_all_its_nodes_were_killed() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn without_read_leases_a_leader_answers_only_with_its_quorum() {
     let cluster = Cluster::with(3, &[("cluster.read_leases", "false")]).await;
     let number = cluster.leader_of_the_default_tenant().await;

@@ -26,7 +26,7 @@ fn has_election(status: &Value, cause: &str, from: u64) -> bool {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_setting_of_the_cluster_in_which_nodes_differ_is_named_without_its_value() {
     let mut cluster = Cluster::of(2).await;
     let setup = cluster.next_node().with("tokens.access_ttl", "77min").with("sessions.actors", 5);
@@ -43,7 +43,7 @@ async fn a_setting_of_the_cluster_in_which_nodes_differ_is_named_without_its_val
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn each_failed_node_and_the_lost_quorum_are_reported() {
     let cluster = Cluster::with(3, &[("http.shutdown_delay", "60s")]).await;
     let first = cluster.node(1);
@@ -170,7 +170,7 @@ async fn a_returning_node_counts_when_it_has_caught_up_and_leads_after_its_proba
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_leader_with_a_slow_disk_gives_way() {
     let cluster = Cluster::with_faults(None, 3).await;
     let slow = cluster.leader_of_the_default_tenant().await;

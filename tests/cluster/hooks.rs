@@ -7,7 +7,7 @@ use reqwest::Method;
 use serde_json::json;
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_new_leader_repeats_the_call_of_a_hook_with_its_id() {
     let cluster = Cluster::with(3, &[("outbound.allow_private_addresses", "true")]).await;
     let leader = cluster.leader_of_the_default_tenant().await;

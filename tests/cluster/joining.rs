@@ -5,7 +5,7 @@ use janua_tests::command::Janua;
 use janua_tests::{Node, wait};
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn three_nodes_are_one_identity_server() {
     let cluster = Cluster::of(3).await;
     let alice = cluster.node(2).register("alice").await;
@@ -20,7 +20,7 @@ async fn three_nodes_are_one_identity_server() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_rejected_node_reports_the_reason() {
     let mut cluster = Cluster::of(1).await;
     let stranger =
@@ -33,7 +33,7 @@ async fn a_rejected_node_reports_the_reason() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn joining_requires_the_secret() {
     let mut process = Node::prepare().with("cluster.join", free_address()).start_process();
     assert_eq!(process.wait_for_exit().await.code(), Some(1));
@@ -41,7 +41,7 @@ async fn joining_requires_the_secret() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_node_joins_with_the_secret_from_a_wrapped_directory() {
     const WRAPPING: &str = "a-secret-of-the-operator-0123456789";
     let address = free_address();
@@ -64,7 +64,7 @@ async fn a_node_joins_with_the_secret_from_a_wrapped_directory() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_node_that_lost_its_data_is_replaced_by_one_with_another_number() {
     let mut cluster = Cluster::of(3).await;
     let alice = cluster.node(1).register("alice").await;
@@ -80,7 +80,7 @@ async fn a_node_that_lost_its_data_is_replaced_by_one_with_another_number() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_fourth_node_receives_replicas_and_the_first_can_leave() {
     let mut cluster = Cluster::of(3).await;
     let alice = cluster.node(1).register("alice").await;

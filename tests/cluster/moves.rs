@@ -40,7 +40,7 @@ async fn import_users(node: &Node, count: usize) {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_tenant_moves_through_all_shards_without_a_failed_request() {
     let cluster = Cluster::of(4).await;
     let nodes: Vec<Api> = cluster.nodes().iter().map(|node| node.api.clone()).collect();
@@ -69,7 +69,7 @@ async fn a_tenant_moves_through_all_shards_without_a_failed_request() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_move_ends_although_a_leader_is_killed_at_each_step() {
     let cluster = Cluster::of(3).await;
     let nodes: Vec<Api> = cluster.nodes().iter().map(|node| node.api.clone()).collect();
@@ -103,7 +103,7 @@ async fn a_move_ends_although_a_leader_is_killed_at_each_step() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_move_waits_for_the_quorum_of_its_target_and_can_be_cancelled() {
     let cluster = Cluster::of(4).await;
     let alice = cluster.node(1).register("alice").await;
@@ -127,7 +127,7 @@ async fn a_move_waits_for_the_quorum_of_its_target_and_can_be_cancelled() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_moved_tenant_is_there_once_after_a_recovery_and_after_a_restore() {
     let cluster = Cluster::of(3).await;
     let (first, third) = (cluster.node(1), cluster.node(3));
@@ -152,7 +152,7 @@ async fn a_moved_tenant_is_there_once_after_a_recovery_and_after_a_restore() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_suspension_is_true_on_every_node_and_the_load_of_all_nodes_is_summed() {
     let cluster = Cluster::of(4).await;
     let alice = cluster.node(1).register("alice").await;
@@ -174,7 +174,7 @@ async fn a_suspension_is_true_on_every_node_and_the_load_of_all_nodes_is_summed(
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn every_node_backs_up_and_restores_a_tenant_while_the_others_serve() {
     let cluster = Cluster::of(4).await;
     let nodes: Vec<Api> = cluster.nodes().iter().map(|node| node.api.clone()).collect();

@@ -24,7 +24,7 @@ async fn expect_single_use(
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_code_is_accepted_once_and_a_revocation_is_true_at_every_node() {
     let cluster = Cluster::of(3).await;
     let node = cluster.node(1);
@@ -79,7 +79,7 @@ async fn a_code_is_accepted_once_and_a_revocation_is_true_at_every_node() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_logout_token_arrives_although_the_leader_dies() {
     let cluster = Cluster::with(3, &[("outbound.allow_private_addresses", "true")]).await;
     let leader = cluster.leader_of_the_default_tenant().await;
@@ -97,7 +97,7 @@ async fn a_logout_token_arrives_although_the_leader_dies() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_replica_answers_forward_authentication_while_it_has_a_quorum() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader_of_the_default_tenant().await;

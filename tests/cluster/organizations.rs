@@ -16,7 +16,7 @@ fn sections() -> Vec<Section> {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn the_examples_of_the_reference_hold_at_a_node_that_does_not_lead_the_tenant() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader_of_the_default_tenant().await;
@@ -54,7 +54,7 @@ async fn the_examples_of_the_reference_hold_at_a_node_that_does_not_lead_the_ten
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_changed_rule_of_an_organization_applies_to_the_next_request_at_every_node() {
     let cluster = Cluster::of(3).await;
     let alice = cluster.node(1).register("alice").await;

@@ -59,7 +59,7 @@ impl<'a> ApiKey<'a> {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_follower_answers_session_checks_and_sees_every_change_at_once() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader_of_the_default_tenant().await;
@@ -135,7 +135,7 @@ async fn a_follower_answers_session_checks_and_sees_every_change_at_once() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_lagging_follower_returns_nothing_stale_and_counts_each_request_once() {
     let cluster = Cluster::with_faults(None, 3).await;
     let leader = cluster.leader_of_the_default_tenant().await;
@@ -163,7 +163,7 @@ async fn a_lagging_follower_returns_nothing_stale_and_counts_each_request_once()
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_limit_is_exact_across_the_leader_followers_and_a_node_without_a_replica() {
     let cluster = Cluster::of(4).await;
     let leader = cluster.leader_of_the_default_tenant().await;
@@ -218,7 +218,7 @@ async fn a_limit_is_exact_across_the_leader_followers_and_a_node_without_a_repli
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn activity_at_a_follower_keeps_a_session_alive_and_revives_none() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader_of_the_default_tenant().await;

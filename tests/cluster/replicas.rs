@@ -16,7 +16,7 @@ async fn every_shard_has(cluster: &Cluster, replicas: usize) {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn replicas_are_made_and_removed_under_a_running_cluster() {
     let cluster = Cluster::with(3, &[("cluster.replicas", "1")]).await;
     let alice = cluster.node(3).register("alice").await;
@@ -44,7 +44,7 @@ async fn replicas_are_made_and_removed_under_a_running_cluster() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn five_replicas_tolerate_two_failures_without_failed_requests() {
     let cluster = Cluster::of(5).await;
     let clients = Clients::of(cluster.nodes(), 4).await;

@@ -22,7 +22,7 @@ async fn operator(node: &Node, method: Method, path: &str) -> Response {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_session_works_at_every_node() {
     let cluster = Cluster::of(3).await;
     let leader = format!("node-{}", cluster.leader_of_the_default_tenant().await);
@@ -51,7 +51,7 @@ async fn a_session_works_at_every_node() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn the_operator_is_served_by_every_node() {
     let cluster = Cluster::of(3).await;
     let leader = format!("node-{}", cluster.leader_of_the_default_tenant().await);
@@ -77,7 +77,7 @@ async fn the_operator_is_served_by_every_node() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_reused_tenant_id_or_slug_is_resolved_correctly_at_every_node() {
     let cluster = Cluster::of(3).await;
     for round in 0..3 {
@@ -102,7 +102,7 @@ async fn a_reused_tenant_id_or_slug_is_resolved_correctly_at_every_node() {
 
 /// The leaders of the two tenants are different nodes in most cases.
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_token_and_a_key_of_different_tenants_are_rejected_at_every_node() {
     let cluster = Cluster::of(3).await;
     let alice = cluster.node(1).register("alice").await;
@@ -118,7 +118,7 @@ async fn a_token_and_a_key_of_different_tenants_are_rejected_at_every_node() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn requests_without_a_tenant_are_answered_locally() {
     let cluster = Cluster::of(3).await;
     for number in EVERY {
@@ -130,7 +130,7 @@ async fn requests_without_a_tenant_are_answered_locally() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_limit_holds_for_all_nodes_together() {
     let cluster = Cluster::with(3, &[("limits.authentication", "10/hour")]).await;
     let guesses = (0..30).map(|number| {
@@ -146,7 +146,7 @@ async fn a_limit_holds_for_all_nodes_together() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn guesses_are_counted_over_all_nodes_together() {
     let cluster = Cluster::of(3).await;
     let alice = cluster.node(1).register("alice").await;
@@ -167,7 +167,7 @@ async fn guesses_are_counted_over_all_nodes_together() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn users_are_imported_through_a_node_that_does_not_own_them() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader_of_the_default_tenant().await;
@@ -185,7 +185,7 @@ async fn users_are_imported_through_a_node_that_does_not_own_them() {
 /// The leader is killed while requests are forwarded to it, with and without idempotency keys. Each
 /// request takes effect once, and its response is correct.
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn requests_in_flight_during_a_failover_take_effect_once() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader_of_the_default_tenant().await;

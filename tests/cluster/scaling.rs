@@ -35,7 +35,7 @@ async fn remove_and_wait(cluster: &Cluster, number: usize, by: usize) {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_cluster_grows_and_shrinks_without_failed_requests() {
     let mut cluster = Cluster::of(3).await;
     let clients = Clients::of(cluster.nodes(), 4).await;
@@ -64,7 +64,7 @@ async fn a_cluster_grows_and_shrinks_without_failed_requests() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_rolling_restart_fails_no_request() {
     let cluster = Cluster::of(3).await;
     let clients = Clients::of(cluster.nodes(), 4).await;
@@ -77,7 +77,7 @@ async fn a_rolling_restart_fails_no_request() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_load_balancer_notices_each_stop_and_removal_before_a_request_fails() {
     let cluster = Cluster::with(3, &[("http.shutdown_delay", "3s")]).await;
     let clients = Clients::behind_load_balancer(cluster.nodes(), 4).await;
@@ -112,7 +112,7 @@ async fn a_load_balancer_notices_each_stop_and_removal_before_a_request_fails() 
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_secret_rotation_fails_no_request() {
     const NEXT: &str = "what-the-members-know-from-now-on-0123";
     let base = || Node::prepare().with_secrets(SECRET, "");

@@ -5,7 +5,7 @@ use janua_tests::node::answer;
 use reqwest::Method;
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn no_node_accepts_or_publishes_a_revoked_signing_key() {
     // One of the four nodes has no replica of the tenant.
     let cluster = Cluster::of(4).await;

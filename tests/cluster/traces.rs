@@ -37,7 +37,7 @@ async fn register(node: &Node, receiver: &WebhookReceiver, traceparent: &str) ->
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_trace_is_logged_and_passed_on_without_a_collector() {
     let breaches = WebhookReceiver::start().await;
     let cluster = Cluster::with(3, &[PRIVATE, ("passwords.breach_url", &breaches.url())]).await;
@@ -95,7 +95,7 @@ async fn a_collector_receives_the_spans_of_both_nodes_and_of_the_delivery() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_silent_collector_prevents_neither_requests_nor_the_stop() {
     let silent = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", silent.local_addr().unwrap());

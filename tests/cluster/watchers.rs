@@ -8,7 +8,7 @@ use reqwest::Method;
 use tokio::time::timeout;
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn watchers_survive_a_failover_also_at_a_node_without_a_replica() {
     let cluster = Cluster::of(4).await;
     let leader = cluster.leader_of_the_default_tenant().await;

@@ -7,7 +7,7 @@ use reqwest::Method;
 use serde_json::json;
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn the_backlog_is_counted_once_across_a_change_of_leader_until_its_webhook_is_deleted() {
     let receiver = WebhookReceiver::start().await;
     receiver.will_answer(&[500; 10]);

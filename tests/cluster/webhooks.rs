@@ -16,7 +16,7 @@ const ENDPOINTS: usize = 5;
 const USERS: usize = 15;
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn each_endpoint_receives_every_event_in_order_across_fail_over() {
     let settings = [("outbound.allow_private_addresses", "true"), ("limits.webhook_delivery", "0")];
     let cluster = Cluster::with(3, &settings).await;

@@ -19,7 +19,7 @@ async fn until(cluster: &Cluster, what: &str, holds: impl Fn(&Status) -> bool) -
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn six_nodes_serve_every_tenant_through_the_loss_of_each_zone() {
     let cluster = Cluster::in_zones(&["a", "a", "b", "b", "c", "c"]).await;
     let mut tenants = vec!["default".to_owned()];
@@ -54,7 +54,7 @@ async fn six_nodes_serve_every_tenant_through_the_loss_of_each_zone() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_zone_is_set_at_a_restart_and_leaders_stay_in_their_zones() {
     let cluster = Cluster::in_zones(&["a", "a", ""]).await;
     let status = cluster.status().await.expect("a status").0;
@@ -83,7 +83,7 @@ async fn a_zone_is_set_at_a_restart_and_leaders_stay_in_their_zones() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn read_replicas_answer_session_checks_without_a_vote_and_leave_again() {
     let cluster = Cluster::with(3, &[("cluster.replicas", "1")]).await;
     let alice = cluster.node(1).register("alice").await;

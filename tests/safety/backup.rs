@@ -43,7 +43,7 @@ impl Restored {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_backup_under_load_contains_all_earlier_writes() {
     // Snapshots are created and removed at the same time.
     let node = Node::with("storage.snapshot_log_bytes", 32 * 1024).start().await;
@@ -85,7 +85,7 @@ async fn a_backup_under_load_contains_all_earlier_writes() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_restored_cluster_is_another_one_with_keys_of_its_own() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
@@ -117,7 +117,7 @@ async fn a_restored_cluster_is_another_one_with_keys_of_its_own() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn an_earlier_position_and_an_earlier_time_can_be_restored() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
@@ -155,7 +155,7 @@ async fn an_earlier_position_and_an_earlier_time_can_be_restored() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn an_invalid_backup_changes_nothing() {
     let node = Node::start().await;
     node.register("alice").await;
@@ -207,7 +207,7 @@ async fn an_invalid_backup_changes_nothing() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_backup_that_another_cluster_encrypted_to_the_same_recovery_key_is_rejected() {
     let (node, forger) = tokio::join!(Node::start(), Node::start());
     let genuine = Backup::of(&node, node.directory()).await;
@@ -233,7 +233,7 @@ async fn a_backup_that_another_cluster_encrypted_to_the_same_recovery_key_is_rej
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_restored_cluster_makes_backups_for_the_same_recovery_key() {
     let node = Node::start().await;
     let first = Backup::of(&node, node.directory()).await;
@@ -248,7 +248,7 @@ async fn a_restored_cluster_makes_backups_for_the_same_recovery_key() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_backup_shows_no_secret_and_neither_does_the_log() {
     let level = "trace,hyper=trace,sled=info,openraft=info,raft_engine=info";
     let node = Node::with("log.level", level).start().await;
@@ -265,7 +265,7 @@ async fn a_backup_shows_no_secret_and_neither_does_the_log() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_backup_uses_the_given_key_only() {
     let node = Node::start().await;
     node.register("alice").await;
@@ -299,7 +299,7 @@ async fn a_backup_uses_the_given_key_only() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn one_remaining_node_becomes_a_new_cluster() {
     let node = Node::prepare().without("cluster.shards").start().await;
     let alice = node.register("alice").await;
@@ -343,7 +343,7 @@ async fn one_remaining_node_becomes_a_new_cluster() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn an_interrupted_restore_is_not_served() {
     let node = Node::start().await;
     assert_eq!(node.stop().await, Some(0));
@@ -354,7 +354,7 @@ async fn an_interrupted_restore_is_not_served() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_lost_operator_token_is_replaced_by_the_directory_of_a_node() {
     let node = Node::start().await;
     let reset = || {

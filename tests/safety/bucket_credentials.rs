@@ -39,7 +39,7 @@ async fn service() -> Server {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_restore_sends_the_session_token_of_its_access_key() {
     let service = service().await;
     let list = || {
@@ -59,7 +59,7 @@ async fn a_restore_sends_the_session_token_of_its_access_key() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_web_identity_is_renewed_with_the_current_token() {
     let (service, file) = (service().await, tempfile::NamedTempFile::new().unwrap());
     let variables = [

@@ -62,14 +62,14 @@ fn state(node: &Node) -> PathBuf {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn the_state_may_be_deleted() {
     let history = History::written().await;
     history.expect_recovery(|state| fs::remove_dir_all(state).unwrap()).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn the_state_may_be_truncated() {
     let history = History::written().await;
     for share in [0, 1, 2, 3] {
@@ -83,7 +83,7 @@ async fn the_state_may_be_truncated() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn the_state_may_be_an_older_copy_of_itself() {
     let history = History::written().await;
     history
@@ -95,7 +95,7 @@ async fn the_state_may_be_an_older_copy_of_itself() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn the_state_may_have_flipped_bytes() {
     let history = History::written().await;
     for seed in 0..5 {

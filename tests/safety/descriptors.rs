@@ -25,7 +25,7 @@ async fn connect(address: &str) -> Option<TcpStream> {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn many_connections_leave_descriptors_for_the_log() {
     let node = Node::prepare().with_open_files(256, 600).start().await;
     let alice = node.register("alice").await;
@@ -43,7 +43,7 @@ async fn many_connections_leave_descriptors_for_the_log() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_node_with_too_few_descriptors_does_not_start() {
     let mut process = Node::prepare().with_open_files(256, 512).start_process();
     assert_eq!(process.wait_for_exit().await.code(), Some(1));

@@ -10,7 +10,7 @@ const KILLS: u64 = 20;
 const SEED: u64 = 20_250_115;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn every_answered_write_survives_twenty_kills() {
     let node = Node::start().await;
     let mut random = SeededRandom::from_seed(SEED);
@@ -35,7 +35,7 @@ async fn every_answered_write_survives_twenty_kills() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_graceful_stop_loses_nothing_either() {
     let node = Node::start().await;
     let writers = Writers::start(&node.api, "alice", 8);

@@ -68,7 +68,7 @@ async fn import_user(node: &Node, email: &str) {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn known_and_unknown_addresses_get_the_same_answer_in_the_same_time() {
     let node = Node::with("passwords.memory_kib", 8192).start().await;
     let settings = json!({ "hideExistingAccounts": true, "lockout": { "attempts": 0 } });

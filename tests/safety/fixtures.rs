@@ -62,7 +62,7 @@ struct Customer {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn the_data_directory_of_every_release_opens() {
     for fixture in Fixture::all() {
         fixture.expect_content(&fixture.unpack().start().await).await;
@@ -70,7 +70,7 @@ async fn the_data_directory_of_every_release_opens() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn the_snapshot_and_log_of_every_release_rebuild_its_database() {
     for fixture in Fixture::all() {
         let setup = fixture.unpack();
@@ -80,7 +80,7 @@ async fn the_snapshot_and_log_of_every_release_rebuild_its_database() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn the_backup_of_every_release_can_be_restored() {
     for fixture in Fixture::all() {
         let setup = fixture.prepare();
@@ -94,7 +94,7 @@ async fn the_backup_of_every_release_can_be_restored() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn the_data_directory_of_0_1_0_is_refused_untouched() {
     let fixture = Fixture::read(fixtures().join(OBSOLETE));
     let setup = fixture.unpack();
@@ -112,7 +112,7 @@ async fn the_data_directory_of_0_1_0_is_refused_untouched() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn the_backup_of_0_1_0_is_refused_before_anything_is_written() {
     let backup = Fixture::read(fixtures().join(OBSOLETE)).backup();
     let node = Node::start().await;

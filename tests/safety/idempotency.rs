@@ -15,7 +15,7 @@ fn count(answers: &[Response], status: u16) -> usize {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn one_refresh_token_has_one_successor() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
@@ -36,7 +36,7 @@ async fn one_refresh_token_has_one_successor() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn one_address_is_registered_once() {
     let node = Node::start().await;
     let api = node.api.clone();
@@ -56,7 +56,7 @@ async fn one_address_is_registered_once() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn parallel_guesses_are_counted_exactly() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
@@ -91,7 +91,7 @@ async fn happened_once(node: &Node, answers: &[Response]) {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn an_idempotency_key_takes_effect_once() {
     let node = Node::start().await;
     let api = node.api.clone();
@@ -103,7 +103,7 @@ async fn an_idempotency_key_takes_effect_once() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn an_idempotency_key_takes_effect_once_across_a_kill() {
     let node = Node::start().await;
     let api = node.api.clone();

@@ -10,7 +10,7 @@ use serde_json::json;
 const PRIVATE_ADDRESSES: &str = "JANUA_OUTBOUND__ALLOW_PRIVATE_ADDRESSES";
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn offline_commands_send_no_webhook_and_no_text_message() {
     let (webhook, sms) = (WebhookReceiver::start().await, WebhookReceiver::start().await);
     let node = Node::with("outbound.allow_private_addresses", true).start().await;

@@ -20,7 +20,7 @@ use tokio::net::TcpStream;
 const SERVICE: u32 = 12_345;
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_disk_that_does_not_finish_a_write_is_reported() {
     let node = Node::prepare().with_fault_injection().start().await;
     node.faults().slow_disk(Duration::from_secs(5));
@@ -39,7 +39,7 @@ async fn a_disk_that_does_not_finish_a_write_is_reported() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_leader_whose_disk_hangs_loses_its_leadership() {
     let cluster = Cluster::with_faults(None, 3).await;
     let leader = cluster.leader_of_the_default_tenant().await;
@@ -58,7 +58,7 @@ async fn a_leader_whose_disk_hangs_loses_its_leadership() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn metrics_that_operators_alert_on_exist_from_the_start() {
     let node = Node::start().await;
     let metrics = node.api.get("/metrics").await.text;
@@ -83,7 +83,7 @@ async fn metrics_that_operators_alert_on_exist_from_the_start() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn alerts_and_dashboard_name_only_existing_metrics() {
     // The age of the last backup needs a backup, and the expiry of the certificate needs TLS.
     let directory = tempfile::tempdir().unwrap();
@@ -110,7 +110,7 @@ fn metric_names(text: &str) -> impl Iterator<Item = &str> {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_secrets_file_keeps_keys_and_setup_links_out_of_the_output() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("secrets");
@@ -135,7 +135,7 @@ async fn a_secrets_file_keeps_keys_and_setup_links_out_of_the_output() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn clients_cannot_block_the_admin_listener() {
     let setup = Node::with("http.admin_listen", "127.0.0.1:0").with("http.max_connections", 2);
     let node = setup.start().await;
@@ -155,7 +155,7 @@ async fn clients_cannot_block_the_admin_listener() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn streams_leave_connections_for_other_requests() {
     let setup = Node::with("http.max_connections", 30).with("sessions.streams", 30);
     let node = setup.start().await;
@@ -178,7 +178,7 @@ async fn streams_leave_connections_for_other_requests() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn an_untrusted_proxy_is_logged_once() {
     let node = Node::start().await;
     for _ in 0..3 {
@@ -190,7 +190,7 @@ async fn an_untrusted_proxy_is_logged_once() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_node_without_ca_certificates_starts_with_a_warning() {
     let setup = Node::prepare().with_variable("SSL_CERT_FILE", "/nowhere");
     let node = setup.with_variable("SSL_CERT_DIR", "/nowhere").start().await;
@@ -200,7 +200,7 @@ async fn a_node_without_ca_certificates_starts_with_a_warning() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_misspelled_variable_is_reported() {
     let node =
         Node::prepare().with_variable("JANUA_CLUSTER_SECRET", "0123456789abcdef").start().await;

@@ -13,7 +13,7 @@ fn is_on_disk(node: &Node, text: &str) -> bool {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn after_a_week_no_file_and_no_new_backup_has_a_deleted_account() {
     let node = Node::prepare().with_fault_injection().start().await;
     let (alice, bob) = (node.register("alice").await, node.register("bob").await);

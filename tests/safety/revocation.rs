@@ -71,7 +71,7 @@ async fn nothing_is_accepted_after(end: impl AsyncFn(&User, &Session)) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn nothing_is_accepted_after_a_session_was_revoked() {
     nothing_is_accepted_after(async |user, session| {
         let path = format!("/sessions/{}", session.id().await);
@@ -81,7 +81,7 @@ async fn nothing_is_accepted_after_a_session_was_revoked() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn nothing_is_accepted_after_all_others_were_revoked() {
     nothing_is_accepted_after(async |user, _| {
         user.session.delete("/sessions").await.expect_ok(200);
@@ -90,7 +90,7 @@ async fn nothing_is_accepted_after_all_others_were_revoked() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn nothing_is_accepted_after_logout() {
     nothing_is_accepted_after(async |_, session| {
         session.log_out().await;
@@ -99,7 +99,7 @@ async fn nothing_is_accepted_after_logout() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn nothing_is_accepted_after_a_password_change() {
     nothing_is_accepted_after(async |user, _| {
         let request = json!({
@@ -112,7 +112,7 @@ async fn nothing_is_accepted_after_a_password_change() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_revocation_survives_a_kill() {
     let node = Node::start().await;
     let alice = node.register("alice").await;

@@ -86,7 +86,7 @@ fn expect_no_secret(what: &str, text: &str, secrets: &[String]) {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn no_output_or_file_contains_a_secret() {
     // Includes the libraries, whose logs are off by default.
     let level =

@@ -29,7 +29,7 @@ async fn run_until_exit(setup: &Setup) -> (Option<i32>, String) {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_taken_port_is_named() {
     let taken = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = taken.local_addr().unwrap().to_string();
@@ -43,7 +43,7 @@ async fn a_taken_port_is_named() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_directory_has_one_node_at_a_time() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
@@ -61,7 +61,7 @@ async fn a_directory_has_one_node_at_a_time() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_directory_that_cannot_be_written_is_named() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("file");
@@ -75,7 +75,7 @@ async fn a_directory_that_cannot_be_written_is_named() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_directory_of_a_newer_version_is_left_alone() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
@@ -93,7 +93,7 @@ async fn a_directory_of_a_newer_version_is_left_alone() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_foreign_directory_is_not_changed() {
     for format in ["janua data version 4000000000\nshards 16\n", "a book\n"] {
         let directory = tempfile::tempdir().unwrap();
@@ -113,7 +113,7 @@ async fn a_foreign_directory_is_not_changed() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_wrong_configuration_ends_before_anything_is_made() {
     let directory = tempfile::tempdir().unwrap();
     let data_dir = directory.path().join("data");
@@ -125,7 +125,7 @@ async fn a_wrong_configuration_ends_before_anything_is_made() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_certificate_that_cannot_be_used_is_named() {
     let directory = tempfile::tempdir().unwrap();
     let (certificate, key) =
@@ -139,7 +139,7 @@ async fn a_certificate_that_cannot_be_used_is_named() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn start_up_warns_about_insecure_settings() {
     let open = Node::with("http.public_url", "https://id.example.com").start().await;
     for warning in ["requests without a key are accepted", "the cluster key is stored unencrypted"]
@@ -160,7 +160,7 @@ async fn start_up_warns_about_insecure_settings() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn the_data_directory_is_private() {
     let node = Node::start().await;
     let mode = |path: &std::path::Path| path.metadata().unwrap().permissions().mode() & 0o777;
@@ -169,7 +169,7 @@ async fn the_data_directory_is_private() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn the_files_are_private_in_a_public_directory() {
     let directory = tempfile::tempdir().unwrap();
     let open_to_all = |path: &std::path::Path| {
@@ -190,7 +190,7 @@ async fn the_files_are_private_in_a_public_directory() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_missing_cluster_key_is_not_replaced() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
@@ -207,7 +207,7 @@ async fn a_missing_cluster_key_is_not_replaced() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_wrapped_cluster_key_opens_with_its_own_wrapping_alone() {
     let secret = "a-secret-of-the-operator-0123456789";
     let node = Node::with("storage.key_secret", secret).start().await;
@@ -225,7 +225,7 @@ async fn a_wrapped_cluster_key_opens_with_its_own_wrapping_alone() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn the_wrapping_of_the_data_directory_changes_with_one_start() {
     let (first, second) =
         (format!("first-{}", "s".repeat(32)), format!("second-{}", "s".repeat(32)));
@@ -265,7 +265,7 @@ async fn the_wrapping_of_the_data_directory_changes_with_one_start() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_load_peak_after_a_start_is_served() {
     let node = Node::start().await;
     let alice = node.register("alice").await;

@@ -27,7 +27,7 @@ async fn next_state(socket: &UnixDatagram) -> String {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_service_is_ready_only_with_a_quorum_and_logs_with_priorities() {
     let cluster = Cluster::of(3).await;
     cluster.nodes().iter().for_each(Node::kill_9);
@@ -52,7 +52,7 @@ async fn a_service_is_ready_only_with_a_quorum_and_logs_with_priorities() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn an_invalid_configuration_is_an_error_in_the_journal() {
     let setup = Node::with("http.idle_timeout", "0s").with("http.shutdown_delay", "0s");
     let (mut service, _socket) = start_service(&setup);

@@ -7,7 +7,7 @@ use janua_tests::command::Janua;
 use janua_tests::users::PASSWORD;
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_node_serves_with_an_unwritable_log() {
     let node = Node::prepare().with_unwritable_log().start().await;
     // Each of these requests causes a log line: one for a mail, one for an error.
@@ -22,7 +22,7 @@ async fn a_node_serves_with_an_unwritable_log() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn the_exit_code_is_correct_without_output() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("file");
@@ -34,7 +34,7 @@ async fn the_exit_code_is_correct_without_output() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn unprinted_keys_can_be_replaced() {
     let directory = tempfile::tempdir().unwrap();
     let data = || directory.path().join("data");
@@ -54,7 +54,7 @@ async fn unprinted_keys_can_be_replaced() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_node_serves_with_an_unwritable_standard_output() {
     let given = |prefix: &str| format!("{prefix}{}", "k".repeat(32));
     let setup = Node::with("bootstrap.publishable_key", given("jpk_"))

@@ -57,7 +57,7 @@ fn id(resource: &Value) -> String {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_receiver_keeps_a_copy_across_random_changes_and_a_failover() {
     let settings = [("outbound.allow_private_addresses", "true"), ("limits.webhook_delivery", "0")];
     let cluster = Cluster::with(3, &settings).await;

@@ -60,7 +60,7 @@ async fn exchange(api: &Api, code: Value) {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn flows_of_sessions_and_pages_continue_at_another_node() {
     let issuer = Issuer::start().await;
     let base = issuer.base().to_owned();

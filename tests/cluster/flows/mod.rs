@@ -63,7 +63,7 @@ impl Scene {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn mailed_links_survive_the_node_that_sent_them() {
     let scene = Scene::set().await;
     let owner = scene.owner();
@@ -98,7 +98,7 @@ async fn mailed_links_survive_the_node_that_sent_them() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn second_factors_are_single_use_across_nodes() {
     let scene = Scene::set().await;
     let (alice, bob) = (scene.owner().register("alice").await, scene.owner().register("bob").await);
@@ -123,7 +123,7 @@ async fn second_factors_are_single_use_across_nodes() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_challenge_of_a_killed_node_is_accepted() {
     let scene = Scene::set().await;
     let (alice, bob) = (scene.owner().register("alice").await, scene.owner().register("bob").await);
@@ -147,7 +147,7 @@ async fn a_challenge_of_a_killed_node_is_accepted() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_provider_callback_works_at_another_node() {
     let issuer = Issuer::start().await;
     let base = issuer.base().to_owned();
@@ -177,7 +177,7 @@ async fn a_provider_callback_works_at_another_node() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_code_that_was_sent_to_a_phone_is_known_to_every_node() {
     let receiver = WebhookReceiver::start().await;
     let scene = Scene::with(|| Node::with("outbound.allow_private_addresses", true)).await;
@@ -199,7 +199,7 @@ async fn a_code_that_was_sent_to_a_phone_is_known_to_every_node() {
 /// The owner is killed while links are followed. No user receives an error because of their own
 /// first attempt, although nodes may repeat the request.
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_link_used_during_a_failover_succeeds_for_its_user() {
     let scene = Scene::set().await;
     scene.configure(json!({ "magicLinkSignup": true })).await;

@@ -22,7 +22,7 @@ async fn move_nodes(cluster: &Cluster, numbers: &[usize]) {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn all_nodes_get_new_addresses_at_once() {
     let cluster = Cluster::of(3).await;
     let alice = cluster.node(1).register("alice").await;
@@ -36,7 +36,7 @@ async fn all_nodes_get_new_addresses_at_once() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn two_of_three_nodes_get_new_addresses_at_once() {
     let cluster = Cluster::of(3).await;
     let alice = cluster.node(1).register("alice").await;
@@ -48,7 +48,7 @@ async fn two_of_three_nodes_get_new_addresses_at_once() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_node_on_all_addresses_must_say_where_it_is() {
     for join in ["", "127.0.0.1:7000"] {
         let setup = Node::with("cluster.listen", "0.0.0.0:0").with("cluster.join", join);
@@ -58,7 +58,7 @@ async fn a_node_on_all_addresses_must_say_where_it_is() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_node_with_a_wrong_address_does_not_join() {
     let mut cluster = Cluster::of(1).await;
     let alice = cluster.node(1).register("alice").await;
@@ -72,7 +72,7 @@ async fn a_node_with_a_wrong_address_does_not_join() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_node_may_list_its_own_address_first() {
     let cluster = Cluster::of(1).await;
     let (own, member) = (free_address(), &cluster.addresses()[0]);

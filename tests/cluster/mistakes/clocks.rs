@@ -28,7 +28,7 @@ async fn wait_until_ready(node: &Node, ready: bool) {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_node_that_starts_weeks_behind_returns_with_the_right_time() {
     let mut cluster = Cluster::with_faults(None, 3).await;
     let alice = cluster.node(1).register("alice").await;
@@ -51,7 +51,7 @@ async fn a_node_that_starts_weeks_behind_returns_with_the_right_time() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn clocks_that_jump_by_weeks_stop_no_cluster() {
     let cluster = Cluster::with_faults(None, 3).await;
     let alice = cluster.node(1).register("alice").await;

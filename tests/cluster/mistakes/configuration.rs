@@ -18,7 +18,7 @@ fn exchange_volumes(cluster: &Cluster) {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn mixed_up_settings_are_reported_and_can_be_corrected() {
     let mut cluster = Cluster::of(3).await;
     let alice = cluster.node(1).register("alice").await;

@@ -16,7 +16,7 @@ use super::{ends_with_error, has_members};
 const STORED: Duration = Duration::from_secs(2);
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn the_cluster_survives_a_power_failure_with_an_old_image_and_lost_disks() {
     let cluster = Cluster::of(3).await;
     let (first, second, third) = (cluster.node(1), cluster.node(2), cluster.node(3));

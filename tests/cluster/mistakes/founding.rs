@@ -26,7 +26,7 @@ async fn cluster_id(node: &Node) -> String {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_founder_without_its_disk_creates_no_second_cluster() {
     let cluster = Cluster::of(3).await;
     let alice = cluster.node(2).register("alice").await;
@@ -43,7 +43,7 @@ async fn a_founder_without_its_disk_creates_no_second_cluster() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_node_off_loopback_creates_a_cluster_only_after_init() {
     let setup = on_all_addresses(&free_address());
     let log = refusal(&setup, &[]).await;
@@ -61,7 +61,7 @@ async fn a_node_off_loopback_creates_a_cluster_only_after_init() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_node_that_was_started_without_cluster_join_is_refused_later() {
     let address = free_address();
     let with_secret = || Node::with("cluster.secret", SECRET);
@@ -80,7 +80,7 @@ async fn a_node_that_was_started_without_cluster_join_is_refused_later() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn nodes_with_one_configuration_wait_until_one_creates_the_cluster() {
     let addresses = [(); 3].map(|()| free_address());
     let setup = |number: usize| {
@@ -108,7 +108,7 @@ async fn nodes_with_one_configuration_wait_until_one_creates_the_cluster() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn nodes_that_all_may_create_a_cluster_create_one() {
     let addresses = [(); 3].map(|()| free_address());
     let start = |number: usize| {

@@ -9,7 +9,7 @@ use janua_tests::directories;
 use super::{ends_with_error, has_members, refusal};
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_leftover_member_of_an_earlier_cluster_does_not_stop_a_new_one() {
     let address = free_address();
     let first = || Node::with("cluster.listen", &address).with("cluster.secret", SECRET);
@@ -28,7 +28,7 @@ async fn a_leftover_member_of_an_earlier_cluster_does_not_stop_a_new_one() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_running_node_is_not_replaced() {
     let mut cluster = Cluster::of(3).await;
     let alice = cluster.node(1).register("alice").await;
@@ -41,7 +41,7 @@ async fn a_running_node_is_not_replaced() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_member_with_an_old_disk_image_joins_again() {
     let cluster = Cluster::of(3).await;
     let third = cluster.node(3);
@@ -68,7 +68,7 @@ async fn a_member_with_an_old_disk_image_joins_again() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_copy_of_a_running_members_directory_is_refused() {
     let cluster = Cluster::of(3).await;
     let third = cluster.node(3);
@@ -86,7 +86,7 @@ async fn a_copy_of_a_running_members_directory_is_refused() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_member_cannot_return_under_another_members_name() {
     let cluster = Cluster::of(3).await;
     let third = cluster.node(3);

@@ -8,7 +8,7 @@ use janua_tests::command::Janua;
 use super::{ends_with_error, has_members, refusal};
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn nodes_are_removed_one_after_the_other() {
     let cluster = Cluster::of(3).await;
     let alice = cluster.node(3).register("alice").await;
@@ -25,7 +25,7 @@ async fn nodes_are_removed_one_after_the_other() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_node_can_remove_itself() {
     let cluster = Cluster::of(3).await;
     let remove = Janua::command(["cluster", "remove", "node-2"]).against(cluster.node(2));
@@ -38,7 +38,7 @@ async fn a_node_can_remove_itself() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_trial_second_node_can_be_thrown_away() {
     let cluster = Cluster::of(2).await;
     let alice = cluster.node(2).register("alice").await;
@@ -53,7 +53,7 @@ async fn a_trial_second_node_can_be_thrown_away() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn old_nodes_do_not_start_beside_a_recovered_cluster() {
     let cluster = Cluster::of(3).await;
     let alice = cluster.node(1).register("alice").await;

@@ -8,7 +8,7 @@ use janua_tests::command::Janua;
 use super::{has_members, refusal};
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_removed_node_returns_only_with_an_empty_directory() {
     let cluster = Cluster::of(3).await;
     let alice = cluster.node(1).register("alice").await;

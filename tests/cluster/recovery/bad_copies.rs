@@ -6,7 +6,7 @@ use janua_tests::command::Janua;
 use janua_tests::{damage, wait};
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_replica_that_the_majority_contradicts_is_rebuilt() {
     let cluster = Cluster::of(3).await;
     let alice = cluster.node(1).register("alice").await;
@@ -35,7 +35,7 @@ async fn a_replica_that_the_majority_contradicts_is_rebuilt() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn replicas_that_differ_without_a_majority_are_reported_until_a_node_is_replaced() {
     let mut cluster = Cluster::of(3).await;
     cluster.node(1).register("alice").await;
@@ -62,7 +62,7 @@ async fn replicas_that_differ_without_a_majority_are_reported_until_a_node_is_re
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_damaged_log_entry_is_found_and_replaced_by_a_snapshot() {
     let cluster = Cluster::of(1).await;
     let node = cluster.node(1);
@@ -77,7 +77,7 @@ async fn a_damaged_log_entry_is_found_and_replaced_by_a_snapshot() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn nodes_join_although_an_applied_log_entry_is_damaged() {
     let mut cluster = Cluster::of(1).await;
     let alice = cluster.node(1).register("alice").await;
@@ -91,7 +91,7 @@ async fn nodes_join_although_an_applied_log_entry_is_damaged() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_replica_that_cannot_start_because_of_its_log_is_rebuilt() {
     let cluster = Cluster::of(3).await;
     let third = cluster.node(3);

@@ -13,7 +13,7 @@ fn has_replica(status: &Status, cluster: &Cluster, node: u64) -> bool {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn other_nodes_take_the_replicas_of_a_dead_one_until_it_returns() {
     let cluster = Cluster::of(6).await;
     let tenants = Tenant::in_each_shard(&cluster).await;
@@ -69,7 +69,7 @@ async fn a_node_without_room_receives_no_replica() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn the_last_working_copies_are_removed_only_by_force_and_a_removal_can_end() {
     let cluster = Cluster::of(2).await;
     let first = cluster.node(1);
@@ -98,7 +98,7 @@ async fn the_last_working_copies_are_removed_only_by_force_and_a_removal_can_end
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_new_node_with_another_public_url_is_refused() {
     let mut cluster = Cluster::with(1, &[("http.public_url", "https://id.example.com")]).await;
     let setup = cluster.next_node().without("http.public_url");

@@ -144,49 +144,49 @@ async fn survives_the_loss_of_two(nodes: usize, has_first_shard: bool) {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn three_nodes_survive_the_loss_of_two_with_shard_0() {
     survives_the_loss_of_two(3, true).await;
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn four_nodes_survive_the_loss_of_two() {
     survives_the_loss_of_two(4, false).await;
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn four_nodes_survive_the_loss_of_two_with_shard_0() {
     survives_the_loss_of_two(4, true).await;
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn six_nodes_survive_the_loss_of_two() {
     survives_the_loss_of_two(6, false).await;
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn six_nodes_survive_the_loss_of_two_with_shard_0() {
     survives_the_loss_of_two(6, true).await;
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn nine_nodes_survive_the_loss_of_two() {
     survives_the_loss_of_two(9, false).await;
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn nine_nodes_survive_the_loss_of_two_with_shard_0() {
     survives_the_loss_of_two(9, true).await;
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn the_remaining_nodes_serve_after_a_restart_and_only_the_right_list_is_accepted() {
     let scene = Scene::of(4).await;
     let (cluster, lost) = (&scene.cluster, scene.pair(true));
@@ -222,7 +222,7 @@ async fn the_remaining_nodes_serve_after_a_restart_and_only_the_right_list_is_ac
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn a_recovery_is_completed_although_its_node_is_killed_at_each_step() {
     let scene = Scene::of(4).await;
     let (cluster, lost) = (&scene.cluster, scene.pair(true));
@@ -250,7 +250,7 @@ async fn a_recovery_is_completed_although_its_node_is_killed_at_each_step() {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn tenants_without_any_replica_are_lost_and_keep_their_names() {
     let scene = Scene::of(4).await;
     let cluster = &scene.cluster;

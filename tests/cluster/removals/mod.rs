@@ -112,7 +112,7 @@ async fn remove_entry(node: &Node, email: &str) {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
+#[ignore = "needs `tests/run all`"]
 async fn one_removal_ends_everything_that_the_published_matrix_says() {
     let page =
         std::fs::read_to_string(workspace().join("docs/behaviour/removals.md")).expect("the page");

@@ -37,7 +37,6 @@ impl Login {
 }
 
 #[tokio::test]
-#[ignore = "needs to run alone"]
 async fn every_endpoint_of_the_reference_works_while_the_leader_is_killed() {
     let issuer = Issuer::start().await;
     let base = issuer.base().to_owned();
