@@ -7429,6 +7429,73 @@ export type ScimError = {
 };
 
 /**
+ * A group (RFC 7643 §4.2). A request needs `displayName`.
+ */
+export type ScimGroup = {
+    /**
+     * Name to display.
+     */
+    displayName?: string;
+    /**
+     * Id in the directory.
+     */
+    externalId?: string;
+    /**
+     * Id that the server assigns. Only the server sets it.
+     */
+    id?: string;
+    /**
+     * Members of the group.
+     */
+    members?: Array<{
+        /**
+         * Text to display.
+         */
+        display?: string;
+        /**
+         * Type of the resource.
+         */
+        type?: string;
+        /**
+         * Id of the user.
+         */
+        value?: string;
+        [key: string]: unknown;
+    }>;
+    /**
+     * Data about the resource. Only the server sets it.
+     */
+    meta?: {
+        /**
+         * Time of creation.
+         */
+        created?: string;
+        /**
+         * Time of the last change.
+         */
+        lastModified?: string;
+        /**
+         * URL of the resource.
+         */
+        location?: string;
+        /**
+         * Type of the resource.
+         */
+        resourceType?: string;
+        /**
+         * Version, as in the ETag header.
+         */
+        version?: string;
+        [key: string]: unknown;
+    };
+    /**
+     * URNs of the schemas. Only the server sets it.
+     */
+    schemas?: Array<string>;
+    [key: string]: unknown;
+};
+
+/**
  * State of the directory of an organization.
  */
 export type ScimState = {
@@ -7452,6 +7519,375 @@ export type ScimState = {
      * Number of members that were provisioned by SCIM.
      */
     users: number;
+};
+
+/**
+ * A user (RFC 7643 §4.1). A request needs `userName`.
+ */
+export type ScimUser = {
+    /**
+     * False if the user is suspended.
+     */
+    active?: boolean;
+    /**
+     * Postal addresses.
+     */
+    addresses?: Array<{
+        /**
+         * Country.
+         */
+        country?: string;
+        /**
+         * Complete text to display.
+         */
+        formatted?: string;
+        /**
+         * City.
+         */
+        locality?: string;
+        /**
+         * Postal code.
+         */
+        postalCode?: string;
+        /**
+         * True for the preferred value.
+         */
+        primary?: boolean;
+        /**
+         * State or region.
+         */
+        region?: string;
+        /**
+         * Street and number.
+         */
+        streetAddress?: string;
+        /**
+         * Kind of the value.
+         */
+        type?: string;
+        [key: string]: unknown;
+    }>;
+    /**
+     * Name to display.
+     */
+    displayName?: string;
+    /**
+     * Email addresses; the primary one is that of the account.
+     */
+    emails?: Array<{
+        /**
+         * Text to display.
+         */
+        display?: string;
+        /**
+         * True for the preferred value.
+         */
+        primary?: boolean;
+        /**
+         * Kind of the value.
+         */
+        type?: string;
+        /**
+         * Email address.
+         */
+        value?: string;
+        [key: string]: unknown;
+    }>;
+    /**
+     * Entitlements.
+     */
+    entitlements?: Array<{
+        /**
+         * Text to display.
+         */
+        display?: string;
+        /**
+         * True for the preferred value.
+         */
+        primary?: boolean;
+        /**
+         * Kind of the value.
+         */
+        type?: string;
+        /**
+         * Value.
+         */
+        value?: string;
+        [key: string]: unknown;
+    }>;
+    /**
+     * Id in the directory.
+     */
+    externalId?: string;
+    /**
+     * Groups of the user. Only the server sets it.
+     */
+    groups?: Array<{
+        /**
+         * Text to display. Only the server sets it.
+         */
+        display?: string;
+        /**
+         * Kind of the value. Only the server sets it.
+         */
+        type?: string;
+        /**
+         * Id of the group. Only the server sets it.
+         */
+        value?: string;
+        [key: string]: unknown;
+    }>;
+    /**
+     * Id that the server assigns. Only the server sets it.
+     */
+    id?: string;
+    /**
+     * Instant messaging addresses.
+     */
+    ims?: Array<{
+        /**
+         * Text to display.
+         */
+        display?: string;
+        /**
+         * True for the preferred value.
+         */
+        primary?: boolean;
+        /**
+         * Kind of the value.
+         */
+        type?: string;
+        /**
+         * Value.
+         */
+        value?: string;
+        [key: string]: unknown;
+    }>;
+    /**
+     * Locale for dates and numbers.
+     */
+    locale?: string;
+    /**
+     * Data about the resource. Only the server sets it.
+     */
+    meta?: {
+        /**
+         * Time of creation.
+         */
+        created?: string;
+        /**
+         * Time of the last change.
+         */
+        lastModified?: string;
+        /**
+         * URL of the resource.
+         */
+        location?: string;
+        /**
+         * Type of the resource.
+         */
+        resourceType?: string;
+        /**
+         * Version, as in the ETag header.
+         */
+        version?: string;
+        [key: string]: unknown;
+    };
+    /**
+     * Parts of the name.
+     */
+    name?: {
+        /**
+         * Family name.
+         */
+        familyName?: string;
+        /**
+         * Complete text to display.
+         */
+        formatted?: string;
+        /**
+         * Given name.
+         */
+        givenName?: string;
+        /**
+         * Title before the name.
+         */
+        honorificPrefix?: string;
+        /**
+         * Suffix after the name.
+         */
+        honorificSuffix?: string;
+        /**
+         * Middle names.
+         */
+        middleName?: string;
+        [key: string]: unknown;
+    };
+    /**
+     * Informal name.
+     */
+    nickName?: string;
+    /**
+     * New password. No response contains it.
+     */
+    password?: string;
+    /**
+     * Phone numbers.
+     */
+    phoneNumbers?: Array<{
+        /**
+         * Text to display.
+         */
+        display?: string;
+        /**
+         * True for the preferred value.
+         */
+        primary?: boolean;
+        /**
+         * Kind of the value.
+         */
+        type?: string;
+        /**
+         * Value.
+         */
+        value?: string;
+        [key: string]: unknown;
+    }>;
+    /**
+     * Pictures.
+     */
+    photos?: Array<{
+        /**
+         * Text to display.
+         */
+        display?: string;
+        /**
+         * True for the preferred value.
+         */
+        primary?: boolean;
+        /**
+         * Kind of the value.
+         */
+        type?: string;
+        /**
+         * URL of the picture.
+         */
+        value?: string;
+        [key: string]: unknown;
+    }>;
+    /**
+     * Preferred language.
+     */
+    preferredLanguage?: string;
+    /**
+     * URL of the profile.
+     */
+    profileUrl?: string;
+    /**
+     * Roles in the directory.
+     */
+    roles?: Array<{
+        /**
+         * Text to display.
+         */
+        display?: string;
+        /**
+         * True for the preferred value.
+         */
+        primary?: boolean;
+        /**
+         * Kind of the value.
+         */
+        type?: string;
+        /**
+         * Value.
+         */
+        value?: string;
+        [key: string]: unknown;
+    }>;
+    /**
+     * URNs of the schemas. Only the server sets it.
+     */
+    schemas?: Array<string>;
+    /**
+     * Time zone.
+     */
+    timezone?: string;
+    /**
+     * Job title.
+     */
+    title?: string;
+    /**
+     * Attributes of employees.
+     */
+    'urn:ietf:params:scim:schemas:extension:enterprise:2.0:User'?: {
+        /**
+         * Cost center.
+         */
+        costCenter?: string;
+        /**
+         * Department.
+         */
+        department?: string;
+        /**
+         * Division.
+         */
+        division?: string;
+        /**
+         * Employee number.
+         */
+        employeeNumber?: string;
+        /**
+         * Manager of the user.
+         */
+        manager?: {
+            /**
+             * Name to display.
+             */
+            displayName?: string;
+            /**
+             * Id of the manager.
+             */
+            value?: string;
+            [key: string]: unknown;
+        };
+        /**
+         * Organization.
+         */
+        organization?: string;
+        [key: string]: unknown;
+    };
+    /**
+     * Unique name in the directory.
+     */
+    userName?: string;
+    /**
+     * Relation to the organization.
+     */
+    userType?: string;
+    /**
+     * X.509 certificates.
+     */
+    x509Certificates?: Array<{
+        /**
+         * Text to display.
+         */
+        display?: string;
+        /**
+         * True for the preferred value.
+         */
+        primary?: boolean;
+        /**
+         * Kind of the value.
+         */
+        type?: string;
+        /**
+         * Certificate in DER.
+         */
+        value?: string;
+        [key: string]: unknown;
+    }>;
+    [key: string]: unknown;
 };
 
 /**
@@ -15703,16 +16139,33 @@ export type GetScimV2GroupsResponses = {
      * OK
      */
     200: {
-        [key: string]: unknown;
+        /**
+         * The resources on this page.
+         */
+        Resources: Array<ScimGroup>;
+        /**
+         * Number of resources on this page.
+         */
+        itemsPerPage: number;
+        /**
+         * URN that marks the body as a list.
+         */
+        schemas: Array<string>;
+        /**
+         * Position of the page's first resource, counted from 1.
+         */
+        startIndex: number;
+        /**
+         * Number of resources on all pages.
+         */
+        totalResults: number;
     };
 };
 
 export type GetScimV2GroupsResponse = GetScimV2GroupsResponses[keyof GetScimV2GroupsResponses];
 
 export type PostScimV2GroupsData = {
-    body: {
-        [key: string]: unknown;
-    };
+    body: ScimGroup;
     path?: never;
     query?: never;
     url: '/scim/v2/Groups';
@@ -15722,9 +16175,7 @@ export type PostScimV2GroupsResponses = {
     /**
      * Created
      */
-    201: {
-        [key: string]: unknown;
-    };
+    201: ScimGroup;
 };
 
 export type PostScimV2GroupsResponse = PostScimV2GroupsResponses[keyof PostScimV2GroupsResponses];
@@ -15743,7 +16194,26 @@ export type PostScimV2GroupsSearchResponses = {
      * OK
      */
     200: {
-        [key: string]: unknown;
+        /**
+         * The resources on this page.
+         */
+        Resources: Array<ScimGroup>;
+        /**
+         * Number of resources on this page.
+         */
+        itemsPerPage: number;
+        /**
+         * URN that marks the body as a list.
+         */
+        schemas: Array<string>;
+        /**
+         * Position of the page's first resource, counted from 1.
+         */
+        startIndex: number;
+        /**
+         * Number of resources on all pages.
+         */
+        totalResults: number;
     };
 };
 
@@ -15789,9 +16259,7 @@ export type GetScimV2GroupsGroupIdResponses = {
     /**
      * OK
      */
-    200: {
-        [key: string]: unknown;
-    };
+    200: ScimGroup;
 };
 
 export type GetScimV2GroupsGroupIdResponse = GetScimV2GroupsGroupIdResponses[keyof GetScimV2GroupsGroupIdResponses];
@@ -15811,17 +16279,13 @@ export type PatchScimV2GroupsGroupIdResponses = {
     /**
      * OK
      */
-    200: {
-        [key: string]: unknown;
-    };
+    200: ScimGroup;
 };
 
 export type PatchScimV2GroupsGroupIdResponse = PatchScimV2GroupsGroupIdResponses[keyof PatchScimV2GroupsGroupIdResponses];
 
 export type PutScimV2GroupsGroupIdData = {
-    body: {
-        [key: string]: unknown;
-    };
+    body: ScimGroup;
     path: {
         groupId: string;
     };
@@ -15833,9 +16297,7 @@ export type PutScimV2GroupsGroupIdResponses = {
     /**
      * OK
      */
-    200: {
-        [key: string]: unknown;
-    };
+    200: ScimGroup;
 };
 
 export type PutScimV2GroupsGroupIdResponse = PutScimV2GroupsGroupIdResponses[keyof PutScimV2GroupsGroupIdResponses];
@@ -15975,16 +16437,33 @@ export type GetScimV2UsersResponses = {
      * OK
      */
     200: {
-        [key: string]: unknown;
+        /**
+         * The resources on this page.
+         */
+        Resources: Array<ScimUser>;
+        /**
+         * Number of resources on this page.
+         */
+        itemsPerPage: number;
+        /**
+         * URN that marks the body as a list.
+         */
+        schemas: Array<string>;
+        /**
+         * Position of the page's first resource, counted from 1.
+         */
+        startIndex: number;
+        /**
+         * Number of resources on all pages.
+         */
+        totalResults: number;
     };
 };
 
 export type GetScimV2UsersResponse = GetScimV2UsersResponses[keyof GetScimV2UsersResponses];
 
 export type PostScimV2UsersData = {
-    body: {
-        [key: string]: unknown;
-    };
+    body: ScimUser;
     path?: never;
     query?: never;
     url: '/scim/v2/Users';
@@ -15994,9 +16473,7 @@ export type PostScimV2UsersResponses = {
     /**
      * Created
      */
-    201: {
-        [key: string]: unknown;
-    };
+    201: ScimUser;
 };
 
 export type PostScimV2UsersResponse = PostScimV2UsersResponses[keyof PostScimV2UsersResponses];
@@ -16015,7 +16492,26 @@ export type PostScimV2UsersSearchResponses = {
      * OK
      */
     200: {
-        [key: string]: unknown;
+        /**
+         * The resources on this page.
+         */
+        Resources: Array<ScimUser>;
+        /**
+         * Number of resources on this page.
+         */
+        itemsPerPage: number;
+        /**
+         * URN that marks the body as a list.
+         */
+        schemas: Array<string>;
+        /**
+         * Position of the page's first resource, counted from 1.
+         */
+        startIndex: number;
+        /**
+         * Number of resources on all pages.
+         */
+        totalResults: number;
     };
 };
 
@@ -16061,9 +16557,7 @@ export type GetScimV2UsersUserIdResponses = {
     /**
      * OK
      */
-    200: {
-        [key: string]: unknown;
-    };
+    200: ScimUser;
 };
 
 export type GetScimV2UsersUserIdResponse = GetScimV2UsersUserIdResponses[keyof GetScimV2UsersUserIdResponses];
@@ -16083,17 +16577,13 @@ export type PatchScimV2UsersUserIdResponses = {
     /**
      * OK
      */
-    200: {
-        [key: string]: unknown;
-    };
+    200: ScimUser;
 };
 
 export type PatchScimV2UsersUserIdResponse = PatchScimV2UsersUserIdResponses[keyof PatchScimV2UsersUserIdResponses];
 
 export type PutScimV2UsersUserIdData = {
-    body: {
-        [key: string]: unknown;
-    };
+    body: ScimUser;
     path: {
         userId: string;
     };
@@ -16105,9 +16595,7 @@ export type PutScimV2UsersUserIdResponses = {
     /**
      * OK
      */
-    200: {
-        [key: string]: unknown;
-    };
+    200: ScimUser;
 };
 
 export type PutScimV2UsersUserIdResponse = PutScimV2UsersUserIdResponses[keyof PutScimV2UsersUserIdResponses];
