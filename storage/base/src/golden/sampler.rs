@@ -20,8 +20,15 @@ pub fn samples<T: DeserializeOwned>(
     while version <= newest {
         let (mut round, mut rounds) = (0, 1);
         while round < rounds {
-            let mut sampler =
-                Sampler { choice: round, combinations: 1, rounds: 1, values: 0, version, newest };
+            let mut sampler = Sampler {
+                choice: round,
+                combinations: 1,
+                rounds: 1,
+                values: 0,
+                step: 1,
+                version,
+                newest,
+            };
             let value = T::deserialize(&mut sampler).expect("a sample");
             let encoded = encode(&value).expect("an encoded sample");
             if !samples.contains(&encoded) {
@@ -45,6 +52,8 @@ struct Sampler {
     rounds: usize,
     /// The number of values so far.
     values: u8,
+    /// The difference between two successive values.
+    step: u8,
     /// The data version of the sample.
     version: u16,
     /// The newest data version of the tagged fields so far.
@@ -53,7 +62,7 @@ struct Sampler {
 
 impl Sampler {
     fn next(&mut self) -> u8 {
-        self.values = self.values.wrapping_add(1);
+        self.values = self.values.wrapping_add(self.step);
         self.values
     }
 }
@@ -161,11 +170,16 @@ impl<'de> Deserializer<'de> for &mut Sampler {
 
     fn deserialize_struct<V: Visitor<'de>>(
         self,
-        _: &'static str,
+        name: &'static str,
         fields: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, Error> {
-        self.deserialize_tuple(fields.len(), visitor)
+        // OpenRaft rejects a membership whose voter is not among its nodes, so both receive the same id.
+        let step = if name == "Membership" { 0 } else { self.step };
+        let outer = std::mem::replace(&mut self.step, step);
+        let value = self.deserialize_tuple(fields.len(), visitor);
+        self.step = outer;
+        value
     }
 
     fn deserialize_enum<V: Visitor<'de>>(
