@@ -119,7 +119,7 @@ mod tests {
 
     #[test]
     // The watchdog also counts the I/O of other tests in this process.
-    #[ignore = "needs `tests/run all`"]
+    #[ignore = "needs to run alone"]
     fn slow_work_may_take_longer_than_the_limit() {
         let slow = || {
             for _ in 0..20 {
