@@ -5,6 +5,7 @@ use std::{env, fs};
 
 use janua_actors::error::RequestError;
 use janua_actors::settings::{GroupMapping, Settings, UpstreamProvider};
+use janua_base::version::{NEWEST, OLDEST};
 use janua_state::frame::added_settings::ADDED_SETTINGS;
 use janua_tests::program::workspace;
 use serde_json::{Value, json};
@@ -78,7 +79,8 @@ fn the_settings_of_the_first_data_version_are_written_alike() {
     add_first_keys(&json!(settings), "", &mut keys);
 
     let file = workspace().join("tests/contract/settings.txt");
-    if env::var_os("UPDATE_GOLDEN").is_some() {
+    // Once a second data version exists, the file is final.
+    if env::var_os("UPDATE_GOLDEN").is_some() && NEWEST == OLDEST {
         fs::write(&file, keys.iter().flat_map(|key| [key, "\n"]).collect::<String>()).unwrap();
     }
     let released = fs::read_to_string(file).unwrap().lines().map(String::from).collect();

@@ -71,16 +71,19 @@ impl Restore {
         Ok(codec::encode(&ticket_key(&self.node).encrypt(self.node.clock.random(), &[], &plan)?)?)
     }
 
+    /// Rejects the file if `work` meets a field or setting that some node of the cluster cannot read yet.
+    fn within_agreed_version<T>(&self, work: impl FnOnce() -> T) -> Result<T, RequestError> {
+        let (result, required) = required_by(work);
+        let checked = self.node.shards.shards().data_versions().check_version(required);
+        checked.map(|()| result).map_err(|error| RequestError::field("records", error.to_string()))
+    }
+
     /// Adds records of the backup. Returns false, and adds none, while an earlier copy is still being erased.
     pub async fn add(&mut self, records: Vec<CopiedRecord>) -> Result<bool, RequestError> {
         let (own, mut accepted) = (record::all_of(self.plan.copy.tenant), Vec::new());
         for CopiedRecord { key, value } in records {
             let invalid = |_| RequestError::field("records", "has a record that cannot be read");
-            let (checked, required) = required_by(|| restores::check_record(&key, &value));
-            if let Err(too_new) = self.node.shards.shards().data_versions().check_version(required)
-            {
-                return Err(RequestError::field("records", too_new.to_string()));
-            }
+            let checked = self.within_agreed_version(|| restores::check_record(&key, &value))?;
             let is_accepted = match checked.map_err(invalid)? {
                 Restoration::Omitted => false,
                 Restoration::ApiKey => {
@@ -101,7 +104,8 @@ impl Restore {
             }
             self.plan.steps = CLEARED;
             let key = record::key::<Tenant>(self.plan.copy.tenant, ());
-            accepted.push(CopiedRecord { key, value: self.plan.tenant.encode()? });
+            let value = self.within_agreed_version(|| self.plan.tenant.encode())?;
+            accepted.push(CopiedRecord { key, value: value? });
         }
         let sizes = accepted.iter().map(|one| TenantStorage::size_of(&one.key, &one.value));
         self.plan.storage.used += sizes.sum::<u64>();

@@ -39,7 +39,7 @@ pub fn encode<T: Serialize>(value: &T) -> Result<Vec<u8>, StorageError> {
     encode_version(VERSION, value)
 }
 
-/// Encodes a value of a type that has its own version.
+/// Encodes a value of a type that has its own version, from 1 to 127.
 pub fn encode_version<T: Serialize>(version: u8, value: &T) -> Result<Vec<u8>, StorageError> {
     let mut bytes = Vec::with_capacity(128);
     bytes.push(version);
@@ -82,6 +82,11 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, StorageError> {
 pub fn version_of(bytes: &[u8]) -> Result<u8, StorageError> {
     let first = bytes.first().ok_or_else(|| StorageError::Damaged("an empty value".into()))?;
     Ok(first & !HAS_TAGS)
+}
+
+/// Returns the data version of the newest field in the list of an encoded value, if it has one.
+pub fn newest_field(bytes: &[u8]) -> Option<u16> {
+    open(version_of(bytes).ok()?, bytes).ok()?.newest_unused_field()
 }
 
 /// Decodes a value that `encode_version` has written. Every byte must be used.

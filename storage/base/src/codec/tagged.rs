@@ -59,7 +59,7 @@ thread_local! {
 }
 
 /// Marks a field that this data version introduced, as `#[serde(with = "Since::<2>")]`.
-/// In JSON, it is an ordinary field.
+/// In JSON, it is an ordinary field; add `default` if it may be absent there.
 pub struct Since<const VERSION: u16>;
 
 impl<const VERSION: u16> Since<VERSION> {

@@ -6,7 +6,8 @@
 use janua_base::codec;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
-use serde::{Deserialize, Serialize};
+use janua_base::version;
+use serde::{Deserialize, Serialize, Serializer};
 
 use crate::frame::capability::{Capability, CommandType, RecordType, registry};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
@@ -85,8 +86,14 @@ pub struct CopiedRecord {
     #[serde(with = "codec::bytes")]
     pub key: Vec<u8>,
     /// Empty if the record was deleted.
-    #[serde(with = "codec::bytes")]
+    #[serde(serialize_with = "serialize_value", deserialize_with = "codec::bytes::deserialize")]
     pub value: Vec<u8>,
+}
+
+/// Makes a copy require the data version of its records. The target's leader may receive an agreement late.
+fn serialize_value<S: Serializer>(value: &[u8], serializer: S) -> Result<S::Ok, S::Error> {
+    version::require(codec::newest_field(value).unwrap_or(version::OLDEST));
+    codec::bytes::serialize(value, serializer)
 }
 
 /// Lets a complete copy serve. Returns false if the shard does not have it; it then never will.

@@ -4,15 +4,18 @@ use janua_base::codec;
 use janua_base::version::{NEWEST, OLDEST, required_by};
 
 use super::*;
+use crate::cluster::moves::CopiedRecord;
 use crate::frame::version;
 use crate::identity::configuration::DocumentStep;
 use crate::identity::users::EmailOwner;
 
 #[test]
-fn a_command_needs_the_version_of_its_newest_field_also_inside_a_document() {
+fn a_command_needs_the_version_of_its_newest_field_also_inside_a_document_or_a_copy() {
     for (note, since) in [("", OLDEST), ("text", NEWEST + 1)] {
         let command = EncodedCommand::new(&Annotate { note: note.into() }).expect("a command");
         assert_eq!(command.since, since);
+        let copied = CopiedRecord { key: Vec::new(), value: command.content.clone() };
+        assert_eq!(required_by(|| codec::encode(&copied)).1, since);
         let step = DocumentStep { commands: vec![command], ..DocumentStep::default() };
         assert_eq!(required_by(|| codec::encode(&step)).1, since);
     }
