@@ -188,7 +188,7 @@ async fn the_layout_of_the_pages_names_no_physical_side() {
     let path = html.split('"').find(|text| text.ends_with(".css")).unwrap();
     let style = send(&server.app, Request::get(path), "").await;
     let style = String::from_utf8_lossy(&style.body);
-    assert!(style.contains("direction: ltr"));
+    assert!(style.contains("direction: ltr") && style.contains("unicode-bidi: plaintext"));
     for physical in ["left:", "right:", ": left;", ": right;"] {
         assert!(!style.contains(physical), "{physical}");
     }
