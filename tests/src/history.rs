@@ -60,20 +60,22 @@ impl Register {
         };
         let mut actions = Vec::new();
         let mut open = Vec::new();
+        let mut is_completed = vec![false; entries.len()];
+        for entry in entries.iter() {
+            if let Entry::Completed { started_at, .. } = entry {
+                is_completed[*started_at] = true;
+            }
+        }
         for (at, entry) in entries.iter().enumerate() {
-            let answer = entries.iter().find_map(|entry| match entry {
-                Entry::Completed { started_at, operation } if *started_at == at => Some(*operation),
-                _ => None,
-            });
             match entry {
-                Entry::Started(Some(value)) if answer.is_none() && !was_read(*value) => {}
+                Entry::Started(Some(value)) if !is_completed[at] && !was_read(*value) => {}
                 Entry::Started(Some(value)) => {
                     actions.push((at, Action::Call(Operation::Write(*value))));
-                    if answer.is_none() {
+                    if !is_completed[at] {
                         open.push((at, Action::Response(Operation::Write(*value))));
                     }
                 }
-                Entry::Started(None) if answer.is_some() => {
+                Entry::Started(None) if is_completed[at] => {
                     actions.push((at, Action::Call(Operation::Read(None))));
                 }
                 Entry::Started(None) => {}
