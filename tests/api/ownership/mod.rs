@@ -1,6 +1,7 @@
 //! Proofs of an address, and resets of an account.
 
 mod backend_reset;
+mod directories;
 mod factors;
 mod proofs;
 

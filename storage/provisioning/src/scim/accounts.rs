@@ -88,7 +88,7 @@ pub(super) fn claim(
 ) -> Result<(), ApplyError> {
     if !account.is_verified() && verifies(context, scope, account.profile.email())? {
         let is_in_use = account.password.is_some() || account.is_self_registered;
-        reset::claim(context, account, Claimant::Organization)?;
+        reset::claim(context, account, Claimant::Directory(context.principal))?;
         if is_in_use {
             return notify_and_save(context, account);
         }

@@ -11,6 +11,7 @@ use janua_state::frame::notice::{Item, NoticeKind};
 use janua_state::frame::permission::Permission;
 use janua_state::identity::organizations;
 use janua_state::identity::organizations::{Withdrawal, credential_withdrawal};
+use janua_state::identity::reset::Claimant;
 
 use super::{CurrentScimToken, ScimToken, TOKEN_REVOKED};
 
@@ -51,7 +52,9 @@ pub(crate) fn withdraw_all(
 ) -> Result<bool, StorageError> {
     let mut has_ended = false;
     for (hash, token) in ScimToken::all(&context.view(), withdrawal.organization())? {
-        if !withdrawal.ends(token.author, &|| token.is_backed(&context.view()))? {
+        if withdrawal.spares(Claimant::Directory(ScimToken::holder(hash)))
+            || !withdrawal.ends(token.author, &|| token.is_backed(&context.view()))?
+        {
             continue;
         }
         if !has_ended && !context.has_room() {

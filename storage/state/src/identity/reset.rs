@@ -8,6 +8,10 @@
 //! Decision: the time at which something was set up does not count. All sessions of a stranger descend from the
 //! registration, and so does everything that is set up in them.
 
+use janua_base::ids::ConnectionId;
+use serde::{Deserialize, Serialize};
+
+use crate::frame::authorization::Principal;
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::outbox::{self, OutgoingMessage, Urgency};
@@ -30,12 +34,14 @@ pub enum ResetCause {
 }
 
 /// The party that takes an unverified account.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Claimant {
     /// The person, by the mailbox or by an LDAP entry with a trusted address.
     Person,
-    /// The organization with the domain, by its connection or its directory.
-    Organization,
+    /// A connection of the organization with the domain.
+    Connection(ConnectionId),
+    /// A SCIM directory, with the credential of its request.
+    Directory(Principal),
 }
 
 impl ResetCause {
@@ -68,8 +74,8 @@ pub fn reset(
     context.reset_account(user, cause)
 }
 
-/// Gives an unverified account to the party that controls its address: the reader of the mailbox, or the organization
-/// with the domain. A verified account stays as it is. The caller saves the user.
+/// Gives an unverified account to the party that controls its address. A verified account stays as it is. The caller
+/// saves the user.
 pub fn claim(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,

@@ -20,6 +20,7 @@ use crate::frame::event::PendingEvent;
 use crate::frame::outbox::OutgoingMessage;
 use crate::identity::groups::{self, GroupId};
 use crate::identity::linked_accounts::{Identity, IdentityOwner, adopt_permanent_id};
+use crate::identity::reset::Claimant;
 use crate::identity::sessions::Method;
 use crate::identity::users::{AccountSource, Changes, NewUser, Status, User};
 use crate::identity::{email_verification, reset, single_sign_on, users};
@@ -121,7 +122,8 @@ fn find(
     if !account.email_verified || !(user.profile.email_verified || is_managed) {
         return Err(Rejection::AccountLinkRequired.into());
     }
-    reset::claim_at_login(context, &mut user, reset::Claimant::Organization, notice)?;
+    let claimant = account.connection().map_or(Claimant::Person, Claimant::Connection);
+    reset::claim_at_login(context, &mut user, claimant, notice)?;
     Ok(Some(user))
 }
 

@@ -10,7 +10,7 @@ use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
 use super::records::{AuthoredInvitation, RoleHolder};
-use super::{Admission, Invitation, InvitationId, Member, Organization};
+use super::{Invitation, InvitationId, Member, Organization};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
@@ -45,6 +45,8 @@ pub struct Withdrawal {
     /// The author; `None` for all authors.
     author: Option<UserId>,
     extent: Extent,
+    /// The cause of a reset. Its connection or token continues.
+    claimant: Option<Claimant>,
     /// The last invitation that was read.
     after: Option<(UserId, InvitationId)>,
 }
@@ -74,7 +76,7 @@ pub(super) fn after_member_change(
 ) -> Result<(), StorageError> {
     let is_active = after.is_some_and(|member| !member.is_suspended);
     let extent = if is_active { Extent::Unauthorized } else { Extent::Credentials };
-    start(context, before.organization, Some(before.user), extent, &mut Vec::new()).map(drop)
+    start(context, before.organization, Some(before.user), extent)
 }
 
 /// Follows the change or the deletion of a custom role, which any member may have.
@@ -82,7 +84,7 @@ pub(crate) fn after_role_change(
     context: &mut ApplyContext<'_, '_>,
     organization: OrganizationId,
 ) -> Result<(), StorageError> {
-    start(context, organization, None, Extent::Unauthorized, &mut Vec::new()).map(drop)
+    start(context, organization, None, Extent::Unauthorized)
 }
 
 /// A withdrawal in all organizations, after system roles have lost a permission.
@@ -127,39 +129,29 @@ pub(crate) fn after_suspension(
     user: UserId,
 ) -> Result<(), StorageError> {
     for organization in context.view().organization_ids(user)? {
-        start(context, organization, Some(user), Extent::Credentials, &mut Vec::new())?;
+        start(context, organization, Some(user), Extent::Credentials)?;
     }
     Ok(())
 }
 
 /// Ends everything that an account has issued or set up before its reset. A mail lists these things.
-///
-/// Decision: an organization that claims an account keeps its own connections and webhooks, and what its founder has
-/// issued. Its first login or synchronization would otherwise end the credential that it uses.
 pub(super) fn after_reset(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
     cause: ResetCause,
 ) -> Result<(), ApplyError> {
-    let is_claimed =
-        matches!(cause, ResetCause::FirstProof { claimant: Claimant::Organization, .. });
-    let profile = &user.profile;
+    let (extent, claimant) = match cause {
+        ResetCause::FirstProof { claimant, .. } => (Extent::Everything, Some(claimant)),
+        ResetCause::Undo | ResetCause::Backend => (Extent::Everything, None),
+    };
     let mut notice = Notice::new(NoticeKind::AttachmentsEnded, user);
-    for (organization, member) in context.view().organizations_of(profile.id)? {
-        let is_managed = context.view().manages(organization.id, profile.email())?;
-        let extent =
-            if is_managed && is_claimed { Extent::Credentials } else { Extent::Everything };
-        // The domain was verified for the founder. The account of any other member may have been a stranger's.
-        let is_founder = member.role == RoleId::OWNER
-            && member.joined == organization.created
-            && member.admission != Admission::ByServer;
-        if is_founder && extent == Extent::Credentials {
-            continue;
-        }
+    for (organization, member) in context.view().organizations_of(user.profile.id)? {
         // The only member inherits the connections of former members, who may be the same stranger.
         let has_others = context.view().member_counts(organization.id)?.total > 1;
-        let (author, mut ended) = (has_others.then_some(profile.id), Vec::new());
-        let is_finished = start(context, organization.id, author, extent, &mut ended)?;
+        let (author, mut ended) = (has_others.then_some(member.user), Vec::new());
+        let withdrawal =
+            Withdrawal { organization: organization.id, author, extent, claimant, after: None };
+        let is_finished = withdrawal.run(context, &mut ended)?;
         if let Some(notice) = &mut notice {
             notice.has_more |= !is_finished;
             notice.list(&organization, ended);
@@ -168,20 +160,15 @@ pub(super) fn after_reset(
     notice.filter(|notice| !notice.is_empty()).map_or(Ok(()), |notice| Ok(notice.send(context)?))
 }
 
-/// Starts a withdrawal, together with an unfinished one for the same author. Returns true if it is finished.
+/// Starts a withdrawal that no reset has caused.
 fn start(
     context: &mut ApplyContext<'_, '_>,
     organization: OrganizationId,
     author: Option<UserId>,
     extent: Extent,
-    ended: &mut Vec<Item>,
-) -> Result<bool, StorageError> {
-    let unfinished = context.view().job::<Withdrawal>(key(organization, author))?;
-    let extent = unfinished.map_or(extent, |unfinished| unfinished.extent.max(extent));
-    let mut withdrawal = Withdrawal { organization, author, extent, after: None };
-    let is_done = withdrawal.proceed(context, ended)?;
-    context.save_job(&withdrawal, is_done)?;
-    Ok(is_done)
+) -> Result<(), StorageError> {
+    let withdrawal = Withdrawal { organization, author, extent, claimant: None, after: None };
+    withdrawal.run(context, &mut Vec::new()).map(drop)
 }
 
 /// No user has an id of zeros.
@@ -205,6 +192,24 @@ impl Withdrawal {
         Ok(false)
     }
 
+    /// Takes the first step, together with an unfinished withdrawal for the same author. Returns true if it is finished.
+    fn run(
+        mut self,
+        context: &mut ApplyContext<'_, '_>,
+        ended: &mut Vec<Item>,
+    ) -> Result<bool, StorageError> {
+        if let Some(unfinished) = context.view().job::<Self>(key(self.organization, self.author))?
+            && unfinished.extent > self.extent
+        {
+            self.extent = unfinished.extent;
+            // The author may have lost the role that a token needs.
+            self.claimant = unfinished.claimant.filter(|it| matches!(it, Claimant::Connection(_)));
+        }
+        let is_done = self.proceed(context, ended)?;
+        context.save_job(&self, is_done)?;
+        Ok(is_done)
+    }
+
     /// Takes one step. Returns true if the withdrawal is finished.
     fn proceed(
         &mut self,
@@ -226,6 +231,11 @@ impl Withdrawal {
     /// The author whose things end; `None` for all authors.
     pub fn author(&self) -> Option<UserId> {
         self.author
+    }
+
+    /// True for the connection or token that has caused the reset.
+    pub fn spares(&self, claimant: Claimant) -> bool {
+        self.claimant == Some(claimant)
     }
 
     /// True if a thing with this author ends. `None` is a server, whose things never end.

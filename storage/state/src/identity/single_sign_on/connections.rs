@@ -24,6 +24,7 @@ use crate::frame::view::View;
 use crate::identity::authorship::Ending;
 use crate::identity::groups::Remapping;
 use crate::identity::organizations::{self, Member, Withdrawal};
+use crate::identity::reset::Claimant;
 use crate::identity::roles::{self, Grants, RoleId, SystemRole};
 use crate::identity::sessions::ProviderEnd;
 
@@ -300,6 +301,7 @@ pub(super) fn disable_authored(
 ) -> Result<bool, StorageError> {
     let mut connections = context.view().connections_of(withdrawal.organization())?;
     connections.retain(|one| one.is_enabled && withdrawal.concerns(one.author));
+    connections.retain(|one| !withdrawal.spares(Claimant::Connection(one.id)));
     for connection in connections {
         if !context.has_room() {
             return Ok(false);

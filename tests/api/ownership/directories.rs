@@ -1,0 +1,77 @@
+//! Proofs and resets by directories and connections.
+
+use janua_tests::customers::Customer;
+use janua_tests::issuer::Issuer;
+
+use super::*;
+use crate::scim::ScimClient;
+
+/// An organization with the domain `example.com`. Its unverified founder has set up a connection and a directory.
+struct Company {
+    node: Node,
+    customer: Customer,
+    issuer: Issuer,
+    connection: String,
+    directory: ScimClient,
+}
+
+impl Company {
+    /// The issuer is also the tenant's provider `staff`.
+    async fn start() -> Self {
+        let issuer = Issuer::start().await;
+        let setup = Node::with("outbound.allow_private_addresses", true);
+        let node = issuer.known_as("staff", setup).start().await;
+        node.configure(json!({ "redirectUrls": [PAGE] })).await;
+        let customer = Customer::create(&node, "acme").await;
+        node.verifies_domain(&customer.id, "example.com").await;
+        let connection = customer.connect(&issuer, json!({})).await.text_of("id");
+        let directory = issue_token(&node, &customer).await;
+        Self { node, customer, issuer, connection, directory }
+    }
+
+    async fn sign_in(&self, provider: &str, subject: &str, email: &str) -> Response {
+        let claims = json!({ "sub": subject, "email": email, "email_verified": true });
+        let (path, body) = self.issuer.callback(&self.node.api, provider, &claims).await;
+        self.node.api.post(&path, body).await
+    }
+
+    async fn is_enabled(&self, organization: &Customer, connection: &str) -> bool {
+        let path = format!("/organizations/{}/connections/{connection}", organization.id);
+        let shown = self.node.manage(Method::GET, &path, Value::Null).await.expect_ok(200);
+        shown.data()["enabled"].as_bool().expect("a flag")
+    }
+}
+
+async fn issue_token(node: &Node, customer: &Customer) -> ScimClient {
+    let issued = customer.send(Method::POST, "/scim/token", json!({})).await.expect_ok(201);
+    ScimClient { api: node.api.clone(), token: issued.text_of("token") }
+}
+
+async fn replace(directory: &ScimClient, user: &str, path: &str, value: &str) -> Response {
+    let operations = json!([{ "op": "replace", "path": path, "value": value }]);
+    directory.patch(&format!("/Users/{user}"), operations).await
+}
+
+#[tokio::test]
+async fn the_first_single_sign_on_of_a_founder_spares_only_its_connection() {
+    let acme = Company::start().await;
+    let founder = &acme.customer.owner;
+    let other = acme.customer.connect(&Issuer::start().await, json!({})).await.text_of("id");
+    acme.sign_in(&acme.connection, "founder", &founder.email).await.expect_ok(200);
+
+    replace(&acme.directory, &founder.id, "password", NEW_PASSWORD).await.expect_status(401);
+    assert!(!acme.is_enabled(&acme.customer, &other).await);
+    acme.sign_in(&acme.connection, "colleague", "colleague@example.com").await.expect_ok(200);
+}
+
+#[tokio::test]
+async fn a_directory_that_resets_a_founder_spares_only_its_token() {
+    let acme = Company::start().await;
+    let second = issue_token(&acme.node, &acme.customer).await;
+    acme.directory.get("/Users").await.expect_status(200);
+    replace(&second, &acme.customer.owner.id, "password", NEW_PASSWORD).await.expect_status(200);
+
+    second.get("/Users").await.expect_status(200);
+    acme.directory.get("/Users").await.expect_status(401);
+    assert!(!acme.is_enabled(&acme.customer, &acme.connection).await);
+}
