@@ -47,6 +47,16 @@ async fn issue_token(node: &Node, customer: &Customer) -> ScimClient {
     ScimClient { api: node.api.clone(), token: issued.text_of("token") }
 }
 
+fn tenant_directory(node: &Node) -> ScimClient {
+    ScimClient { api: node.api.clone(), token: node.keys().secret }
+}
+
+/// Creates or adopts a user; returns the id.
+async fn provision(directory: &ScimClient, email: &str) -> String {
+    let created = directory.post("/Users", json!({ "userName": email })).await.expect_status(201);
+    created.body["id"].as_str().expect("an id").into()
+}
+
 async fn replace(directory: &ScimClient, user: &str, path: &str, value: &str) -> Response {
     let operations = json!([{ "op": "replace", "path": path, "value": value }]);
     directory.patch(&format!("/Users/{user}"), operations).await
@@ -74,4 +84,32 @@ async fn a_directory_that_resets_a_founder_spares_only_its_token() {
     second.get("/Users").await.expect_status(200);
     acme.directory.get("/Users").await.expect_status(401);
     assert!(!acme.is_enabled(&acme.customer, &acme.connection).await);
+}
+
+#[tokio::test]
+async fn a_user_of_the_tenant_s_directory_signs_in_with_the_tenant_s_provider() {
+    let acme = Company::start().await;
+    let id = provision(&tenant_directory(&acme.node), "ada@staff.example").await;
+    let login = acme.sign_in("staff", "ada", "ada@staff.example").await.expect_ok(200);
+    assert_eq!(login.data()["user"]["id"], id);
+}
+
+#[tokio::test]
+async fn a_directory_verifies_and_resets_by_a_new_address_or_password_and_not_by_a_repetition() {
+    let Company { node, customer, directory, .. } = &Company::start().await;
+    for (name, directory) in [("company", directory), ("tenant", &tenant_directory(node))] {
+        let moved = format!("moved-{name}@example.com");
+        for (path, new) in [("emails.value", moved.as_str()), ("password", NEW_PASSWORD)] {
+            let user = node.register(&format!("{name}-{path}")).await;
+            let (mut passkey, _) = user.session.register_passkey().await;
+            node.adds_member(&customer.id, &user, "member").await;
+            let same = json!({ "userName": user.email, "emails": [{ "value": user.email }], "password": PASSWORD });
+            directory.put(&format!("/Users/{}", user.id), same).await.expect_status(200);
+            assert_eq!(user.session.me().await.expect_ok(200).data()["emailVerified"], false);
+
+            replace(directory, &user.id, path, new).await.expect_status(200);
+            assert_eq!(account(node, &user.id).await["emailVerified"], true, "{name} {path}");
+            log_in_with_passkey(node, &mut passkey).await.expect_error(401, "invalid_credentials");
+        }
+    }
 }

@@ -16,22 +16,13 @@ use super::UserData;
 /// Maximum size of a directory's id that an account keeps, in bytes.
 const MAX_DIRECTORY_ID: usize = 255;
 
-/// True if the directory changes the account with this address.
+/// True if the directory changes the account with this address, and can prove the address.
 pub(super) fn reaches(
     context: &ApplyContext<'_, '_>,
     scope: Scope,
     email: Option<&str>,
 ) -> Result<bool, StorageError> {
-    Ok(scope == Scope::Tenant || verifies(context, scope, email)?)
-}
-
-/// True if the organization of the directory has verified the domain of an address.
-fn verifies(
-    context: &ApplyContext<'_, '_>,
-    scope: Scope,
-    email: Option<&str>,
-) -> Result<bool, StorageError> {
-    scope.organization().map_or(Ok(false), |id| context.view().manages(id, email))
+    scope.organization().map_or(Ok(true), |id| context.view().manages(id, email))
 }
 
 /// True if the directory may delete an account or change its address. An organization would otherwise evade a suspension
@@ -68,7 +59,7 @@ pub(super) fn create(
     data: &UserData,
 ) -> Result<Profile, ApplyError> {
     let user = NewUser {
-        email_verified: verifies(context, scope, Some(email))?,
+        email_verified: reaches(context, scope, Some(email))?,
         profile: data.profile.clone(),
         password: data.password.clone(),
         ..NewUser::with_email(id, email.into())
@@ -78,7 +69,7 @@ pub(super) fn create(
     Ok(user.profile)
 }
 
-/// Resets a managed account whose address is not verified, as the first login by its mailbox would.
+/// Resets an unverified account that the directory reaches, as the first login by its mailbox would.
 ///
 /// Invariant: no stranger who has registered the address becomes a managed member, or verified, through a directory.
 pub(super) fn claim(
@@ -86,22 +77,15 @@ pub(super) fn claim(
     scope: Scope,
     account: &mut User,
 ) -> Result<(), ApplyError> {
-    if !account.is_verified() && verifies(context, scope, account.profile.email())? {
+    if !account.is_verified() && reaches(context, scope, account.profile.email())? {
         let is_in_use = account.password.is_some() || account.is_self_registered;
         reset::claim(context, account, Claimant::Directory(context.principal))?;
-        if is_in_use {
-            return notify_and_save(context, account);
-        }
         account.save(context)?;
+        if is_in_use && let Some(notice) = Notice::new(NoticeKind::AccountReset, account) {
+            notice.send(context)?;
+        }
     }
     Ok(())
-}
-
-/// Saves an account that a directory has reset, and tells its user.
-fn notify_and_save(context: &mut ApplyContext<'_, '_>, account: &User) -> Result<(), ApplyError> {
-    account.save(context)?;
-    let notice = Notice::new(NoticeKind::AccountReset, account);
-    Ok(notice.map_or(Ok(()), |notice| notice.send(context))?)
 }
 
 /// Gives an existing account the values of a new resource. `joins` is true if it is no member yet.
@@ -146,14 +130,9 @@ pub(super) fn update(
     if password.is_some() && data.drops(account.require_local().map_err(Into::into))? {
         password = None;
     }
+    password.take_if(|phc| account.password.as_ref().is_some_and(|present| present.phc == *phc));
     if email.is_some() || password.is_some() {
         claim(context, scope, &mut account)?;
-    }
-    password.take_if(|phc| account.password.as_ref().is_some_and(|present| present.phc == *phc));
-    // The tenant's directory verifies no address. With its password, the person later does so without a reset.
-    if password.is_some() && account.may_belong_to_stranger() {
-        reset::take_over(context, &mut account)?;
-        notify_and_save(context, &account)?;
     }
     let profile = &account.profile;
     if !data.profile.alters(profile) && email.is_none() && password.is_none() {
@@ -163,7 +142,7 @@ pub(super) fn update(
     let update_account = UpdateAccount {
         user: profile.id,
         changes: data.profile.clone(),
-        email_verified: verifies(context, scope, email.as_deref())?.then_some(true),
+        email_verified: email.is_some().then_some(true),
         email: email.map(Some),
         username: None,
         phone_verified: None,
@@ -208,7 +187,7 @@ fn require_new_address(
 ) -> Result<(), ApplyError> {
     require_address(context, scope, email, false)?;
     // The address would be verified, and the user of an LDAP entry cannot be removed from the account.
-    if !account.is_verified() && scope != Scope::Tenant {
+    if !account.is_verified() {
         account.require_local()?;
     }
     if !may_release_address(scope, account) {

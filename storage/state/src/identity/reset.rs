@@ -91,14 +91,6 @@ pub fn claim(
     reset(context, user, ResetCause::FirstProof { claimant, allows_disowning })
 }
 
-/// Takes a self-registered account from its registrant, so that it equals one that the backend has created. The caller
-/// saves the user.
-pub fn take_over(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
-    organizations::mark_earlier_memberships(context, user.profile.id, user.profile.email())?;
-    user.is_self_registered = false;
-    reset(context, user, ResetCause::Backend)
-}
-
 /// Claims an account for a person who is about to log in. `notice` is sent if that removes a login method.
 pub(crate) fn claim_at_login(
     context: &mut ApplyContext<'_, '_>,
