@@ -113,3 +113,41 @@ async fn a_directory_verifies_and_resets_by_a_new_address_or_password_and_not_by
         }
     }
 }
+
+#[tokio::test]
+async fn a_deleted_employee_with_a_second_organization_leaves_the_account_to_her_successor() {
+    let acme = Company::start().await;
+    let (node, email) = (&acme.node, "sales@example.com");
+    let owner = node.register_verified("private").await;
+    let undo = change_address(node, &owner, email).await;
+    let (mut passkey, _) = owner.session.register_passkey().await;
+    let id = owner.session.creates_organization("Club").await;
+    let club = Customer { id, domain: "club.example".into(), owner };
+    let club_connection = club.connect(&acme.issuer, json!({})).await.text_of("id");
+    let club_directory = issue_token(node, &club).await;
+    let id = provision(&acme.directory, email).await;
+    acme.sign_in(&acme.connection, "employee", email).await.expect_ok(200);
+
+    acme.directory.delete(&format!("/Users/{id}")).await.expect_status(204);
+    node.api.post("/auth/verify-email", undo).await.expect_error(401, "invalid_token");
+    assert_eq!(provision(&acme.directory, email).await, id);
+    node.api.login(email, PASSWORD).await.expect_error(401, "invalid_credentials");
+    log_in_with_passkey(node, &mut passkey).await.expect_error(401, "invalid_credentials");
+    club_directory.get("/Users").await.expect_status(401);
+    assert!(acme.is_enabled(&club, &club_connection).await);
+    acme.sign_in(&acme.connection, "successor", email).await.expect_ok(200);
+}
+
+#[tokio::test]
+async fn a_deletion_by_a_directory_removes_no_authenticator_app() {
+    let acme = Company::start().await;
+    let user = acme.node.register_verified("ada").await;
+    user.session.creates_organization("Club").await;
+    user.enrol_app().await;
+    provision(&acme.directory, &user.email).await;
+    acme.directory.delete(&format!("/Users/{}", user.id)).await.expect_status(204);
+
+    let shown = account(&acme.node, &user.id).await;
+    assert_eq!(shown["hasPassword"], false);
+    assert_eq!(shown["mfaEnabled"], true);
+}

@@ -13,6 +13,7 @@ use janua_state::identity::groups::default_role;
 use janua_state::identity::groups::{IndexedValues, Scope, index};
 use janua_state::identity::organizations::Member;
 use janua_state::identity::organizations::RoleSources;
+use janua_state::identity::reset;
 use janua_state::identity::sessions::EndReason;
 use janua_state::identity::users::{Changes, Status, UPDATED, User};
 use serde::{Deserialize, Serialize};
@@ -236,8 +237,7 @@ fn find(
     if present.version() == expected { Ok(present) } else { Err(Rejection::Stale.into()) }
 }
 
-/// Deletes a user. The membership ends. A managed member also loses all sessions, and the account if it belongs to no
-/// other organization.
+/// Deletes a user. The membership ends. A managed account is deleted, or reset if it must remain.
 pub(super) fn delete(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
@@ -261,9 +261,11 @@ pub(super) fn delete(
     }
     if deletes_account {
         Delete { user }.apply(context)?;
+    } else if is_managed && account.ldap.is_none() {
+        reset::deprovision(context, user)?;
     } else if is_managed {
         EndSessions { user }.apply(context)?;
-        // The account remains for its other organizations. Its personal keys end as after a deactivation.
+        // The password of an LDAP entry cannot be reset. Personal keys end as after a deactivation.
         context.end_all_sessions(user, EndReason::Suspended)?;
     }
     Ok(())

@@ -8,11 +8,11 @@
 //! Decision: the time at which something was set up does not count. All sessions of a stranger descend from the
 //! registration, and so does everything that is set up in them.
 
-use janua_base::ids::ConnectionId;
+use janua_base::ids::{ConnectionId, UserId};
 use serde::{Deserialize, Serialize};
 
 use crate::frame::authorization::Principal;
-use crate::frame::command::ApplyError;
+use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::outbox::{self, OutgoingMessage, Urgency};
 use crate::frame::subject_index::Subject;
@@ -30,6 +30,8 @@ pub enum ResetCause {
     },
     /// The reader of the former address has undone its change.
     Undo,
+    /// A directory has deleted its user, and the account remains.
+    Deprovisioning,
     Backend,
 }
 
@@ -89,6 +91,15 @@ pub fn claim(
     // Before the reset: groups count only from now on, and one of them may demand the passkeys.
     email_verification::verify(context, user);
     reset(context, user, ResetCause::FirstProof { claimant, allows_disowning })
+}
+
+/// Resets an account that outlasts its deletion by a directory, for the next holder of its address.
+pub fn deprovision(context: &mut ApplyContext<'_, '_>, id: UserId) -> Result<(), ApplyError> {
+    let mut user = context.get::<User>(id)?.ok_or(Rejection::NotFound)?;
+    organizations::mark_earlier_memberships(context, id, user.profile.email())?;
+    email_verification::end_undo_links(context, id)?;
+    reset(context, &mut user, ResetCause::Deprovisioning)?;
+    Ok(user.save(context)?)
 }
 
 /// Claims an account for a person who is about to log in. `notice` is sent if that removes a login method.

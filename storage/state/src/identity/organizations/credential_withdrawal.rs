@@ -143,6 +143,8 @@ pub(super) fn after_reset(
     let (extent, claimant) = match cause {
         ResetCause::FirstProof { claimant, .. } => (Extent::Everything, Some(claimant)),
         ResetCause::Undo | ResetCause::Backend => (Extent::Everything, None),
+        // No stranger has set up the connections and webhooks, and other organizations depend on them.
+        ResetCause::Deprovisioning => (Extent::Credentials, None),
     };
     let mut notice = Notice::new(NoticeKind::AttachmentsEnded, user);
     for (organization, member) in context.view().organizations_of(user.profile.id)? {
