@@ -151,3 +151,23 @@ async fn a_deletion_by_a_directory_removes_no_authenticator_app() {
     assert_eq!(shown["hasPassword"], false);
     assert_eq!(shown["mfaEnabled"], true);
 }
+
+#[tokio::test]
+async fn a_rename_deletes_an_unclaimed_account_unless_it_is_suspended_or_in_an_organization() {
+    let Company { node, customer, directory, .. } = &Company::start().await;
+    let verified = node.register_verified("verified").await;
+    let suspended = node.register("suspended").await;
+    let path = format!("/users/{}/suspend", suspended.id);
+    node.manage(Method::POST, &path, json!({})).await.expect_ok(200);
+    for (name, directory) in [("company", directory), ("tenant", &tenant_directory(node))] {
+        let id = provision(directory, &format!("{name}@example.com")).await;
+        let path = format!("/Users/{id}");
+        for holder in [&verified, &suspended, &customer.owner] {
+            directory.put(&path, json!({ "userName": holder.email })).await.expect_status(409);
+        }
+        let stranger = node.register(&format!("new-{name}")).await;
+        directory.put(&path, json!({ "userName": stranger.email })).await.expect_status(200);
+        assert_eq!(account(node, &id).await["email"], stranger.email);
+        stranger.session.me().await.expect_http(401);
+    }
+}

@@ -8,8 +8,9 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::notice::{Notice, NoticeKind};
 use janua_state::identity::groups::{IndexedAttribute, Scope};
 use janua_state::identity::reset::{self, Claimant};
-use janua_state::identity::users::SuspendedBy;
-use janua_state::identity::users::{AccountSource, EmailOwner, NewUser, Profile, User};
+use janua_state::identity::users::{
+    self, AccountSource, NewUser, Profile, Status, SuspendedBy, User,
+};
 
 use super::UserData;
 
@@ -122,7 +123,7 @@ pub(super) fn update(
 ) -> Result<bool, ApplyError> {
     let mut email = data.email.clone().filter(|email| !account.profile.has_email(email));
     if let Some(new) = &email
-        && data.drops(require_new_address(context, scope, &account, new))?
+        && data.drops(free_new_address(context, scope, &account, new))?
     {
         email = None;
     }
@@ -179,8 +180,10 @@ pub(super) fn keep_directory_id(
     Ok(is_change)
 }
 
-fn require_new_address(
-    context: &ApplyContext<'_, '_>,
+/// Rejects an address that the account cannot receive. An unclaimed account with that address is deleted, because a
+/// stranger could otherwise block the change.
+fn free_new_address(
+    context: &mut ApplyContext<'_, '_>,
     scope: Scope,
     account: &User,
     email: &str,
@@ -193,8 +196,10 @@ fn require_new_address(
     if !may_release_address(scope, account) {
         return Err(Rejection::AccountSuspended.into());
     }
-    if context.contains::<EmailOwner>(email)? {
+    let Some(holder) = context.view().user_by_email(email)? else { return Ok(()) };
+    let is_member = !context.view().organizations_of(holder.profile.id)?.is_empty();
+    if !holder.may_belong_to_stranger() || holder.status == Status::Suspended || is_member {
         return Err(Rejection::EmailAlreadyExists.into());
     }
-    Ok(())
+    users::delete(context, holder)
 }

@@ -193,15 +193,15 @@ pub(super) fn update(
         return set_active(context, scope, user, false).map(drop);
     }
     let mut record = record.unwrap_or_else(|| ScimUser::new(user, account.profile.created));
+    let is_managed = accounts::reaches(context, scope, account.profile.email())?;
+    // First, because a new address may delete the account that has the new name.
+    let mut is_change = is_managed && accounts::update(context, scope, account, &data)?;
     let is_unique = user_names::require_unique_name(context, scope, Some(user), &data.indexed);
     if data.drops(is_unique)? && record.version > 0 {
         (data.attributes, data.indexed) = (record.attributes.clone(), record.indexed.clone());
     }
-    let mut is_change = record.attributes != data.attributes;
-    if accounts::reaches(context, scope, account.profile.email())? {
-        is_change |= accounts::update(context, scope, account, &data)?;
-        is_change |= accounts::keep_directory_id(context, scope, user, &data)?;
-    }
+    is_change |= record.attributes != data.attributes;
+    is_change |= is_managed && accounts::keep_directory_id(context, scope, user, &data)?;
     if let Some(is_active) = data.is_active {
         is_change |= set_active(context, scope, user, is_active)?;
     }
