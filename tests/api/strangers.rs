@@ -192,7 +192,7 @@ async fn a_victim_in_the_session_of_a_stranger_s_magic_link_confirms_no_new_addr
 #[tokio::test]
 async fn an_undo_link_does_not_take_back_an_account_that_a_directory_has_given_to_another_person() {
     let node = Node::start().await;
-    let mallory = node.register("mallory").await;
+    let mallory = node.register_verified("mallory").await;
     let page = request_address(&node, &mallory, "second@example.com").await;
     let body = json!({ "token": janua_tests::mails::token_in(&page) });
     mallory.session.post("/auth/verify-email", body).await.expect_ok(200);

@@ -191,7 +191,7 @@ async fn another_browser_returns_to_the_link_after_a_login() {
 #[tokio::test]
 async fn a_changed_address_is_confirmed_and_restored_on_pages() {
     let node = Node::start().await;
-    let alice = node.register("alice").await;
+    let alice = node.register_verified("alice").await;
     alice.session.put("/users/me", json!({ "email": "new@example.com" })).await.expect_ok(200);
     let link = link_to(&node, "/ui/verify", "new@example.com").await;
     let mut reader = Visitor::open(&node, &link).await;

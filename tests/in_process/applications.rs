@@ -154,6 +154,9 @@ async fn a_client_without_a_secret_key_cannot_choose_its_address() {
 async fn a_new_address_is_confirmed_by_its_reader_and_the_old_one_can_undo_it() {
     let server = TestServer::new().await;
     let access = token(&server.register("old@example.com").await);
+    let (_, link) = server.mail_to("old@example.com").await;
+    let verify = bearing(Request::post("/auth/verify-email"), &access);
+    assert_eq!(server.send(verify, &json!({ "token": link })).await.status, 200);
     let requested = server.put_me(&access, &json!({ "email": " New@example.com " })).await;
     assert_eq!(requested.status, 200, "{requested:?}");
     let data = requested.json()["data"].clone();

@@ -76,8 +76,7 @@ async fn the_mailbox_does_not_remove_the_app_after_the_backend_has_changed_the_a
 async fn the_former_mailbox_does_not_remove_the_app_by_an_undo_link() {
     let node = Node::start().await;
     for way in Mailed::ALL {
-        // The former address was never verified.
-        let user = node.register(&way.name("former")).await;
+        let user = node.register_verified(&way.name("former")).await;
         let undo = change_address(&node, &user, &format!("{}@example.com", way.name("new"))).await;
         let mut app = user.enrol_app().await;
         node.api.post("/auth/verify-email", undo).await.expect_ok(200);

@@ -266,11 +266,28 @@ async fn a_directory_that_claims_its_founder_keeps_its_token_and_a_mail_tells_he
 #[tokio::test]
 async fn an_undo_link_deletes_no_account_that_the_backend_has_created() {
     let node = Node::start().await;
-    let user = node.register("former").await;
+    let user = node.register_verified("former").await;
     let undo = change_address(&node, &user, "moved@example.com").await;
     let created = node.manage(Method::POST, "/users", json!({ "email": user.email })).await;
     let successor = created.expect_ok(201).text_of("id");
 
     assert_ne!(node.api.post("/auth/verify-email", undo).await.status, 200);
     assert_eq!(account(&node, &successor).await["email"], user.email);
+}
+
+#[tokio::test]
+async fn the_reader_of_a_mistyped_address_gets_no_way_into_the_corrected_account() {
+    let node = Node::start().await;
+    let (user, correct) = (node.register("aad").await, "ada@example.com");
+    let magic_link = node.magic_link(&user.email).await;
+    user.session.put("/users/me", json!({ "email": correct })).await.expect_ok(200);
+    let body = json!({ "token": node.mail_to(correct).await.token() });
+    user.session.post("/auth/verify-email", body).await.expect_ok(200);
+
+    // An undo link would arrive before this later mail.
+    node.magic_link(correct).await;
+    let mails = node.mails_to(&user.email).await;
+    assert!(mails.iter().all(|mail| !mail.link.contains("change=undo")));
+    post_form(&node, magic_link).await.expect_error(401, "invalid_token");
+    user.session.expect_active().await;
 }

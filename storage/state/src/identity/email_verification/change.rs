@@ -1,5 +1,5 @@
 //! Change of a user's address. The reader of the new address confirms it in the session that has asked for it, or
-//! with the password. The reader of the old one can undo it.
+//! with the password. The reader of a verified old one can undo it.
 
 use janua_base::ids::UserId;
 use serde::{Deserialize, Serialize};
@@ -84,7 +84,7 @@ impl Command for RequestChange {
 }
 
 /// Replaces the address of a user by the one that its reader has confirmed. `undo` is sent to the old
-/// address, if there is one. The caller saves the user.
+/// address only if that is verified: a mistyped one belongs to a stranger. The caller saves the user.
 pub(super) fn complete(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
@@ -93,7 +93,7 @@ pub(super) fn complete(
 ) -> Result<(), ApplyError> {
     context.view().require_domain_of(&email)?;
     let id = user.profile.id;
-    let old = user.profile.email.clone();
+    let old = user.profile.email.clone().filter(|_| user.profile.email_verified);
     replace(context, user, email)?;
     let Some(old) = old else { return Ok(()) };
     let undo = undo.ok_or(Rejection::Stale)?;

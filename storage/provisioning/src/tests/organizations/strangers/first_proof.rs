@@ -43,17 +43,14 @@ fn a_first_login_by_mail_spares_no_organization_that_manages_the_user() {
 }
 
 #[test]
-fn an_undo_link_ends_the_credentials_and_hides_the_memberships_of_any_account() {
-    for was_verified in [false, true] {
-        let mut world = extended(prepared);
-        world.must(update_account(|update| update.email_verified = Some(was_verified)));
-        world.pass(Duration::from_secs(60));
-        change_address(&mut world);
-        world.issue_credentials(1);
-        undo(&mut world);
-        assert_eq!(world.credentials(), [0, 0, 0]);
-        assert_eq!(world.selected_for(1), None);
-    }
+fn an_undo_link_ends_the_credentials_and_hides_the_memberships() {
+    let mut world = extended(prepared);
+    world.pass(Duration::from_secs(60));
+    change_address(&mut world);
+    world.issue_credentials(1);
+    undo(&mut world);
+    assert_eq!(world.credentials(), [0, 0, 0]);
+    assert_eq!(world.selected_for(1), None);
 }
 
 #[test]

@@ -7,7 +7,6 @@ mod snapshots;
 use janua_state::features::accounts::{Action, Manage};
 use janua_state::frame::notice::{Item, NoticeKind};
 use janua_state::identity::organizations::InvitationLimits;
-use janua_state::testing::fixtures::accounts::update_account;
 use janua_state::testing::fixtures::organizations::{mail_reader, names};
 
 use super::*;
